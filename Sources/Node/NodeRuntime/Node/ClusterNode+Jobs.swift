@@ -1,62 +1,72 @@
 public import API
+import Basics
 import Blobs
 public import Cluster
-import Engine
 import Foundation
+import Functions
+import Journals
 import Logging
-public import Mosaic
+import NodeDisk
+public import NodeState
+import Products
+public import Requests
 import Scenes
 import Synchronization
 import Threads
 
-// What users ask of a node; any node answers for every job.
-
+/// Implements the job operations for users, such as submit, list and cancel. Any node serves every job.
 extension ClusterNode: JobService {
-    /// Where the HTTP API is: `host:port`; nil while there is none.
+    /// The `host:port` of the HTTP API, or nil if it is not available.
     public var webAddress: String? { endpoints.web.withLock { $0.address } }
 
-    /// The same as a URL for browsers.
+    /// The URL of the HTTP API for browsers.
     public var webURL: String? { endpoints.web.withLock { $0.url } }
 
-    /// Hands in a job, and returns when its record is on as many disks as it needs.
+    /// Submits a job, and returns once its record is stored on enough nodes.
     public func submit(
         _ request: MosaicRequest, id: JobID? = nil, reading scenes: ReadableScenes = .all
     ) async throws(SubmitError) -> (id: JobID, copies: Int) {
         try await submit(request, id: id, reading: scenes, near: nil)
     }
 
-    /// The same for who knows the town that a job without a title is named after.
+    /// Submits a job, and uses `town` in the default title if the request has no title.
     public func submit(
         _ request: MosaicRequest, id: JobID?, reading scenes: ReadableScenes = .all, near town: String?
     ) async throws(SubmitError) -> (id: JobID, copies: Int) {
         do {
             try request.validateNew()
+            if request.function != nil, shell.dependencies.delegate == nil {
+                guard scenes == .all else { throw RequestError("the data share cannot run a `function`") }
+                _ = try FunctionFiles.program(of: request, readsPaths: false)
+                guard request.functionProbe != nil else { throw RequestError(MosaicRequest.lacksProbe) }
+            }
             if scenes == .shared { try await checkShared(request) }
-            try await checkWords(request)
+            try await checkProductAndBandNames(request)
             let job = id ?? .new()
-            let client = Asker.client ?? (scenes == .shared ? "the data share" : nil)
-            return (job, try await handIn(request, as: job, called: request.jobTitle(near: town), client))
+            let client = CurrentClient.client ?? (scenes == .shared ? "the data share" : nil)
+            return (job, try await register(request, as: job, called: request.jobTitle(near: town), client))
         } catch { throw SubmitError(error) }
     }
 
-    /// Refuses an unknown product, and a word in a formula that the scenes on this node's disk have no band
-    /// for, at once and not as a failed job. The check is left to planning if it would wait for a disk or for
-    /// memory.
-    private func checkWords(_ request: MosaicRequest) async throws {
+    /// Rejects an unknown product, or a band name in a formula that the local scenes lack, before a job is
+    /// created. The check is left to planning if it would have to wait for a disk or for memory.
+    private func checkProductAndBandNames(_ request: MosaicRequest) async throws {
         guard HungReads.now.blocker(of: request.scenes) == nil else { return }
         try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
             let pending = Monitor(Optional(continuation))
             let finish = { @Sendable (result: Result<Void, any Error>) -> Void in
                 pending.withLock { $0.take() }?.resume(with: result)
             }
-            asking.add { [shell] in
+            queryThreads.add { [shell] in
                 let result = Waits.observing(job: pending) { _ in
                     finish(.success(()))
                 } during: {
                     Result {
                         try MemoryAccount.run(.preparation, isStopped: { true }) {
-                            try SceneResolver(request: request, owners: shell.parts.scenes.ownDisk)
-                                .checkWords()
+                            try SceneResolver(
+                                request: request, providers: shell.dependencies.scenes.localProviders
+                            )
+                            .checkIdentifiers()
                         }
                     }
                 }
@@ -67,34 +77,40 @@ extension ClusterNode: JobService {
 
     /// Makes sure that a request reads only files that nodes share with each other.
     ///
-    /// - Throws: `UnsharedScene`; `SceneError` for an address that is none.
+    /// - Throws: `UnsharedScene`; `SceneError` for an invalid path or URL.
     private func checkShared(_ request: MosaicRequest) async throws {
-        let files = try SceneOwners.paths(of: request).map(\.file)
+        let files = try SceneProviders.paths(of: request).map(\.file)
         guard !files.isEmpty else { return }
-        try await questions.blocking { [shell] in
-            for file in files { try shell.parts.scenes.checkShared(file) }
+        try await peerQueries.blocking { [shell] in
+            for file in files { try shell.dependencies.scenes.checkShared(file) }
         }
     }
 
-    /// - Returns: on how many disks the job's record is.
-    /// - Throws: `JobRefusal`, also when the disk is full: another node may have room.
-    private func handIn(_ request: MosaicRequest, as job: JobID, called title: String, _ client: String?)
+    /// - Returns: the number of replicas of the job's record.
+    /// - Throws: `JobRefusal`, also when the disk is full: another node may have free space.
+    private func register(_ request: MosaicRequest, as job: JobID, called title: String, _ client: String?)
         async throws -> Int
     {
-        let time = JobHistories.now
-        let (content, owner) = (try request.jobContent(), Asker.token?.name ?? "")
-        // A known job has its content, and another request under its id gets no job.
-        let isKnown = await look { node in node.jobs?.book[job] != nil }
+        let (time, start) = (JobHistories.now, ContinuousClock.now)
+        let (content, owner) = (try request.jobContent(), CurrentClient.token?.name ?? "")
+        // A known job's request is already stored, and a different request with its id is refused.
+        let isKnown = await readState { node in node.jobs?.jobTable[job] != nil }
         let digest = try isKnown ? Digest(of: content) : await shell.keep(content, of: job)
         let result = await waiters.copies(
             of: Waiters.Submission(job: job, request: digest), within: .seconds(30)
         ) {
             post(.submit(job, title: title, request: digest, owner: owner))
         }
+        if case .failure(.unconfirmed) = result,
+            let failure = shell.dependencies.journal.failure(since: start)
+        {
+            // A client would repeat an unconfirmed submission for ever, and never learn of the disk.
+            throw JobRefusal.other("\(failure). Job \(job) may still start once this node can write again")
+        }
         let copies = try result.get()
         if !isKnown {
-            answers.histories.asked(.start, job, run: 1, by: client, at: time)
-            logger.info("job \(job) submitted\(Asker.signature)")
+            queryHandler.histories.recordRequest(.start, job, run: 1, by: client, at: time)
+            logger.info("job \(job) submitted\(CurrentClient.logSuffix)")
         }
         return copies
     }
@@ -102,46 +118,51 @@ extension ClusterNode: JobService {
     /// Every job that the cluster knows, by id.
     public func jobs() async -> [JobView] { await jobs(matching: JobQuery()).jobs }
 
-    /// Some of them, by id, and how many there are without the query's limit. Sheets belong to their mosaic.
+    /// Returns the matching jobs by id, and their count before the limit. Sheets are not listed separately.
     public func jobs(matching query: JobQuery) async -> (jobs: [JobView], matched: Int) {
-        // A long book is searched beside the protocol's thread.
-        guard let (book, view) = await look({ $0.jobs.map { ($0.book, $0.view) } }) else { return ([], 0) }
-        let found = query.select(from: book, now: MonotonicClock().now, clock: Date().timeIntervalSince1970)
+        // The job table may be large, so it is searched outside the protocol's thread.
+        guard let (jobTable, view) = await readState({ $0.jobs.map { ($0.jobTable, $0.view) } }) else {
+            return ([], 0)
+        }
+        let found = query.select(
+            from: jobTable, now: MonotonicClock().now, clock: Date().timeIntervalSince1970)
         return (found.jobs.map { JobView($0.seen(in: view)) }, found.matched)
     }
 
     /// The headers of all jobs and sheets that have outputs.
     func headersWithOutputs() async -> [JobHeader] {
-        guard let (book, view) = await look({ $0.jobs.map { ($0.book, $0.view) } }) else { return [] }
-        return book.headers.filter { $0.files?.outputs != nil }.map { $0.seen(in: view) }
+        guard let (jobTable, view) = await readState({ $0.jobs.map { ($0.jobTable, $0.view) } }) else {
+            return []
+        }
+        return jobTable.headers.filter { $0.files?.outputs != nil }.map { $0.seen(in: view) }
     }
 
-    /// One job; nil when this node has not heard of it, or it was deleted.
+    /// One job, or nil if this node has not heard of it, or it was deleted.
     public func job(_ id: JobID) async -> JobView? {
-        await known(id).flatMap { $0.header.isDeleted ? nil : $0 }
+        await jobIncludingDeleted(id).flatMap { $0.header.isDeleted ? nil : $0 }
     }
 
-    private func known(_ id: JobID) async -> JobView? {
-        await look { node in
-            node.jobs.flatMap { jobs in jobs.book[id].map { JobView($0.seen(in: jobs.view)) } }
+    private func jobIncludingDeleted(_ id: JobID) async -> JobView? {
+        await readState { node in
+            node.jobs.flatMap { jobs in jobs.jobTable[id].map { JobView($0.seen(in: jobs.view)) } }
         }
     }
 
-    /// The job as soon as it has ended; a deleted one counts as cancelled.
+    /// Waits until a job ends, and returns it. A deleted job counts as cancelled.
     public func end(of id: JobID) async throws -> JobView {
-        // Listening comes first: an end that is not seen now is heard.
-        var ends = jobChanges.news { $0.id == id && !$0.isLive }.makeAsyncIterator()
+        // Subscribe before checking, so that the end cannot be missed.
+        var ends = jobChanges.subscribe { $0.id == id && !$0.isLive }.makeAsyncIterator()
         while true {
-            if let job = await known(id), job.state != .running { return job }
+            if let job = await jobIncludingDeleted(id), job.state != .running { return job }
             guard await ends.next() != nil else { throw CancellationError() }
         }
     }
 
-    /// The job as soon as it runs: now, or when somebody submits or resumes it.
+    /// Waits until a job is running, which may require someone to submit or resume it.
     ///
     /// - Throws: `CancellationError`.
     public func start(of id: JobID) async throws -> JobView {
-        var starts = jobChanges.news { $0.id == id && $0.isLive }.makeAsyncIterator()
+        var starts = jobChanges.subscribe { $0.id == id && $0.isLive }.makeAsyncIterator()
         while true {
             if let job = await job(id), job.state == .running { return job }
             guard await starts.next() != nil else { throw CancellationError() }
@@ -150,68 +171,69 @@ extension ClusterNode: JobService {
 
     /// Cancels or resumes the run of a job that this node knows.
     ///
-    /// - Returns: the answer of the coordinator; nil when none came within 35 s.
+    /// - Returns: the answer of the coordinator, or nil if none came within 35 s.
     public func request(_ kind: UserRequest, _ job: JobView) async -> UserAnswer? {
         let (run, time) = (job.header.state.run, JobHistories.now)
         let answer = await waiters.answer(within: .seconds(35)) {
             post(.request(kind, job.id, run, number: $0))
         }
         if answer == .accepted {
-            let wish: JobHistory.Request.Wish = kind == .cancel ? .cancel : .resume
-            let asked = kind == .cancel ? run.number : run.number + 1
-            answers.histories.asked(wish, job.id, run: asked, by: Asker.client, at: time)
-            logger.info("job \(job.id) \(kind == .cancel ? "cancelled" : "resumed")\(Asker.signature)")
+            let action: JobHistory.Request.RequestedAction = kind == .cancel ? .cancel : .resume
+            let affectedRun = kind == .cancel ? run.number : run.number + 1
+            queryHandler.histories.recordRequest(
+                action, job.id, run: affectedRun, by: CurrentClient.client, at: time)
+            logger.info(
+                "job \(job.id) \(kind == .cancel ? "cancelled" : "resumed")\(CurrentClient.logSuffix)")
         }
         return answer
     }
 
-    /// Deletes a job with all that it left, in the whole cluster. Nodes that are away follow when they are
-    /// back.
+    /// Deletes a job and all its data in the whole cluster. Offline nodes delete theirs when they return.
     ///
-    /// - Parameter forced: also while it runs; that cancels it.
+    /// - Parameter forced: whether to cancel and delete a running job.
     /// - Throws: `RuntimeError` when it runs, or the node does not answer.
     public func delete(_ job: JobView, forced: Bool) async throws -> DeletionReport {
         let size = await facts.sizes(of: [job])[job.id]
-        let copy = await copies.standing(of: job)
+        let copy = await copies.status(of: job)
         let sheets = await sheets.jobs(of: [job.id])[job.id] ?? []
         let answer = await waiters.answer(within: .seconds(10)) { number in
             post(.delete(job.id, forced: forced, number: number))
         }
         switch answer {
-        case .accepted?: logger.notice("job \(job.id) deleted\(Asker.signature)")
+        case .accepted?: logger.notice("job \(job.id) deleted\(CurrentClient.logSuffix)")
         case .refused(let reason)?: throw RuntimeError(reason)
         case .superseded?, nil: throw RuntimeError("node \(id) is busy; delete job \(job.id) again")
         }
-        for gone in sheets + [job] { await shell.deletionsEnd(of: gone.id) }
+        for gone in sheets + [job] { await shell.waitForDeletions(of: gone.id) }
         return DeletionReport(
             jobID: "\(job.id)", title: job.title, size: size,
             copy: copy?.state == .waiting ? nil : copy?.report)
     }
 
-    /// What happened to a job after an event.
+    /// Returns the events of a job that follow the event `id`.
     public func events(of job: JobView, after id: LiveEventID) async throws -> LiveEvents? {
         try await monitor.events(of: job, after: id)
     }
 
-    /// The outputs of a finished job, wherever they are.
+    /// Lists the outputs of a finished job, whichever nodes store them.
     public func outputs(of job: JobView) async throws -> [JobOutput] { try await files.all(of: job) }
 
-    /// A small output of a finished job, from here or from a holder.
+    /// A small output of a finished job, from here or from a replica node.
     public func smallOutput(_ name: String, of job: JobView) async throws -> [UInt8]? {
         try await files.small(name, of: job)
     }
 
-    /// The members as this node sees them, itself left out.
+    /// Returns all members that this node knows, except itself.
     public func members() async -> [Member] { await loop.members() }
 }
 
 extension SubmitError {
-    /// What a submission failed of.
+    /// Classifies the error of a submission.
     fileprivate init(_ error: any Error) {
         self =
             switch error {
             case is RequestError, is SceneError: .wrong("\(error)")
-            case let scene as UnsharedScene where !scene.mayCome: .wrong("\(error)")
+            case let scene as UnsharedScene where !scene.mayBecomeAvailable: .wrong("\(error)")
             case JobRefusal.idTaken, JobRefusal.deleted: .idTaken("\(error)")
             case JobRefusal.unconfirmed: .unconfirmed("\(error)")
             default: .notNow("\(error)")

@@ -2,22 +2,22 @@ public import API
 import Cluster
 import Foundation
 import Logging
+public import NodeState
 import Synchronization
 import Threads
 import Wire
 
-// What the node itself offers, and whether it stays.
-
+/// Handles a node's readiness, advertised endpoints and draining, and the commands that peers forward.
 extension ClusterNode {
-    /// Whether the node has tried each seed, so that it answers for the cluster, and takes work.
+    /// Whether the node has tried to contact every seed node and is not being drained.
     public var isReady: Bool { readiness.withLock({ $0 }) && !isLeaving.withLock { $0 } }
 
-    /// Returns when this node's process is to end.
+    /// Waits until the node's process should exit, and returns the reason.
     public func departure() async -> Departure { await waiters.departure() }
 
-    /// Tells the others whether this node answers requests of the data share.
+    /// Tells other nodes whether this node answers requests of the data share.
     ///
-    /// - Parameter state: how the database looks, where it does not.
+    /// - Parameter state: the state of the share's database, if the node is not serving it.
     public func serveShare(_ isServing: Bool, _ state: ShareState? = nil) {
         endpoints.share.withLock { $0 = isServing }
         endpoints.shareState.withLock { $0 = state }
@@ -34,44 +34,44 @@ extension ClusterNode {
         set { endpoints.certificateExpiry.withLock { $0 = newValue } }
     }
 
-    /// The protocol signs what this node is now.
+    /// Records and logs the start or the cancellation of a drain.
     func noteDrain(_ isDraining: Bool) {
         guard isLeaving.withLock({ exchange(&$0, with: isDraining) }) != isDraining else { return }
         logger.notice(
             isDraining
-                ? "draining: accepting no new work, moving duties and results to other nodes"
-                : "the drain was called off; taking work again")
+                ? "draining: accepting no new work, moving jobs and results to other nodes"
+                : "the drain was cancelled; accepting work again")
     }
 
-    /// Does what a user of another node wants of this one. May block: never on an event loop.
+    /// Executes a user's command that a peer has forwarded. It may block, so keep it off event loops.
     ///
     /// - Returns: the answer, JSON or an encoded set of tasks.
-    /// - Throws: a sentence for the user.
-    func obey(_ instruction: PeerInstruction, from peer: NodeID) throws -> [UInt8] {
+    /// - Throws: an error for the user.
+    func execute(_ instruction: PeerInstruction, from peer: NodeID) throws -> [UInt8] {
         switch instruction {
         case .drain(let order):
             if order != .cancel { logger.notice("node \(peer) forwarded a request to remove this node") }
-            try Self.wait { try await self.drains.obey(order) }
+            try Self.wait { try await self.drains.execute(order) }
             return Array("{}".utf8)
         case .check(let job): return Array(try JSONEncoder().encode(scrubber.status(of: job)))
-        case .made(let job): return madeLog.tasks(of: job).encoded
+        case .made(let job): return computedTasks.tasks(of: job).encoded
         case .render(let job, let plan, let task):
             return Array(try JSONEncoder().encode(recomputations.status(job, plan, task, from: peer)))
         }
     }
 
-    /// The most bytes that are free on a node's disk; others are asked only if this one has too few. Blocks.
-    func maxRoom(enough: Int) -> Int {
-        let own = freeBytes
-        guard own < enough else { return own }
-        return max(own, (try? Self.wait { await self.cluster.maxRoom() }) ?? 0)
+    /// Returns the largest free space of any node. It blocks to ask peers only if this node has too little.
+    func maxFreeBytes(enough: Int) -> Int {
+        let localBytes = freeBytes
+        guard localBytes < enough else { return localBytes }
+        return max(localBytes, (try? Self.wait { await self.cluster.maxFreeBytes() }) ?? 0)
     }
 
-    /// Waits for asynchronous work on a thread that may wait.
+    /// Blocks the calling thread until asynchronous work has finished.
     static func wait<T: Sendable>(_ body: @escaping @Sendable () async throws -> T) throws -> T {
-        let result = Awaited<T>()
+        let result = BlockingFuture<T>()
         Task {
-            do { result.give(.success(try await body())) } catch { result.give(.failure(error)) }
+            do { result.resolve(.success(try await body())) } catch { result.resolve(.failure(error)) }
         }
         return try result.wait()
     }

@@ -1,12 +1,12 @@
-// The parts of a node that others ask, each a type in `Parts`.
-
+/// Exposes the node's operations to the web server and the commands, grouped into one type per topic.
 extension ClusterNode {
-    /// Asks this node and others.
-    public var questions: PeerQuestions {
-        PeerQuestions(id: id, peers: shell.parts.peers, answers: answers, threads: asking)
+    /// Sends queries to this node and its peers.
+    public var peerQueries: PeerQuestions {
+        PeerQuestions(
+            id: id, peers: shell.dependencies.peers, queryHandler: queryHandler, threads: queryThreads)
     }
 
-    /// The cluster's keys.
+    /// Lists and changes the cluster's keys and tokens.
     public var keys: ClusterKeys {
         ClusterKeys(
             loop: loop, waiters: waiters, requests: keyRequests, confirmations: confirmations, logger: logger)
@@ -16,38 +16,43 @@ extension ClusterNode {
     public var confirmations: ChangeConfirmations { ChangeConfirmations(loop: loop, shell: shell) }
 
     /// The copies of outputs in object storage.
-    public var copies: StorageCopies { StorageCopies(id: id, own: answers.copies, questions: questions) }
+    public var copies: StorageCopies {
+        StorageCopies(id: id, uploader: queryHandler.copies, peerQueries: peerQueries)
+    }
 
     /// Renders tasks again, and compares them.
     public var verifier: TaskVerifier { TaskVerifier(node: self) }
 
-    /// Checks and repairs the copies of outputs.
-    public var checker: CopyChecker { CopyChecker(node: self) }
+    /// Checks and repairs the replicas of outputs.
+    public var checker: ReplicaChecker { ReplicaChecker(node: self) }
 
-    /// Scenes and estimates before a job.
+    /// Lists scenes and estimates a job before it is submitted.
     public var previews: JobPreviews { JobPreviews(node: self) }
 
-    /// Tiles, values and series of mosaics.
+    /// Reads map tiles, pixel values and time series from mosaics.
     public var pixels: PixelQueries { PixelQueries(node: self) }
 
-    /// The members.
+    /// Lists the members of the cluster.
     public var cluster: ClusterMembers {
-        ClusterMembers(loop: loop, wires: wires, answers: answers, questions: questions)
+        ClusterMembers(
+            loop: loop, links: links, queryHandler: queryHandler, peerQueries: peerQueries, log: nodeLog)
     }
 
-    /// Has nodes leave.
+    /// Drains nodes and removes them from the cluster.
     public var drains: NodeDrains {
         NodeDrains(id: id, loop: loop, orders: orders, confirmations: confirmations)
     }
 
-    /// The figures for metrics.
+    /// Collects the node's metrics.
     public var meter: NodeMeter { NodeMeter(node: self) }
 
     /// Progress and history of jobs.
-    public var monitor: JobMonitor { JobMonitor(id: id, loop: loop, answers: answers, questions: questions) }
+    public var monitor: JobMonitor {
+        JobMonitor(id: id, loop: loop, queryHandler: queryHandler, peerQueries: peerQueries)
+    }
 
-    /// Grids and fields of jobs.
-    public var plans: JobPlans { JobPlans(id: id, shell: shell, cache: grids, questions: questions) }
+    /// Reads the task grids and field polygons of jobs from their plans.
+    public var plans: JobPlans { JobPlans(id: id, shell: shell, cache: grids, peerQueries: peerQueries) }
 
     /// The sheets of mosaics.
     public var sheets: JobSheets { JobSheets(id: id, loop: loop, plans: plans) }
@@ -55,14 +60,14 @@ extension ClusterNode {
     /// The files of finished jobs.
     public var files: JobOutputs {
         JobOutputs(
-            id: id, loop: loop, shell: shell, outputs: outputs, scrubber: scrubber, questions: questions)
+            id: id, loop: loop, shell: shell, outputs: outputs, scrubber: scrubber, peerQueries: peerQueries)
     }
 
     /// Times and sizes of jobs.
     public var facts: JobFacts {
         JobFacts(
-            loop: loop, shell: shell, beginnings: beginnings, monitor: monitor, sheets: sheets,
-            questions: questions)
+            loop: loop, shell: shell, startTimes: startTimes, monitor: monitor, sheets: sheets,
+            peerQueries: peerQueries)
     }
 
     var orders: PeerOrders { PeerOrders(bulk: bulk, operations: operations) }

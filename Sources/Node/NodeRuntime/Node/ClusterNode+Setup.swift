@@ -1,30 +1,35 @@
 import API
+import Basics
 import Blobs
 import Cluster
 import Engine
+import Files
 import Foundation
+import Functions
 import Journals
 import Logging
-import Mosaic
-import Raster
+import NodeDisk
+import NodeScenes
+import NodeState
+import Platform
 import Synchronization
 import Threads
+import Transfers
 import Transport
 import Wire
 
-// The parts of a node that take more than a line to make.
-
+/// Validates a node's settings, and builds the node's larger components from them.
 extension ClusterNode.Setup {
-    /// - Throws: `RuntimeError` for a key or an address of an impossible size.
+    /// - Throws: `RuntimeError` if the cluster key or an address has an invalid length.
     func check() throws {
         guard SealingKeys.secretSizes.contains(secret.count) else {
             throw RuntimeError(
                 "the cluster key has \(secret.count) bytes; create one with arbutus key new")
         }
         guard name.utf8.count <= WireRecord.nameByteLimit else {
-            throw RuntimeError("a node's name has at most \(WireRecord.nameByteLimit) bytes: \(name)")
+            throw RuntimeError("a node's name may have at most \(WireRecord.nameByteLimit) bytes: \(name)")
         }
-        if let point = MountTable.now().missing(above: NamedFolder(data).path) {
+        if let point = MountTable.now().missing(above: ExternalFolder(data).path) {
             throw RuntimeError(
                 "cannot use the data folder \(data): \(point) is not mounted, though /etc/fstab lists it; "
                     + "run: mount \(point)")
@@ -38,12 +43,12 @@ extension ClusterNode.Setup {
     }
 
     /// The folder of mosaics, where the operator named one outside the data folder.
-    var namedOutputs: NamedFolder? {
-        let (named, own) = (NamedFolder(outputs), NamedFolder(data))
-        return named.path.hasPrefix(own.path + "/") ? nil : named
+    var namedOutputs: ExternalFolder? {
+        let (named, dataFolder) = (ExternalFolder(outputs), ExternalFolder(data))
+        return named.path.hasPrefix(dataFolder.path + "/") ? nil : named
     }
 
-    /// The folders that other nodes may read; the log names those that nobody can read.
+    /// Returns the scene folders that other nodes may read, and logs the unreadable ones.
     func roots() -> SceneRoots {
         let roots = SceneRoots(sceneRoots)
         for root in sceneRoots {
@@ -54,40 +59,45 @@ extension ClusterNode.Setup {
         return roots
     }
 
-    /// The scenes on the nodes' disks, and the catalogues by whichever living node has the credentials.
+    /// Creates the scene lists of the nodes' disks, and the catalogue access through nodes with credentials.
     ///
-    /// - Throws: a sentence when what is read of the scenes cannot be kept in the data folder.
+    /// - Throws: an error if the scene index cannot be stored in the data folder.
     func sceneServices(
-        own: NodeID, _ peers: any PeerFiles, _ loop: NodeLoop
+        localID: NodeID, _ peers: any PeerFiles, _ loop: NodeLoop
     ) throws -> (ClusterScenes, ClusterServices) {
-        let walk = try SceneWalk(
-            roots: sceneRoots, data: data, passingOver: [data, outputs])
-        let disk = DiskScenes(walk, name: name.isEmpty ? nil : name, logger: logger)
-        let scenes = ClusterScenes(own: own, disk: disk, peers: peers, members: loop.liveMembers)
+        let scanner = try SceneScanner(roots: sceneRoots, data: data, passingOver: [data, outputs])
+        let disk = DiskScenes(scanner, name: name.isEmpty ? nil : name, logger: logger)
+        let scenes = ClusterScenes(localID: localID, disk: disk, peers: peers, members: loop.liveMembers)
         let services = ClusterServices(
-            own: own, peers: peers, members: loop.liveMembers, search: scenes.searching(search),
+            localID: localID, peers: peers, members: loop.liveMembers, search: scenes.searching(search),
             signer: signer,
             catalogues: DiskCatalogue(disk: disk, services: catalogues))
         return (scenes, services)
     }
 
-    /// What the node offers to jobs when it starts.
+    func functions(localID: NodeID, _ peers: any PeerFiles, _ loop: NodeLoop) -> NodeFunctions {
+        NodeFunctions(
+            python.map { PythonPool($0, slots: limits.threads) }, localID: localID, peers: peers, loop: loop,
+            echo: functionOutput)
+    }
+
+    /// Returns the resources and capabilities that the node advertises at startup.
     func engine(_ fingerprint: String, _ roots: SceneRoots) -> EngineState {
         var engine = EngineState(
             fingerprint: Digest(of: Array(fingerprint.utf8)), slots: limits.threads,
             memory: MemoryNeed.forWorkers(within: limits))
-        engine.isGuest = isGuest
-        // The processes of `run` that work together write one output folder.
-        engine.supportsPartitions = owner == nil
-        if owner == nil { engine.freeBytes = RoomWatch.freeBytes(in: [data, outputs]) }
+        (engine.isGuest, engine.python) = (isGuest, python?.environment?.fingerprint)
+        // Cooperating `arbutus run` processes write one output folder, so they use no partitions.
+        engine.supportsPartitions = delegate == nil
+        if delegate == nil { engine.freeBytes = DiskSpaceMonitor.freeBytes(in: [data, outputs]) }
         if roots.roots.count <= EngineState.maxSceneRoots {
-            engine.sceneRoots = roots.roots.map(SceneAbsentees.hash)
+            engine.sceneRoots = roots.roots.map(OfflineProviders.hash)
         }
         return engine
     }
 
-    /// Watches the node's disks, and tells the protocol of their room.
-    func room(_ store: BlobStore, _ engine: EngineState, _ loop: NodeLoop) -> RoomWatch {
+    /// Creates the monitor that reports the node's free disk space to the protocol.
+    func room(_ store: BlobStore, _ engine: EngineState, _ loop: NodeLoop) -> DiskSpaceMonitor {
         let offered = Monitor(engine)
         let offer = { @Sendable (change: (inout EngineState) -> Void) in
             offered.withLock {
@@ -95,57 +105,66 @@ extension ClusterNode.Setup {
                 loop.post(.job(.engineChanged($0)))
             }
         }
-        let watch = RoomWatch(
+        let monitor = DiskSpaceMonitor(
             store: store, logger: logger,
             isEnough: { [data, outputs] in
-                RoomWatch.isEnough(data) && RoomWatch.isEnough(outputs) && OutputStore.isThere(outputs)
+                DiskSpaceMonitor.isEnough(data) && DiskSpaceMonitor.isEnough(outputs)
+                    && OutputStore.isThere(outputs)
             },
-            tell: { hasRoom in offer { $0.hasRoom = hasRoom } })
-        if owner == nil {
-            watch.followFreeBytes(in: [data, outputs], from: engine.freeBytes) { bytes in
+            report: { hasRoom in offer { $0.hasRoom = hasRoom } })
+        if delegate == nil {
+            monitor.followFreeBytes(in: [data, outputs], from: engine.freeBytes) { bytes in
                 offer { $0.freeBytes = bytes }
             }
         }
-        return watch
+        return monitor
     }
 
-    /// What answers questions about the node and its jobs.
-    func answers(
-        own: NodeID, _ shell: JobShell, _ scenes: ClusterScenes, _ endpoints: NodeEndpoints, _ loop: NodeLoop,
-        _ tally: NodeTally
-    ) throws -> NodeAnswers {
-        let part = try self.part?(
+    /// Creates the handler for queries about the node and its jobs.
+    func makeQueryHandler(
+        localID: NodeID, _ shell: JobShell, _ scenes: ClusterScenes, _ endpoints: NodeEndpoints,
+        _ loop: NodeLoop,
+        _ tally: NodeCounters
+    ) throws -> NodeQueryHandler {
+        let nodeExtension = try self.makeExtension?(
             ExtensionContext(
-                own: own, folder: data, peers: shell.parts.peers, members: loop.liveMembers, logger: logger))
+                localID: localID, folder: data, peers: shell.dependencies.peers, members: loop.liveMembers,
+                logger: logger))
         let (name, limits) = (self.name, self.limits)
-        let histories = JobHistories(shell.parts, contents: shell.contents, name: name)
+        let histories = JobHistories(shell.dependencies, contents: shell.contents, name: name)
         shell.histories.withLock { $0 = histories }
         let live = LiveJobs(contents: shell.contents, histories: histories) { loop.ask($0) }
-        let pictures = MosaicPictures(
-            contents: shell.contents, store: shell.parts.store, outputs: shell.parts.outputs,
-            scenes: shell.parts.scenes,
-            remote: RemotePixels(own: own, peers: shell.parts.peers) { job in
-                loop.lookNow { $0.jobs?.coordinators[job]?.holders } ?? nil
+        let images = MosaicImages(
+            contents: shell.contents, store: shell.dependencies.store, outputs: shell.dependencies.outputs,
+            scenes: shell.dependencies.scenes,
+            remote: RemotePixels(localID: localID, peers: shell.dependencies.peers) { job in
+                loop.readStateBlocking { $0.jobs?.coordinators[job]?.blobLocations } ?? nil
             }
-        ) { job in loop.lookNow { $0.jobs?.book[job] } ?? nil }
+        ) { job in loop.readStateBlocking { $0.jobs?.jobTable[job] } ?? nil }
+        shell.dependencies.functions?.pixels.withLock {
+            $0 = { [weak images] in try images?.pixels(of: $0, output: $1, in: $2, level: $3) }
+        }
         let begin = MonotonicClock().now
         let log = ActivityLog()
         log.follow(tally)
-        let survey = DiskSurvey(data: data, outputs: shell.parts.outputs, store: shell.parts.store)
+        let survey = DiskSurvey(
+            data: data, outputs: shell.dependencies.outputs, store: shell.dependencies.store)
         endpoints.web.withLock { $0.advertised = webAdvertise }
-        let services = shell.parts.scenes.services
-        let copies = store.map { StoreCopies($0, shell.parts, name: name) }
+        let services = shell.dependencies.scenes.services
+        let copies = store.map { OutputUploader($0, shell.dependencies, name: name) }
         let status = { @Sendable (change: StateChange) in change.status(loop, shell) }
-        return NodeAnswers(
-            live: live, histories: histories, pictures: pictures, services: services, scenes: scenes,
-            planning: shell.planningService,
-            copies: copies, part: part, status: status
+        return NodeQueryHandler(
+            live: live, histories: histories, images: images, services: services, scenes: scenes,
+            planning: shell.planningService, functions: shell.dependencies.functions,
+            copies: copies, nodeExtension: nodeExtension, status: status
         ) {
-            let room = survey.room
-            guard let work = loop.lookNow({ node in WorkNow(node, room) }) else { return nil }
+            let diskUsage = survey.diskUsage
+            guard let work = loop.readStateBlocking({ node in WorkSnapshot(node, diskUsage) }) else {
+                return nil
+            }
             let web = endpoints.web.withLock { $0 }
             return NodeFacts(
-                node: "\(own)", name: name.isEmpty ? nil : name, version: ArbutusVersion.string,
+                node: "\(localID)", name: name.isEmpty ? nil : name, version: ArbutusVersion.string,
                 load: NodeFacts.machineLoad,
                 cores: MachineSize.cores, memory: ResidentMemory.bytes(),
                 memoryLimit: limits.memory, slots: limits.threads, running: work.running,
@@ -153,8 +172,8 @@ extension ClusterNode.Setup {
                 uptime: (MonotonicClock().now - begin).seconds.rounded(),
                 web: web.isEncrypted ? nil : web.address, pages: web.isEncrypted ? web.url : web.advertised,
                 share: endpoints.share.withLock { $0 },
-                shareState: endpoints.shareState.withLock { $0 }, room: work.room,
-                drain: work.duties?.sentence(on: own), activity: log.activity,
+                shareState: endpoints.shareState.withLock { $0 }, room: work.diskUsage,
+                drain: work.duties?.sentence(on: localID), activity: log.activity,
                 hungReads: NodeFacts.hungSources,
                 certificateExpiry: endpoints.certificateExpiry.withLock { $0 },
                 steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
@@ -166,7 +185,7 @@ extension ClusterNode.Setup {
     }
 }
 
-/// What a node has on its disk, opened.
+/// The opened persistent state of a node: its key, journal, blob store and outputs.
 final class NodeStorage: Sendable {
     let folder: DataFolder
     let identity: NodeIdentity
@@ -174,16 +193,15 @@ final class NodeStorage: Sendable {
     let journal: NodeJournal
     let store: BlobStore
     let outputs: OutputStore
-    /// What each job had in the folder of mosaics; the start takes it away.
+    /// The outputs found on disk for each job. Starting the node consumes this value.
     let owned = Mutex<[JobID: Set<ContentHash>]>([:])
-    /// What names the node's engine.
     let fingerprint: String
-    /// The key file's key.
+    /// A table with the cluster key from the key file.
     let keys: KeyTable
-    /// What the disk knew of earlier starts.
+    /// The membership state that was saved before this start.
     let persisted: Persisted
 
-    /// - Throws: a sentence: the folder is in use or cannot be written, or the key file is damaged.
+    /// - Throws: an error if the folder is in use or cannot be written, or the key file is damaged.
     init(_ setup: ClusterNode.Setup) throws {
         let logger = setup.logger
         folder = try DataFolder(setup.data, isTemporary: setup.isTemporary) { logger.notice("\($0)") }
@@ -196,16 +214,16 @@ final class NodeStorage: Sendable {
         if folder.wasOpen, let file = opened.exposed.first, try opened.value("keys") != nil {
             logger.warning(
                 """
-                other users of this machine could read the cluster key in \(file); this node has closed the \
-                file. If you do not trust them, change the key; see arbutus key
+                other users of this machine could read the cluster key in \(file); this node has restricted \
+                the file's permissions. If you do not trust them, change the key; see arbutus key
                 """)
         }
         journal = NodeJournal(journal: opened, logger: logger)
         store = try BlobStore(folder: setup.blobs ?? folder.path("store"), limit: setup.storeLimit)
-        Downloads.keep(in: store.folder)
+        Downloads.cache(in: store.folder)
         outputs = try Self.outputs(setup, node: identity.id, opened)
-        let found = try FoundOutputs(
-            outputs: outputs, journal: opened, own: identity.id, logger: logger, content: setup.found
+        let found = try OrphanedOutputs(
+            outputs: outputs, journal: opened, localID: identity.id, logger: logger, content: setup.found
         ).restore()
         fingerprint = try setup.fingerprint()
         keys = KeyTable(first: SealingKeys.name(of: setup.secret), secret: setup.secret)
@@ -213,17 +231,17 @@ final class NodeStorage: Sendable {
         owned.withLock { $0 = found }
     }
 
-    /// Opens the folder of mosaics, unless it lies on a share that is not there.
+    /// Opens the output folder. Throws if it is on a network share that is not mounted.
     private static func outputs(
         _ setup: ClusterNode.Setup, node: NodeID, _ journal: Journal
     ) throws -> OutputStore {
         let open = { try OutputStore(folder: setup.outputs, node: "\(node)") }
         guard let named = setup.namedOutputs else { return try open() }
         let isKnown = try journal.value("outputs").map { String(decoding: $0, as: UTF8.self) } == named.path
-        if let absence = named.absence(mark: isKnown ? "manifests" : nil) {
+        if let absence = named.unavailableReason(mark: isKnown ? "manifests" : nil) {
             throw RuntimeError("cannot use outputs.store: \(absence)")
         }
-        if access("\(named.path)/manifests", F_OK) != 0 { setup.logger.notice("\(named.newness)") }
+        if access("\(named.path)/manifests", F_OK) != 0 { setup.logger.notice("\(named.emptyNotice)") }
         let outputs = try open()
         if !isKnown { try journal.setValue("outputs", Array(named.path.utf8)) }
         return outputs
@@ -235,97 +253,54 @@ extension ClusterNode {
     ///
     /// - Parameter isOldNode: the node's key is not new.
     static func journal(_ path: String, isOldNode: Bool, _ logger: Logger) throws -> Journal {
-        // A first start that failed, as with a port in use, leaves a journal in which nothing was ever known.
+        // The file's existence is tested, because a failed first start (a port in use) leaves it empty.
         let isGone = isOldNode && !FileManager.default.fileExists(atPath: path)
         let journal = try Journal(path: path)
         if let recovery = journal.recovery { logger.warning("\(recovery)") }
         if isGone {
             logger.warning(
                 """
-                the journal of this node is missing: what only this node knew is lost, and other nodes will \
-                send it the rest
+                the journal of this node is missing: any state that only this node had is lost, and other \
+                nodes will send it the rest
                 """)
         }
         return journal
     }
 }
 
-/// Where else a node can be reached: what it tells others of its web API and its data share.
+/// The state of a node's HTTP API and data share, which the node reports to its peers.
 final class NodeEndpoints: Sendable {
-    /// Where the web API is.
     let web = Mutex(WebEndpoint())
     /// When its TLS certificate expires, in seconds since 1970.
     let certificateExpiry = Mutex<Int?>(nil)
-    /// Whether it answers requests of the data share; nil: it has none.
+    /// Whether the node serves the data share, or nil if none is configured.
     let share = Mutex<Bool?>(nil)
     let shareState = Mutex<ShareState?>(nil)
 }
 
-extension NodeLoop {
-    /// Looks at the node between two of its steps.
-    func look<T: Sendable>(_ question: @escaping @Sendable (Node) -> T) async -> T {
-        await withCheckedContinuation { continuation in ask { continuation.resume(returning: question($0)) } }
-    }
-
-    /// Members that are alive; none when the protocol's thread does not answer, as at the end.
-    func liveMembers() -> [NodeID] {
-        lookNow(within: .seconds(5)) { node in
-            node.membership.table.rows.filter { $0.standing == .alive }.map(\.id)
-        } ?? []
-    }
-
-    /// Release 0.5.0 asks a job's holders for all of its files. Returns the function that gets it those of
-    /// partitions.
-    func relay(through peers: any PeerFiles) -> @Sendable (Range<Int>, Digest, NodeID) -> [UInt8]? {
-        { [self] range, file, asker in
-            guard let view = lookNow({ $0.jobs?.view }) ?? nil, view[asker]?.supportsPartitions == false
-            else { return nil }
-            let others = view.others.map(\.id)
-            // The asker is told that the file is absent, and tries the other holder.
-            return others.isEmpty ? nil : try? peers.bytes(range, of: .output(file), from: others)
-        }
-    }
-
-    /// Members that are away and may come back; nil when the node does not tell in time.
-    func missingMembers() -> SceneAbsentees? { lookNow { SceneAbsentees($0) } }
-
-    /// Looks at the node between two of its steps; blocks for a while. Nil when it does not
-    /// answer.
-    func lookNow<T: Sendable>(
-        within span: Duration = .seconds(1), _ question: @escaping @Sendable (Node) -> T
-    ) -> T? {
-        let answer = Awaited<T>()
-        ask { answer.give(.success(question($0))) }
-        guard let value = try? answer.wait(atMost: span) else {
-            return nil
-        }
-        return value
-    }
-}
-
-/// A node's work at a moment.
-private struct WorkNow: Sendable {
+/// A snapshot of a node's current work.
+private struct WorkSnapshot: Sendable {
     var running = 0
     var queued = 0
     var coordinates = 0
-    /// With the titles of its jobs; what was deleted since the disks were surveyed is not named.
-    var room: NodeRoom?
-    /// What it has to hand on; nil unless it is being drained.
+    /// The disk usage with job titles, without the jobs that were deleted since the last scan.
+    var diskUsage: NodeDiskUsage?
+    /// The work and data still to hand over, or nil unless the node is being drained.
     var duties: Duties?
 
-    init(_ node: Node, _ room: NodeRoom?) {
-        self.room = room
+    init(_ node: Node, _ diskUsage: NodeDiskUsage?) {
+        self.diskUsage = diskUsage
         guard let jobs = node.jobs else { return }
         if node.isDraining { duties = jobs.duties(now: MonotonicClock().now) }
         var sizes: [JobID: Int] = [:]
-        for job in room?.largest ?? [] {
-            guard let id = JobID(job.job), jobs.book[id]?.isDeleted != true else { continue }
-            // Sheets count for their mosaic.
-            sizes[jobs.book[id].flatMap(jobs.book.whole)?.id ?? id, default: 0] += job.bytes
+        for job in diskUsage?.largest ?? [] {
+            guard let id = JobID(job.job), jobs.jobTable[id]?.isDeleted != true else { continue }
+            // The size of a sheet is added to that of its parent job.
+            sizes[jobs.jobTable[id].flatMap(jobs.jobTable.whole)?.id ?? id, default: 0] += job.bytes
         }
         let largest = sizes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(5)
-        self.room?.largest = largest.map { id, bytes in
-            NodeRoom.Job(job: "\(id)", title: jobs.book[id]?.title ?? "", bytes: bytes)
+        self.diskUsage?.largest = largest.map { id, bytes in
+            NodeDiskUsage.Job(job: "\(id)", title: jobs.jobTable[id]?.title ?? "", bytes: bytes)
         }
         coordinates = jobs.coordinators.values.count { $0.header.isLive }
         (running, queued) = jobs.worker.load

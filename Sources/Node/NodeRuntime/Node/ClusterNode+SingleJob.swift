@@ -1,50 +1,53 @@
+import Basics
 public import Cluster
 public import Engine
 import Foundation
-import Mosaic
+public import NodeState
+import Plans
 import Synchronization
+import Transfers
 
-// For nodes that stay for a short time: guests, and those that a command runs for one job.
+// This file supports short-lived nodes: compute-only guests, and nodes that a command embeds for one job.
 
-/// How a node stands to the job of its command.
-public struct OwnedJobState: Sendable {
-    /// The other nodes that are there.
+/// The state of the cluster and the job, as seen by a command that embeds a node for that job.
+public struct SingleJobState: Sendable {
+    /// The other nodes that are online.
     public var present: Set<NodeID> = []
-    /// These, and those that were there.
+    /// All other nodes that this node has seen, including offline ones.
     public var met: Set<NodeID> = []
-    /// The first dial of every seed has ended.
+    /// Whether the first connection attempt to every seed node has ended.
     public var hasHeardSeeds = false
-    /// Nil until the node hears of the job.
+    /// The job, or nil until the node learns of it.
     public var job: JobView?
-    /// Nil unless the node coordinates the job, and has its plan.
+    /// The progress, or nil unless this node coordinates the job and has its plan.
     public var progress: RenderProgress?
-    /// The job runs on another engine than this node's.
+    /// Whether the job requires different program or library versions from this node's.
     public var hasOtherEngine = false
-    /// The job failed before any task gave a result.
-    public var isFruitless = false
+    /// Whether the job failed before any task produced a result.
+    public var failedWithoutResults = false
 }
 
 extension ClusterNode {
-    /// Has the node dial these addresses, in the place of those that it was given before.
+    /// Connects to these seed addresses, which replace those of earlier calls.
     public func dial(_ seeds: [Address]) { post(.seedsFound(seeds)) }
 
-    /// How this node stands to a job.
-    public func state(of id: JobID) async -> OwnedJobState {
-        var (state, log) = await look { node in
-            var state = OwnedJobState()
+    /// Returns this node's view of a job and of the cluster.
+    public func state(of id: JobID) async -> SingleJobState {
+        var (state, resultLog) = await readState { node in
+            var state = SingleJobState()
             let rows = node.membership.table.rows
-            state.present = Set(rows.filter(\.standing.isPresent).map(\.id))
+            state.present = Set(rows.filter(\.status.isPresent).map(\.id))
             state.met = Set(rows.map(\.id))
             state.hasHeardSeeds = node.membership.hasHeardSeeds
-            state.job = node.jobs?.book[id].map { JobView($0) }
-            let engine = node.jobs?.book[id]?.reign.fingerprint
-            state.hasOtherEngine = engine != nil && engine != node.jobs?.view.own.fingerprint
+            state.job = node.jobs?.jobTable[id].map { JobView($0) }
+            let engine = node.jobs?.jobTable[id]?.termState.fingerprint
+            state.hasOtherEngine = engine != nil && engine != node.jobs?.view.localPeer.fingerprint
             return (state, node.jobs?.coordinators[id]?.done)
         }
-        state.isFruitless = state.job?.header.state.manifest == .partial(done: 0, outputs: nil)
-        guard let done = log, let tasks = shell.contents.plan(inMemory: done.plan)?.engine.plan.tasks else {
-            return state
-        }
+        state.failedWithoutResults = state.job?.header.state.outcome == .partial(done: 0, outputs: nil)
+        guard let done = resultLog,
+            let tasks = shell.contents.plan(inMemory: done.plan)?.renderPlan.plan.tasks
+        else { return state }
         var progress = RenderProgress()
         (progress.tasksTotal, progress.tasksDone) = (tasks.count, done.done.count)
         progress.pixelsTotal = tasks.reduce(0) { $0 + $1.window.count }
@@ -53,16 +56,17 @@ extension ClusterNode {
         return state
     }
 
-    /// Returns when the node has had nothing to do for so long.
+    /// Waits until the node has been idle for `span`.
     ///
     /// - Throws: `CancellationError`.
     public func idle(for span: Duration) async throws {
-        var (since, ended) = (ContinuousClock.now, tally.counts.tasks)
+        var (since, taskCounts) = (ContinuousClock.now, tally.counts.tasks)
         while .now - since < span {
             try await Task.sleep(for: min(span / 4, .seconds(1)))
-            let isIdle = loop.lookNow { $0.jobs?.duties(now: MonotonicClock().now).isIdle ?? true } == true
-            let now = tally.counts.tasks
-            if !isIdle || now != ended { (since, ended) = (.now, now) }
+            let isIdle =
+                loop.readStateBlocking { $0.jobs?.duties(now: MonotonicClock().now).isIdle ?? true } == true
+            let latest = tally.counts.tasks
+            if !isIdle || latest != taskCounts { (since, taskCounts) = (.now, latest) }
         }
     }
 }

@@ -1,52 +1,60 @@
+import Basics
 import Blobs
+public import Catalogues
 public import Cluster
 public import Engine
+import Files
 import Foundation
+public import Functions
 import Journals
 public import Logging
-import Raster
+import NodeDisk
+import NodeScenes
+import NodeState
+public import Platform
 public import Scenes
 import Sodium
 import Synchronization
 import Threads
+import Transfers
 import Transport
 import Wire
 
-/// A node of the cluster: the protocol's thread, the network, the disk and the workers, tied together. It
-/// decides nothing: what happened goes into the protocol, what the protocol asks for is carried out.
+/// A running cluster node, which connects the protocol's state machine to the network, the disk and the
+/// workers. It makes no decisions: it feeds events to the protocol and performs the resulting effects.
 public final class ClusterNode: Sendable {
-    /// How a node is made.
+    /// The configuration of a node.
     public struct Setup: Sendable {
-        /// What people call it: at most 64 bytes. Others learn it, and nothing is decided by it.
+        /// The display name, of at most 64 bytes. Peers learn it, but it affects no decision.
         public var name: String
-        /// Journal, key and blob store.
+        /// The folder for the journal, the node's key and the blob store.
         public var data: String
         public var listen: Address
-        /// Told to others; nil: the address that they see.
+        /// The address announced to peers, or nil to use the address that they observe.
         public var advertise: Address?
-        /// Where browsers reach this node's pages, as a URL; nil: where its web API listens.
+        /// The URL of this node's web pages, or nil to derive it from the listening address.
         public var webAdvertise: String?
         public var seeds: [Address]
         /// The cluster's secret, 16 to 64 bytes.
         public var secret: [UInt8]
         /// Whether nodes of other users of this machine are refused, root's excepted.
         public var isOwnUserOnly = false
-        /// It may vanish at any time, and leaves for good when it is shut down (Members.md, Guests).
+        /// Whether the node may vanish at any time, and leaves for good at shutdown (Members.md, Guests).
         public var isGuest = false
         /// The data folder was made for this process alone.
         public var isTemporary = false
-        /// The plan of the result that `viewing` has laid into its store.
+        /// The plan of the existing result that `ClusterNode.viewing` displays.
         var found: JobContent?
-        /// The command whose one job the node works on; nil: it takes any.
-        public var owner: (any JobOwner)?
+        /// The delegate of a node that runs a single job for a command, or nil for a regular node.
+        public var delegate: (any SingleJobDelegate)?
         public var limits: MachineLimits
         /// The folder of finished mosaics.
         public var outputs: String
-        /// Where they are copied besides; nil: nowhere.
+        /// The object storage to which mosaics are also copied, if any.
         public var store: StoreSettings?
         /// The folder of the blob store; nil: in the data folder.
         public var blobs: String?
-        /// Bytes of the blob store; nil: its default.
+        /// The size limit of the blob store in bytes, or nil for the default.
         public var storeLimit: Int?
         /// Seconds after which finished jobs are deleted in the whole cluster; nil: never.
         public var keepJobs: Double?
@@ -56,26 +64,29 @@ public final class ClusterNode: Sendable {
         public var search: SceneSearching?
         /// Signs the files of such scenes with this node's credentials.
         public var signer: (any FileSigner)?
-        /// Shows services and their scenes to people who choose some.
+        /// Lists catalogue services and their scenes for users to choose from.
         public var catalogues: (any SceneCatalogues)?
+        /// The interpreter for users' functions, or nil if the node runs none.
+        public var python: PythonSetup?
+        /// Also receives what these functions print.
+        public var functionOutput: (@Sendable (String) -> Void)?
         public var logger: Logger
-        /// Makes the part that the node carries beside its jobs; nil: it has none.
-        package var part: (@Sendable (ExtensionContext) throws -> any NodeExtension)?
+        /// Creates the node's extension, if it has one.
+        package var makeExtension: (@Sendable (ExtensionContext) throws -> any NodeExtension)?
         /// The command that renders a task in a process of its own, with the program's path first.
-        public var childCommand = TaskIsolation.ownCommand
-        /// Whether this node looks for a scene file on its own disk. For tests, in which nodes share one.
+        public var childCommand = TaskIsolation.defaultCommand
+        /// Returns whether to look for a scene file on the local disk. Tests that share a disk set it.
         var sees: @Sendable (String) -> Bool = { _ in true }
-        /// Whether it reads its mosaics through in the background. For tests, which damage them on purpose.
+        /// Whether mosaics are verified in the background. Tests that damage them on purpose turn this off.
         package var scrubs = true
-        /// Free bytes where a folder lies. For tests, in which a disk is small.
+        /// Returns the free bytes on a folder's disk. Tests replace it to simulate a small disk.
         var free: @Sendable (String) -> Int = DiskSurvey.free
-        /// What names this node's engine. For tests, in which nodes share one.
+        /// Returns the engine fingerprint. Tests replace it to simulate different engines.
         var fingerprint: @Sendable () throws -> String = { try EngineFingerprint().text }
 
         public init(
             name: String = "", data: String, listen: Address, seeds: [Address], secret: [UInt8],
-            limits: MachineLimits,
-            outputs: String, logger: Logger
+            limits: MachineLimits, outputs: String, logger: Logger
         ) {
             (self.data, self.listen, self.seeds, self.secret) = (data, listen, seeds, secret)
             (self.name, self.limits, self.outputs, self.logger) = (name, limits, outputs, logger)
@@ -88,188 +99,194 @@ public final class ClusterNode: Sendable {
     let shell: JobShell
     let outputs: OutputStore
     let waiters = Waiters()
-    /// Headers that are new or changed.
+    /// Broadcasts new and changed job headers.
     let jobChanges = Listeners<JobHeader>()
-    let answers: NodeAnswers
+    let queryHandler: NodeQueryHandler
     let grids = GridCache()
     /// Threads that wait for other nodes' answers, or for pixels.
-    let asking = TransferQueue(atOnce: 8)
+    let queryThreads = TransferQueue(atOnce: 8)
     /// Threads for thumbnails, which may be dropped.
-    let looking = TransferQueue(atOnce: 6)
+    let thumbnailThreads = TransferQueue(atOnce: 6)
     private let storage: NodeStorage
     private let disk = DispatchQueue(label: "arbutus facts")
-    /// Who ever was a member: a key that denying narrowed admits these, so that they can be given the next.
+    /// All past and present members. After a ban, only they may use the old key, to get the new one.
     private let knownMembers: Mutex<Set<NodeID>>
-    private let serving = TransferQueue(atOnce: 8)
+    private let servingThreads = TransferQueue(atOnce: 8)
     /// The protocol's thread.
     let loop: NodeLoop
     let transport: Transport
-    let wires: NodeLinks
-    /// Asks other nodes for bytes.
+    let links: NodeLinks
+    /// Downloads data from other nodes.
     let bulk: BulkClient
     let uplink: UplinkWatch
     let endpoints = NodeEndpoints()
     let instructions = PeerInstructions()
     let keyRequests = AsyncMutex()
-    let tally = NodeTally()
-    let madeLog: MadeLog
-    let beginnings: JobBeginnings
+    let tally = NodeCounters()
+    let computedTasks: ComputedTaskLog
+    let startTimes: JobStartTimes
     let recomputations: Recomputations
     let scrubber: Scrubber
     let nodeLog: NodeLog
-    /// A key of the key file that the journal does not know: installed at the start.
+    /// A request to install the key file's key at startup, if the journal does not have that key.
     private let keyAtStart: KeyRequest?
-    /// Every seed was tried.
+    /// Whether every seed has been tried.
     let readiness = Mutex(false)
-    let storeCount = Mutex<(usage: BlobStore.Usage, at: ContinuousClock.Instant)?>(nil)
+    /// The latest measurement of the blob store's size, which the metrics cache.
+    let cachedStoreUsage = Mutex<(usage: BlobStore.Usage, at: ContinuousClock.Instant)?>(nil)
     /// The protocol has said that this node is being drained.
     let isLeaving = Mutex(false)
     /// Threads that wait for what other nodes do.
     let operations = DispatchQueue(label: "arbutus operations", attributes: .concurrent)
-    /// Under which GDAL knows our way to peers' files.
+    /// The handle under which the reader of peers' files is registered with GDAL.
     private let source: UInt64
     private let setup: Setup
-    /// Free where the mosaics lie.
+    /// The free space on the disk of the outputs.
     var freeBytes: Int { setup.free(setup.outputs) }
-    /// Where journal, key and results are.
     var dataFolder: String { setup.data }
     private let startID = StartID(bits: RandomBytes.number())
     private let engine: EngineState
-    /// What other nodes may read here.
     private let items: LocalItems
 
     /// Opens folder, key, journal and store; nothing is on the network yet.
     ///
-    /// - Throws: a sentence: the folder is in use or cannot be written, the key file is damaged, the secret
+    /// - Throws: an error if the folder is in use or cannot be written, the key file is damaged, the secret
     ///   has an impossible size.
     public init(_ setup: Setup) throws {
         try setup.check()
         let (logger, tally) = (setup.logger, self.tally)
         (self.setup, self.logger, nodeLog) = (setup, logger, NodeLog(logger))
         let storage = try NodeStorage(setup)
-        let own = storage.identity.id
-        (self.storage, id, outputs) = (storage, own, storage.outputs)
+        let localID = storage.identity.id
+        (self.storage, id, outputs) = (storage, localID, storage.outputs)
         let members = Set(storage.persisted.peers.map(\.id))
         knownMembers = Mutex(members)
         keyAtStart = nodeLog.keyFile(storage.keys, beside: storage.persisted.keys)
 
-        // The parts that call the node do so from `start` on, when it is there.
-        let caller = NodeCaller()
-        let loop = NodeLoop { effect, loop in caller.node?.perform(effect, loop) }
+        // Components call back only after `start`, when the node is fully initialised.
+        let weakNode = WeakNodeReference()
+        let loop = NodeLoop { effect, loop in weakNode.node?.perform(effect, loop) }
         let meter = LinkMeter { loop.post(.job(.linkMeasured($0))) }
-        let bulk = BulkClient(tally: tally, meter: meter) { caller.node?.dialBulk($0) }
+        let bulk = BulkClient(tally: tally, meter: meter) { weakNode.node?.dialBulk($0) }
         uplink = UplinkWatch(logger: logger) { loop.post(.job(.saturated($0))) }
         (self.loop, self.bulk) = (loop, bulk)
 
         let roots = setup.roots()
-        let files = PeerScenes(own: own, roots: roots, peers: bulk)
+        let files = PeerScenes(localID: localID, roots: roots, peers: bulk)
         source = PeerFileSystem.begin(files)
-        let (scenes, services) = try setup.sceneServices(own: own, bulk, loop)
-        let finder = SceneLocator(
-            own: own, roots: roots, sees: setup.sees, peers: bulk, members: loop.liveMembers,
+        let (scenes, services) = try setup.sceneServices(localID: localID, bulk, loop)
+        let locator = SceneLocator(
+            localID: localID, roots: roots, sees: setup.sees, peers: bulk, members: loop.liveMembers,
             missing: loop.missingMembers, files: files, source: source, services: services,
-            lists: { scenes.all() }, cluster: loop.outline(ownName: setup.name))
+            lists: { scenes.all() }, cluster: loop.outline(localName: setup.name))
         engine = setup.engine(storage.fingerprint, roots)
-        let room = setup.room(storage.store, engine, loop)
-        let madeLog = MadeLog(journal: storage.journal.journal, room: room, logger: logger)
-        beginnings = JobBeginnings(own: own, loop: loop)
-        let work = JobShell.Parts(
-            own: own, journal: storage.journal.journal, store: storage.store, outputs: outputs, peers: bulk,
-            limits: setup.limits, fingerprint: storage.fingerprint, scenes: finder,
-            isolation: TaskIsolation(command: setup.childCommand, store: storage.store, files: files),
-            ledger: try TaskLedger(folder: setup.data), room: room,
-            encode: { WireHeader.encode($0) }, logger: logger, owner: setup.owner,
-            serving: ServingPriority { tally.counts.sent["scene"]?.bytes ?? 0 })
-        shell = JobShell(work) { event in
+        let diskSpace = setup.room(storage.store, engine, loop)
+        let computedTasks = ComputedTaskLog(journal: storage.journal.journal, room: diskSpace, logger: logger)
+        startTimes = JobStartTimes(localID: localID, loop: loop)
+        let shellDependencies = JobShell.Dependencies(
+            localID: localID, journal: storage.journal.journal, store: storage.store, outputs: outputs,
+            peers: bulk,
+            limits: setup.limits, fingerprint: storage.fingerprint, scenes: locator,
+            isolation: TaskIsolation(
+                command: setup.childCommand, store: storage.store, files: files, python: setup.python),
+            crashLog: try TaskCrashLog(folder: setup.data), diskSpace: diskSpace,
+            encode: { WireHeader.encode($0) }, logger: logger, delegate: setup.delegate,
+            serving: ServingPriority { tally.counts.sent["scene"]?.bytes ?? 0 },
+            functions: setup.functions(localID: localID, bulk, loop))
+        shell = JobShell(shellDependencies) { event in
             tally.note(event)
-            madeLog.note(event)
-            caller.node?.answers.histories.note(event)
+            computedTasks.note(event)
+            weakNode.node?.queryHandler.histories.note(event)
             loop.post(.job(event))
         }
-        self.madeLog = madeLog
+        self.computedTasks = computedTasks
         recomputations = Recomputations(shell, folder: storage.folder.path("verify"))
-        scrubber = Scrubber(shell) { job in loop.lookNow(within: .seconds(30)) { $0.jobs?.book[job] } ?? nil }
-        let answers = try setup.answers(own: own, shell, scenes, endpoints, loop, tally)
-        self.answers = answers
+        scrubber = Scrubber(shell) { job in
+            loop.readStateBlocking(within: .seconds(30)) { $0.jobs?.jobTable[job] } ?? nil
+        }
+        let queryHandler = try setup.makeQueryHandler(localID: localID, shell, scenes, endpoints, loop, tally)
+        self.queryHandler = queryHandler
         items = LocalItems(
             journal: storage.journal.journal, store: storage.store, outputs: outputs, roots: roots,
-            answer: { try answers.answer($0) }, partFile: { answers.part?.path($0) },
+            answer: { try queryHandler.answer($0) }, extensionFile: { queryHandler.nodeExtension?.path($0) },
             relay: loop.relay(through: bulk))
         let sealing = SealingKeys(storage.persisted.keys, members: members)
         var options = Transport.Options(
             identity: storage.identity, start: startID, keys: sealing, listen: setup.listen)
         options.isOwnUserOnly = setup.isOwnUserOnly
         transport = Transport(
-            options, bulk: { caller.node?.receiver(of: $0) }, report: { caller.node?.heard($0) })
-        wires = NodeLinks(
+            options, bulk: { weakNode.node?.receiver(of: $0) }, report: { weakNode.node?.handle($0) })
+        links = NodeLinks(
             identity: storage.identity, transport: transport, tally: tally, nodeLog: nodeLog, logger: logger)
-        caller.node = self
+        weakNode.node = self
     }
 
     /// Listens and joins the cluster.
     ///
     /// - Returns: the port of TCP and UDP.
-    /// - Throws: `ListenFailure` as a sentence.
+    /// - Throws: `ListenFailure`.
     public func start() async throws -> Int {
         let owned = storage.owned.withLock { exchange(&$0, with: [:]) }
-        let kept = try restoredJobs(from: storage.journal, owned: owned).map(Input.job)
+        let restored = try restoredJobs(from: storage.journal, owned: owned).map(Input.job)
         let port = try await transport.open()
-        wires.listens(at: port)
+        links.listens(at: port)
         let advertised = setup.advertise.map { $0.text.hasSuffix(":0") ? $0.with(port: port) : $0 }
-        let own = advertised ?? setup.listen.specific(port: port) ?? Address("")
-        instructions.begin { [weak self] in try self?.obey($0, from: $1) }
-        shell.maxRoom.withLock { $0 = { [weak self] in self?.maxRoom(enough: $0) ?? .max } }
+        let address = advertised ?? setup.listen.specific(port: port) ?? Address("")
+        instructions.begin { [weak self] in try self?.execute($0, from: $1) }
+        shell.maxFreeBytes.withLock { $0 = { [weak self] in self?.maxFreeBytes(enough: $0) ?? .max } }
         restoreCredentialHosts(from: storage.persisted.keys)
-        shell.nameHosts.withLock { $0 = { [weak self] in self?.nameHosts(of: $0, by: $1) } }
-        shell.suspect.withLock { suspect in
-            suspect = { [weak self] id in
+        shell.allowCredentialHosts.withLock {
+            $0 = { [weak self] in self?.allowCredentialHosts(of: $0, by: $1) }
+        }
+        shell.requestReplicaCheck.withLock { handler in
+            handler = { [weak self] id in
                 Task { if let self, let job = await self.job(id) { _ = await self.checker.check(job) } }
             }
         }
-        loop.start(setup.node(id, startID, at: own, engine, storage.persisted), first: kept)
+        loop.start(setup.node(id, startID, at: address, engine, storage.persisted), first: restored)
         if !setup.seeds.isEmpty { lookUp(SeedNames(setup.seeds), after: .zero) }
-        answers.live.wake()
-        answers.part?.start()
-        answers.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
+        queryHandler.live.wake()
+        queryHandler.nodeExtension?.start()
+        queryHandler.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
         if let keyAtStart { loop.post(.keys(keyAtStart)) }
-        if setup.owner == nil, setup.scrubs { scrubber.start() }
+        if setup.delegate == nil, setup.scrubs { scrubber.start() }
         shell.purgeJournal()
         if let seconds = setup.keepJobs { loop.post(.job(.keepEnded(.seconds(seconds)))) }
-        for deaths in shell.parts.ledger.count() {
+        for crashes in shell.dependencies.crashLog.count() {
             logger.warning(
-                "an earlier process of this node crashed while running tasks of job \(deaths.job)",
-                metadata: ["tasks": "\(deaths.tasks.keys.sorted().map { "\($0)" }.joined(separator: " "))"])
-            loop.post(.job(.died(deaths.job, plan: deaths.plan, deaths.tasks)))
+                "an earlier process of this node crashed while running tasks of job \(crashes.job)",
+                metadata: ["tasks": "\(crashes.tasks.keys.sorted().map { "\($0)" }.joined(separator: " "))"])
+            loop.post(.job(.died(crashes.job, plan: crashes.plan, crashes.tasks)))
         }
-        answers.copies?.start(
-            StoreCopies.Snapshot(
+        queryHandler.copies?.start(
+            OutputUploader.ClusterAccess(
                 jobs: { [weak self] in await self?.headersWithOutputs() ?? [] },
-                standing: { [weak self] in await self?.copies.standing(of: $0, from: $1) },
+                status: { [weak self] in await self?.copies.status(of: $0, from: $1) },
                 suspect: { [scrubber] in _ = scrubber.status(of: $0) }, shell: shell))
         return port
     }
 
-    /// Takes leave of the cluster, stops the work and closes everything.
+    /// Announces the shutdown to the cluster, stops all work, and closes all resources.
     public func shutDown(_ farewell: Farewell = .restarting) async {
         loop.post(.shutDown(setup.isGuest ? .left : farewell))
         await waiters.ended(within: .seconds(3))
-        await answers.copies?.shutDown()
-        answers.live.stop()
+        await queryHandler.copies?.shutDown()
+        queryHandler.live.stop()
         scrubber.stop()
         loop.stop()
         bulk.shutDown()
-        answers.histories.shutDown()
-        answers.pictures.shutDown()
-        answers.part?.shutDown()
-        looking.close()
-        asking.shutDown()
+        queryHandler.histories.shutDown()
+        queryHandler.images.shutDown()
+        queryHandler.nodeExtension?.shutDown()
+        thumbnailThreads.close()
+        queryThreads.shutDown()
         recomputations.shutDown()
-        answers.scenes.disk.shutDown()
+        queryHandler.scenes.disk.shutDown()
         shell.shutDown()
         scrubber.shutDown()
         PeerFileSystem.end(source)
-        madeLog.flush()
-        serving.shutDown()
+        computedTasks.flush()
+        servingThreads.shutDown()
         await uplink.shutDown()
         await transport.shutDown()
         disk.sync {}
@@ -278,44 +295,44 @@ public final class ClusterNode: Sendable {
         waiters.depart(.shutDown)
     }
 
-    /// Looks at the node between two of its steps.
-    func look<T: Sendable>(_ question: @escaping @Sendable (Node) -> T) async -> T {
-        await loop.look(question)
+    /// Reads the protocol's state between two of its steps.
+    func readState<T: Sendable>(_ question: @escaping @Sendable (Node) -> T) async -> T {
+        await loop.readState(question)
     }
 
     func post(_ event: JobEvent) { loop.post(.job(event)) }
 
     func post(_ input: Input) { loop.post(input) }
 
-    // MARK: What the parts call
+    // MARK: Callbacks
 
-    /// A transport's event, on its thread.
-    private func heard(_ event: TransportEvent) {
-        switch wires.meaning(of: event) {
+    /// Handles a transport event on the transport's thread.
+    private func handle(_ event: TransportEvent) {
+        switch links.meaning(of: event) {
         case .input(let input): loop.post(input)
         case .bulkFailed(let peer, let isLost): bulk.linkFailed(peer, isLost: isLost)
         case .nothing: break
         }
     }
 
-    /// Who takes the frames of a bulk link: the client, when we dialled, else a server.
+    /// Returns the receiver for a bulk link: the client for an outgoing link, or else a new server.
     private func receiver(of link: BulkLink) -> any BulkReceiver {
         guard let dial = link.dial else {
             return BulkServer(
-                link, items: items, instructions: instructions, tally: tally, threads: serving,
+                link, items: items, instructions: instructions, tally: tally, threads: servingThreads,
                 uplink: uplink, logger: logger)
         }
-        wires.bulkStands(dial, with: link.peer.id)
-        return bulk.linkStands(link)
+        links.bulkEstablished(dial, with: link.peer.id)
+        return bulk.linkEstablished(link)
     }
 
-    /// Tells the protocol again and again which addresses the names of its seeds have.
+    /// Resolves the seeds' host names periodically, and reports the addresses to the protocol.
     private func lookUp(_ names: SeedNames, after pause: Duration) {
         DispatchQueue.global().asyncAfter(deadline: .now() + pause.inSeconds) { [weak self] in
             guard let self, !shell.isClosing.isSet else { return }
             var names = names
-            let own = wires.ownAddresses
-            let found = names.found().filter { !own.contains($0) }
+            let selfAddresses = links.localAddresses
+            let found = names.found().filter { !selfAddresses.contains($0) }
             if !found.isEmpty { loop.post(.seedsFound(found)) }
             lookUp(names, after: SeedNames.pause)
         }
@@ -323,10 +340,10 @@ public final class ClusterNode: Sendable {
 
     /// Dials a bulk link to a member at the address of its record.
     private func dialBulk(_ peer: NodeID) {
-        loop.ask { [wires, bulk] node in
+        loop.ask { [links, bulk] node in
             guard let address = node.membership.table[peer]?.record.claim.address, !address.text.isEmpty
             else { return bulk.linkFailed(peer) }
-            wires.dialBulk(peer, at: address)
+            links.dialBulk(peer, at: address)
         }
     }
 
@@ -334,23 +351,24 @@ public final class ClusterNode: Sendable {
 
     private func perform(_ effect: Effect, _ loop: NodeLoop) {
         switch effect {
-        case .sendDatagram(let datagram, let address): wires.send(datagram, to: address)
+        case .sendDatagram(let datagram, let address): links.send(datagram, to: address)
         case .lookUp(let address): transport.forget(address)
-        case .sendFrame(let frame, let peer): wires.send(frame, to: peer)
-        case .dial(let target): wires.dial(target)
+        case .sendFrame(let frame, let peer): links.send(frame, to: peer)
+        case .dial(let target): links.dial(target)
         case .closeLink(let peer): transport.close(peer)
         case .sign(let claim):
             endpoints.web.withLock { $0.clusterAddress = claim.address.text }
             noteDrain(claim.engine?.isDraining == true)
-            loop.post(.signed(wires.sign(claim)))
-            // We may have given up an address that is another node's, after the last member came.
+            nodeLog.signed(claim)
+            loop.post(.signed(links.sign(claim)))
+            // This node may have dropped a conflicting address since the last member joined.
             nodeLog.warnOfAddresses(loop)
         case .persist(let fact, let ticket): disk.async { self.write(fact, ticket, loop) }
         case .publish(let change):
             knownMembers.withLock { _ = $0.insert(change.id) }
             nodeLog.published(change, loop)
-            bulk.memberChanged(change.id, to: change.standing)
-            answers.memberChanged(change)
+            bulk.memberChanged(change.id, to: change.status)
+            queryHandler.memberChanged(change)
         case .useKeys(let keys):
             NodeCredentials.setJobHosts(keys.hosts.listed)
             transport.use(SealingKeys(keys, members: knownMembers.withLock { $0 }))
@@ -360,14 +378,15 @@ public final class ClusterNode: Sendable {
         case .job(let action): perform(action)
         case .ready:
             readiness.withLock { $0 = true }
+            loop.ask { [nodeLog] _ in nodeLog.timeline.withLock { $0.hasTriedSeeds = true } }
             logger.info("ready: tried every seed")
         case .dropped(let peer, let reason): logger.debug("dropped a message from node \(peer): \(reason)")
-        case .exit(let reason): ended(reason)
+        case .exit(let reason): handleExit(reason)
         }
     }
 
-    /// The protocol ends. A copy of another node gives its key up, so that it can begin again as a new one.
-    private func ended(_ reason: ExitReason) {
+    /// Handles the protocol's exit. A clone of another node discards its key, to restart as a new node.
+    private func handleExit(_ reason: ExitReason) {
         guard reason == .anotherMachineHasOurKey else {
             if reason != .farewellSaid { logger.error("stopping this node: \(reason.sentence)") }
             return waiters.exited(
@@ -394,8 +413,8 @@ public final class ClusterNode: Sendable {
             if case .epoch(let epoch) = fact, epoch > lastEpoch + 1 {
                 logger.warning(
                     """
-                    other nodes know of \(epoch - 1) starts of this node, but its disk of only \(lastEpoch), \
-                    probably because a snapshot was restored; continuing as start \(epoch)
+                    other nodes know of \(epoch - 1) starts of this node, but its disk records only \
+                    \(lastEpoch), probably because a snapshot was restored; continuing as start \(epoch)
                     """)
             }
             if ticket != 0 { loop.post(.persisted(ticket)) }
@@ -406,7 +425,7 @@ public final class ClusterNode: Sendable {
     }
 
     private func perform(_ action: JobAction) {
-        answers.note(action)
+        queryHandler.note(action)
         switch action {
         case .acknowledged(let job, let request, let copies):
             waiters.submitted(Waiters.Submission(job: job, request: request), .success(copies))
@@ -420,17 +439,19 @@ public final class ClusterNode: Sendable {
             logger.warning("closed the session with node \(peer): \(reason)")
             transport.close(peer)
         case .drained(let isWhole):
-            if !isWhole { logger.warning("leaving by force; what only this node has is lost to the cluster") }
+            if !isWhole {
+                logger.warning("leaving by force; any data that only this node has is lost to the cluster")
+            }
             logger.notice("drained; leaving the cluster")
             waiters.depart(.drained)
         case .changed(let header):
             nodeLog.job(header)
-            beginnings.heard(header)
+            startTimes.headerChanged(header)
             shell.perform(action)
-            jobChanges.tell(header)
+            jobChanges.publish(header)
         case .erase(let header):
             guard shell.needs.withLock({ $0.erased.remove(header.id) == nil }) else { return }
-            madeLog.forget(header.id)
+            computedTasks.forget(header.id)
             shell.perform(action)
         default: shell.perform(action)
         }
@@ -438,7 +459,7 @@ public final class ClusterNode: Sendable {
 }
 
 extension ClusterNode.Setup {
-    /// The protocol's value of this node.
+    /// Creates the protocol's state machine for this node.
     fileprivate func node(
         _ id: NodeID, _ start: StartID, at address: Address, _ engine: EngineState, _ persisted: Persisted
     ) -> Node {
@@ -449,23 +470,22 @@ extension ClusterNode.Setup {
 }
 
 extension Address {
-    /// The address with the port that was really taken; nil when it stands for every address of the machine,
-    /// so that others have to say which one they see.
+    /// Returns the address with the bound port, or nil for a wildcard address, in which case peers have to
+    /// report the address that they see.
     func specific(port: Int) -> Address? {
         guard let colon = text.lastIndex(of: ":") else { return nil }
         let host = text[..<colon]
         return ["0.0.0.0", "[::]", "::", "*", ""].contains(host) ? nil : Address("\(host):\(port)")
     }
 
-    /// The same host with another port.
     func with(port: Int) -> Address {
         guard let colon = text.lastIndex(of: ":") else { return self }
         return Address("\(text[..<colon]):\(port)")
     }
 }
 
-/// The way from a node's parts back to the node. Nil before all of them are made, and when the node is gone.
-private final class NodeCaller: Sendable {
+/// A weak reference from a node's components to the node, which is nil during initialisation.
+private final class WeakNodeReference: Sendable {
     private struct Weak { weak var node: ClusterNode? }
 
     private let held = Mutex(Weak())

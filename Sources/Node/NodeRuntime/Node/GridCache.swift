@@ -1,7 +1,8 @@
 import Cluster
+import NodeState
 import Synchronization
 
-/// The grids that were last asked for, by their plans.
+/// Caches the task layouts of recently displayed jobs, by the digest of their plans.
 final class GridCache: Sendable {
     let grids = Mutex<[Digest: JobGrid]>([:])
 }

@@ -1,54 +1,56 @@
 public import Cluster
 import Foundation
+public import NodeState
 
-/// When jobs began and ended, and how large they are: what no header says.
+/// Looks up the start and end times of jobs and the sizes of their outputs.
 public struct JobFacts: Sendable {
     let loop: NodeLoop
     let shell: JobShell
-    let beginnings: JobBeginnings
+    let startTimes: JobStartTimes
     let monitor: JobMonitor
     let sheets: JobSheets
-    let questions: PeerQuestions
+    let peerQueries: PeerQuestions
 
-    /// When jobs began and ended.
+    /// Returns when each job was created, started and finished.
     public func times(of jobs: [JobView]) async -> [JobID: JobTimes] {
         let (now, clock) = (Date().timeIntervalSince1970, MonotonicClock().now)
         let ids = jobs.map(\.id)
-        let ages = await loop.look { node in
-            ids.map { id in node.jobs?.book.age(ofEnded: id, now: clock).map(\.seconds) }
+        let ages = await loop.readState { node in
+            ids.map { id in node.jobs?.jobTable.age(ofEnded: id, now: clock).map(\.seconds) }
         }
         var known: [JobID: JobTimes] = [:]
         for (job, age) in zip(jobs, ages) {
             let dates = job.header.dates
-            let ofRun = dates?.run == job.header.state.run ? dates : nil
+            let currentRunDates = dates?.run == job.header.state.run ? dates : nil
             known[job.id] = JobTimes(
-                created: dates?.created.map(Double.init), started: ofRun?.started.map(Double.init),
-                finished: ofRun?.finished.map(Double.init) ?? age.map { now - $0 })
+                created: dates?.created.map(Double.init), started: currentRunDates?.started.map(Double.init),
+                finished: currentRunDates?.finished.map(Double.init) ?? age.map { now - $0 })
         }
-        learnBeginnings(of: jobs.filter { known[$0.id]?.created == nil })
+        fetchStartTimes(of: jobs.filter { known[$0.id]?.created == nil })
         return known
     }
 
-    /// Jobs that nodes of an earlier release coordinated have their dates in their histories.
-    private func learnBeginnings(of jobs: [JobView]) {
-        let unknown = beginnings.toLearn(jobs)
+    /// Fetches the histories of jobs without dates in the background. Earlier releases stored dates only
+    /// there.
+    private func fetchStartTimes(of jobs: [JobView]) {
+        let unknown = startTimes.dueForFetch(jobs)
         guard !unknown.isEmpty else { return }
         Task {
             for job in unknown {
                 guard let history = try? await monitor.history(of: job, fromAll: false) else { continue }
-                beginnings.learned(job, from: history)
+                startTimes.learned(job, from: history)
             }
         }
     }
 
-    /// Bytes of the jobs' outputs. What no holder says within a second is left out, and known the next time.
+    /// Returns the output sizes in bytes. A size that takes over a second is left for the next call.
     public func sizes(of jobs: [JobView]) async -> [JobID: Int] {
-        let known = shell.sizes
+        let cache = shell.sizes
         // A job's manifest already lists the files of its partitions.
         let sheets = await sheets.jobs(of: Set(jobs.map(\.id))).mapValues {
             $0.filter { $0.header.sheet?.isPartition != true }
         }
-        let questions = known.questions(about: jobs + sheets.values.joined())
+        let questions = cache.assignQueries(about: jobs + sheets.values.joined())
         if !questions.isEmpty {
             let timeout = Task { try await Task.sleep(for: .seconds(1)) }
             Task {
@@ -56,7 +58,7 @@ public struct JobFacts: Sendable {
                     for (node, outputs) in questions {
                         group.addTask {
                             _ = await Result.of {
-                                try await self.questions.blocking { known.learn(outputs, from: node) }
+                                try await self.peerQueries.blocking { cache.learn(outputs, from: node) }
                             }
                         }
                     }
@@ -66,7 +68,7 @@ public struct JobFacts: Sendable {
             _ = await timeout.result
         }
         return jobs.reduce(into: [:]) { all, job in
-            let files = ([job] + sheets[job.id, default: []]).compactMap { $0.outputs.flatMap { known[$0] } }
+            let files = ([job] + sheets[job.id, default: []]).compactMap { $0.outputs.flatMap { cache[$0] } }
             all[job.id] = job.outputs == nil || files.isEmpty ? nil : files.reduce(0, +)
         }
     }
