@@ -2,46 +2,50 @@ import Blobs
 import Cluster
 public import Engine
 import Foundation
+import NodeDisk
+public import NodeState
 import Synchronization
+import Transfers
 import Wire
 
-/// The files of finished jobs. A node without a copy passes on what a holder has, and keeps nothing of it.
+/// Reads the output files of finished jobs. A node without a replica relays them without storing them.
 public struct JobOutputs: Sendable {
     let id: NodeID
     let loop: NodeLoop
     let shell: JobShell
     let outputs: OutputStore
     let scrubber: Scrubber
-    let questions: PeerQuestions
+    let peerQueries: PeerQuestions
 
-    /// The outputs of a finished job, wherever they are.
+    /// Lists the outputs of a finished job, whichever nodes store them.
     func all(of job: JobView) async throws -> [JobOutput] {
         let manifest = try await manifest(of: job)
         let partitions = manifest.partitions == nil ? [:] : await knownPartitions(of: job)
         return manifest.publicFiles.map { file in
             var output = located(file)
-            output.holders =
-                manifest.partitions?[file.name].map { partitions[$0]?.holders ?? [] } ?? job.holders
+            output.replicas =
+                manifest.partitions?[file.name].map { partitions[$0]?.outputReplicas ?? [] }
+                ?? job.outputReplicas
             return output
         }
     }
 
-    /// Returns what a finished job came to, or nil if release 0.5.0 or an earlier one assembled it.
+    /// Returns the summary of a finished job, or nil if release 0.5.0 or an earlier one assembled it.
     ///
-    /// - Throws: a sentence when the job has no outputs, or no holder answers.
+    /// - Throws: an error when the job has no outputs, or no replica node answers.
     public func summary(of job: JobView) async throws -> JobSummary? {
         if let summary = try await manifest(of: job).decodedSummary() { return summary }
-        // A holder of release 0.5.0 drops the summary from its replica.
+        // A replica node of release 0.5.0 drops the summary from its replica.
         guard let digest = job.outputs else { return nil }
-        let holders = Array(job.holders.filter { $0 != id }.reversed())
-        return try await questions.blocking { [shell] in try shell.manifest(digest, from: holders) }?
+        let replicas = Array(job.outputReplicas.filter { $0 != id }.reversed())
+        return try await peerQueries.blocking { [shell] in try shell.manifest(digest, from: replicas) }?
             .decodedSummary()
     }
 
-    /// Returns whether all holders of one of a finished job's partitions are away.
+    /// Returns whether all replica nodes of one of a finished job's partitions are away.
     public func lacksPartition(of job: JobView) async -> Bool {
         // If the list cannot be read, the download of the files will say why.
-        (try? await partitions(of: job))?.contains { $0?.holders.isEmpty != false } ?? false
+        (try? await partitions(of: job))?.contains { $0?.outputReplicas.isEmpty != false } ?? false
     }
 
     /// Returns the partitions that a job's manifest names, in their order, with nil for an unknown one.
@@ -60,13 +64,13 @@ public struct JobOutputs: Sendable {
         return list.map { known[$0] }
     }
 
-    /// Returns the partitions in the book by the digest of their outputs.
+    /// Returns the partitions in the job table by the digest of their outputs.
     private func knownPartitions(of job: JobView) async -> [String: JobView] {
-        await loop.look { node in
+        await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
-            let views = jobs.book.partitions(of: job.id).map { JobView($0.seen(in: jobs.view)) }
+            let views = jobs.jobTable.partitions(of: job.id).map { JobView($0.seen(in: jobs.view)) }
             return Dictionary(views.compactMap { view in view.outputs.map { ("\($0.hash)", view) } }) {
-                $0.holders.count < $1.holders.count ? $1 : $0
+                $0.outputReplicas.count < $1.outputReplicas.count ? $1 : $0
             }
         }
     }
@@ -74,11 +78,12 @@ public struct JobOutputs: Sendable {
     private func manifest(of job: JobView) async throws -> OutputManifest {
         guard let digest = job.outputs else { throw RuntimeError(job.lackOfOutputs) }
         if let whole = outputs.manifest(digest.hash) { return whole }
-        if job.holders.contains(id) { _ = scrubber.status(of: job.id) }
-        // What is whole of a damaged copy is still given, also where no other node has one.
-        if let listed = outputs.listed(digest.hash) { return listed }
-        let holders = job.holders.filter { $0 != id }
-        let manifest = try await questions.blocking { [shell] in try shell.manifest(digest, from: holders) }
+        if job.outputReplicas.contains(id) { _ = scrubber.status(of: job.id) }
+        // The intact files of a damaged replica are still served, even if there is no other replica.
+        if let listed = outputs.uncheckedManifest(digest.hash) { return listed }
+        let replicas = job.outputReplicas.filter { $0 != id }
+        let manifest = try await peerQueries.blocking { [shell] in try shell.manifest(digest, from: replicas)
+        }
         guard let manifest else {
             throw RuntimeError(
                 "no node with the outputs of job \(job.id) can be reached; start one of them, or resume "
@@ -90,39 +95,39 @@ public struct JobOutputs: Sendable {
     /// The outputs that are on this node's disk.
     func local(of job: JobView) -> [JobOutput] {
         let manifest = job.outputs.flatMap { outputs.manifest($0.hash) }
-        return (manifest?.ownFiles ?? []).map(located)
+        return (manifest?.storedFiles ?? []).map(located)
     }
 
-    /// A file with its path, if it is on this node's disk in its whole length.
+    /// Describes an output file, with its local path if this node has the complete file.
     private func located(_ file: WrittenFile) -> JobOutput {
-        var facts = stat()
+        var info = stat()
         let path = ContentHash(hexadecimal: file.digest).map { outputs.path(of: $0) }
-        let isHere = path.map { stat($0, &facts) == 0 && facts.st_size == off_t(file.bytes) } ?? false
+        let isHere = path.map { stat($0, &info) == 0 && info.st_size == off_t(file.bytes) } ?? false
         return JobOutput(name: file.name, bytes: file.bytes, digest: file.digest, path: isHere ? path : nil)
     }
 
-    /// Some bytes of an output that other nodes have.
+    /// Downloads a byte range of an output from its replica nodes.
     ///
-    /// - Parameter range: within the file; a few megabytes, since they are held in memory.
-    /// - Throws: `BulkFailure` when no holder gives them.
+    /// - Parameter range: a range within the file, of a few megabytes at most because it is held in memory.
+    /// - Throws: `BulkFailure` when no replica node gives them.
     public func bytes(_ range: Range<Int>, of file: JobOutput, of job: JobView) async throws -> [UInt8] {
-        let holders = file.holders.filter { $0 != id }
-        guard let hash = ContentHash(hexadecimal: file.digest), !holders.isEmpty else {
+        let replicas = file.replicas.filter { $0 != id }
+        guard let hash = ContentHash(hexadecimal: file.digest), !replicas.isEmpty else {
             throw RuntimeError(
-                "no node that answers has a whole \(file.name) of job \(job.id); run arbutus verify \(job.id)"
+                "no reachable node has an intact \(file.name) of job \(job.id); run arbutus verify \(job.id)"
             )
         }
-        return try await questions.blocking { [shell] in
-            try shell.parts.peers.bytes(range, of: .output(Digest(hash)), from: holders)
+        return try await peerQueries.blocking { [shell] in
+            try shell.dependencies.peers.bytes(range, of: .output(Digest(hash)), from: replicas)
         }
     }
 
-    /// A small output of a finished job, from here or from a holder.
+    /// A small output of a finished job, from here or from a replica node.
     func small(_ name: String, of job: JobView) async throws -> [UInt8]? {
         guard let digest = job.outputs else { return nil }
-        let holders = job.holders.filter { $0 != id }
-        return try await questions.blocking { [shell, outputs, scrubber] in
-            try shell.smallOutput(name, digest, outputs, holders) { _ = scrubber.status(of: job.id) }
+        let replicas = job.outputReplicas.filter { $0 != id }
+        return try await peerQueries.blocking { [shell, outputs, scrubber] in
+            try shell.smallOutput(name, digest, outputs, replicas) { _ = scrubber.status(of: job.id) }
         }
     }
 }

@@ -1,65 +1,69 @@
+import Basics
 import Cluster
 import Engine
 public import Foundation
-public import Mosaic
+public import NodeState
+import Plans
+public import Requests
 import Synchronization
 
-/// What people see of a job's plan, from this node or from one that has it.
+/// Reads a job's plan and request for display, fetching them from another node if necessary.
 public struct JobPlans: Sendable {
     let id: NodeID
     let shell: JobShell
     let cache: GridCache
-    let questions: PeerQuestions
+    let peerQueries: PeerQuestions
 
-    /// Where the tasks of a job lie; nil while it has no plan.
+    /// Returns the layout of a job's tasks on the map, or nil if the job has no plan yet.
     ///
-    /// - Throws: a sentence when no node that has the plan can be reached.
+    /// - Throws: an error when no node that has the plan can be reached.
     public func grid(of job: JobView) async throws -> JobGrid? {
-        guard let digest = job.header.reign.plan else { return nil }
-        let nodes = job.planHolders
-        return try await questions.blocking { [self] in
+        guard let digest = job.header.termState.plan else { return nil }
+        let nodes = job.planProviders
+        return try await peerQueries.blocking { [self] in
             if let known = cache.grids.withLock({ $0[digest] }) { return known }
             let others = nodes.filter { $0 != id }
-            let known = try shell.contents.planToShow(digest, of: job.id, from: others)
-            var grid = try JobGrid(known.engine.plan)
-            grid.sheets = SheetLayout(known.content)
-            let rules = known.content.plan.rules
-            let request = known.content.request.reading(own: rules.ownBands ?? []).calling(rules.models)
+            let loaded = try shell.contents.planToShow(digest, of: job.id, from: others)
+            var grid = try JobGrid(loaded.renderPlan.plan)
+            grid.sheets = SheetLayout(loaded.content)
+            let rules = loaded.content.plan.rules
+            let request = loaded.content.request.resolved(
+                ownBands: rules.ownBands ?? [], models: rules.models)
             grid.reversedChanges = request.reversedChanges
             grid.captions = request.captions(latitude: grid.area.map { ($0.south + $0.north) / 2 } ?? 0)
             cache.grids.withLock { grids in
-                if grids.count >= 32, let one = grids.keys.min() { grids[one] = nil }
+                if grids.count >= 32, let evicted = grids.keys.min() { grids[evicted] = nil }
                 grids[digest] = grid
             }
             return grid
         }
     }
 
-    /// The fields of a job that makes tables, as GeoJSON; nil for other jobs, and while it has no plan.
+    /// Returns the field polygons of a zonal statistics job as GeoJSON; nil for other or unplanned jobs.
     ///
-    /// - Throws: a sentence when no node that has the plan can be reached.
+    /// - Throws: an error when no node that has the plan can be reached.
     public func fields(of job: JobView) async throws -> Data? {
         guard let plan = try await content(of: job)?.plan, plan.fields != nil else { return nil }
-        return try await questions.blocking { try FieldFeatures.geoJSON(of: plan) }
+        return try await peerQueries.blocking { try FieldFeatures.geoJSON(of: plan) }
     }
 
-    /// What a job was asked, as it was submitted.
+    /// Returns a job's request as it was submitted.
     ///
-    /// - Throws: a sentence when no node that has it can be reached.
+    /// - Throws: an error when no node that has it can be reached.
     public func request(of job: JobView) async throws -> MosaicRequest {
-        try await questions.blocking { [self] in
+        try await peerQueries.blocking { [self] in
             do {
                 let bytes = try shell.contents.bytes(
-                    job.header.request, of: job.id, from: job.planHolders.filter { $0 != id })
+                    job.header.request, of: job.id, from: job.planProviders.filter { $0 != id })
                 return try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
             } catch { throw RuntimeError("\(error)") }
         }
     }
 
     func content(of job: JobView) async throws -> JobContent? {
-        guard let digest = job.header.reign.plan else { return nil }
-        let others = job.planHolders.filter { $0 != id }
-        return try await questions.blocking { [self] in
+        guard let digest = job.header.termState.plan else { return nil }
+        let others = job.planProviders.filter { $0 != id }
+        return try await peerQueries.blocking { [self] in
             try shell.contents.planToShow(digest, of: job.id, from: others).content
         }
     }

@@ -1,34 +1,37 @@
+public import Basics
 import Engine
-public import Mosaic
-import Scenes
+public import NodeState
+public import Requests
 import Threads
 
+/// Renders preview images of scenes, which maps show as a background.
 extension JobPreviews {
-    /// A PNG of a request's scenes in its area (`Backdrop`).
+    /// Returns a PNG of a request's scenes in its area (`Backdrop`).
     ///
-    /// - Throws: `RequestError`, or a sentence about a scene.
-    public func picture(of inputs: MosaicRequest) async throws -> [UInt8] {
+    /// - Throws: `RequestError`, or an error about a scene.
+    public func image(of inputs: MosaicRequest) async throws -> [UInt8] {
         try await render(Backdrop.request(like: inputs))
     }
 
-    /// The same of the land below a job's result; nil while the job has no plan.
-    public func land(of job: JobView, in area: Area) async throws -> [UInt8]? {
+    /// Returns a background image (PNG) for the map of a job's result, or nil if the job has no plan yet.
+    public func backdrop(of job: JobView, in area: Area) async throws -> [UInt8]? {
         guard let content = try await node.plans.content(of: job) else { return nil }
         return try await render(Backdrop.request(below: content, in: area))
     }
 
     private func render(_ wanted: MosaicRequest) async throws -> [UInt8] {
-        let finder = node.shell.parts.scenes
+        let locator = node.shell.dependencies.scenes
         return try await withCheckedThrowingContinuation { continuation in
-            node.looking.add {
+            node.thumbnailThreads.add {
                 continuation.resume(
                     with: Result {
-                        let request = try finder.settled(wanted).request
-                        let owners = try finder.owners(of: request)
-                        let made = try JobPlanner(request, owners: owners, signer: finder.services).planned()
+                        let request = try locator.resolveSearch(wanted).request
+                        let providers = try locator.fileProviders(of: request)
+                        let planned = try JobPlanner(request, providers: providers, signer: locator.services)
+                            .planned()
                         return try MemoryAccount.holding(
-                            MemoryNeed(made.plan, png: true).worker, for: "drawing the preview"
-                        ) { try Backdrop.png(made.plan, of: request, from: made.sources) }
+                            MemoryNeed(planned.plan, png: true).worker, for: "drawing the preview"
+                        ) { try Backdrop.png(planned.plan, of: request, from: planned.sources) }
                     })
             }
         }

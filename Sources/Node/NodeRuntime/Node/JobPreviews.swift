@@ -1,35 +1,40 @@
+import Basics
+public import Catalogues
 import Cluster
 public import Engine
-public import Mosaic
-import Raster
-public import Scenes
+import Files
+public import NodeScenes
+public import NodeState
+import Plans
+import Platform
+public import Requests
+import Scenes
 import Threads
 
-/// What people ask a node before a job: the scenes that it may have, and what it would be.
+/// Helps users prepare a job, by listing the available scenes and estimating its size and duration.
 public struct JobPreviews: Sendable {
     let node: ClusterNode
 
     /// The scenes below the scene roots of all nodes.
     public func scenes() async throws -> NodesScenes {
-        try await node.questions.blocking { [answers = node.answers] in answers.scenes.all() }
-    }
-
-    /// Where jobs can search: on the nodes' disks, and in services, by this node's credentials or another
-    /// one's.
-    public func sceneServices() async throws -> [SceneServiceState] {
-        let services = node.shell.parts.scenes.services
-        return try await node.questions.blocking { [answers = node.answers] in
-            let nodes = SceneServiceState(name: SceneQuery.nodes)
-            let others = try services.states()
-            return answers.scenes.all().scenes.isEmpty ? others + [nodes] : [nodes] + others
+        try await node.peerQueries.blocking { [queryHandler = node.queryHandler] in queryHandler.scenes.all()
         }
     }
 
-    /// The request with the scenes that it may have.
+    /// Returns the searchable sources: the nodes' disks, and the catalogue services of any node.
+    public func sceneServices() async throws -> [SceneServiceState] {
+        let services = node.shell.dependencies.scenes.services
+        return try await node.peerQueries.blocking { [queryHandler = node.queryHandler] in
+            let nodes = SceneServiceState(name: SceneQuery.nodes)
+            let others = try services.states()
+            return queryHandler.scenes.all().scenes.isEmpty ? others + [nodes] : [nodes] + others
+        }
+    }
+
+    /// Runs a request's search, and returns the request with the candidate scenes.
     ///
-    /// - Throws: `RequestError` when the request has to change, also when nothing is found; else what a
-    ///   service failed with.
-    public func choices(for request: MosaicRequest) async throws -> SettledRequest {
+    /// - Throws: `RequestError` if the request is invalid or finds nothing, or else the service's error.
+    public func choices(for request: MosaicRequest) async throws -> SearchedRequest {
         guard request.search != nil else {
             throw RequestError(
                 "the request has no search; add one, such as {\"stac\": \"earth-search\"}")
@@ -37,41 +42,45 @@ public struct JobPreviews: Sendable {
         var wanted = request
         wanted.found = nil
         try wanted.validate()
-        let finder = node.shell.parts.scenes
-        return try await node.questions.blocking { [wanted] in
-            do { return try finder.settled(wanted) } catch let error as EngineError {
+        let locator = node.shell.dependencies.scenes
+        return try await node.peerQueries.blocking { [wanted] in
+            do { return try locator.resolveSearch(wanted) } catch let error as EngineError {
                 throw RequestError("\(error)")
             }
         }
     }
 
-    /// The small picture of a scene.
+    /// Returns the thumbnail of a scene.
     ///
-    /// - Throws: a sentence: there is no such service or scene, or no picture.
+    /// - Throws: an error if there is no such service or scene, or no image.
     public func quickLook(of scene: SceneName) async throws -> QuickLook {
-        let services = node.shell.parts.scenes.services
+        let services = node.shell.dependencies.scenes.services
         return try await withCheckedThrowingContinuation { continuation in
-            node.looking.add { continuation.resume(with: Result { try services.quickLook(of: scene) }) }
+            node.thumbnailThreads.add {
+                continuation.resume(with: Result { try services.quickLook(of: scene) })
+            }
         }
     }
 
     /// Plans a request without starting it: reads headers and a coarse sample of the scenes, from this node.
     ///
-    /// - Throws: `RequestError`, or a sentence about a scene.
+    /// - Throws: `RequestError`, or an error about a scene.
     public func estimate(_ request: MosaicRequest) async throws -> JobPreview {
         try request.validate()
         let members = await node.cluster.all()
         let slots = max(
-            1, members.filter { $0.standing == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
-        let (finder, cache) = (node.shell.parts.scenes, node.shell.planningService.cache)
-        return try await node.questions.blocking {
+            1, members.filter { $0.status == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
+        let (locator, cache) = (node.shell.dependencies.scenes, node.shell.planningService.cache)
+        return try await node.peerQueries.blocking {
             var work = PlanningWork(threads: MachineSize.cores)
-            (work.helpers, work.cache) = (PeerPlanning(finder), cache)
-            let settled = try finder.settled(request).request
-            let asksNodes = settled.hasListedScenes || finder.fence.isSet
-            let owners = asksNodes ? try finder.owners(of: settled) : finder.ownDisk
-            let plan = try JobPlanner(settled, owners: owners, signer: finder.services).planned(work: work)
-                .plan
+            (work.helpers, work.cache) = (PeerPlanning(locator), cache)
+            let resolved = try locator.resolveSearch(request).request
+            let asksNodes = resolved.hasListedScenes || locator.allowedPaths.isSet
+            let providers = asksNodes ? try locator.fileProviders(of: resolved) : locator.localProviders
+            let plan = try JobPlanner(resolved, providers: providers, signer: locator.services).planned(
+                work: work
+            )
+            .plan
             let job = RenderPlan(request: request, plan: plan, fingerprint: "")
             let estimate = JobEstimate(job, threads: slots)
             let grid = try JobGrid(plan)

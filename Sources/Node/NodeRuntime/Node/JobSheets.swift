@@ -1,20 +1,20 @@
 import Cluster
 import Engine
 import Foundation
-import Mosaic
-import Raster
+public import NodeState
+import Plans
 import Wire
 
-/// A sheet of a mosaic, and the job that makes it.
+/// A sheet (one tile of a large mosaic that is split into files) and the job that produces it.
 public struct SheetView: Sendable {
-    /// Cancelled, where a node of release 0.3.0 has deleted the sheet.
+    /// The sheet's job, which appears as cancelled if a node of release 0.3.0 has deleted it.
     public let job: JobView
-    /// Its place among the others, counted from the upper left.
+    /// The sheet's position in the mosaic, counted from the upper left.
     public let column: Int
     public let row: Int
 }
 
-/// Mosaics that are cut into sheets: for people they are one job (Jobs.md, Sheets).
+/// Looks up the sheets of a mosaic, which users see as a single job (Jobs.md, Sheets).
 public struct JobSheets: Sendable {
     let id: NodeID
     let loop: NodeLoop
@@ -26,8 +26,8 @@ public struct JobSheets: Sendable {
     ///   cannot get its plan.
     public func all(of job: JobView) async throws -> [SheetView] {
         let id = job.id
-        let known = await loop.look { node in
-            node.jobs.map { (all: $0.book.sheets(of: id, includingDeleted: true), view: $0.view) }
+        let known = await loop.readState { node in
+            node.jobs.map { (all: $0.jobTable.sheets(of: id, includingDeleted: true), view: $0.view) }
         }
         guard let (children, view) = known else { return [] }
         let all = children.filter { $0.sheet?.isPartition == false }
@@ -55,32 +55,32 @@ public struct JobSheets: Sendable {
         return sheets
     }
 
-    /// Whether a job's own outputs are the overview of a mosaic in sheets.
+    /// Returns whether a job's mosaic is split into sheets, in which case its own outputs are an overview.
     public func exist(for job: JobView) async -> Bool {
-        guard job.header.reign.sheets == nil else { return true }
-        return await loop.look { [id = job.id] in
-            $0.jobs?.book.sheets(of: id).contains { $0.sheet?.isPartition == false } == true
+        guard job.header.termState.sheets == nil else { return true }
+        return await loop.readState { [id = job.id] in
+            $0.jobs?.jobTable.sheets(of: id).contains { $0.sheet?.isPartition == false } == true
         }
     }
 
-    /// How a job's plan is cut; nil for a mosaic in one piece, and for one that release 0.3.0 cut, whose
-    /// sheets are found without the plan.
+    /// Returns how a mosaic is split into sheets. Returns nil if it is not split, or if release 0.3.0 split
+    /// it, whose sheets are found without the plan.
     private func cut(of job: JobView, isLegacy: Bool) async throws -> SheetCut? {
         switch await Result.of({ try await plans.grid(of: job) }) {
         case .success(let grid): return grid?.sheets?.cut
         case .failure(let error):
-            guard isLegacy, job.header.reign.sheets == nil else { throw error }
+            guard isLegacy, job.header.termState.sheets == nil else { throw error }
             return nil
         }
     }
 
-    /// All jobs with sheets of these mosaics, also those that wait to be replaced.
-    func jobs(of wholes: Set<JobID>) async -> [JobID: [JobView]] {
-        await loop.look { node in
+    /// Returns the jobs of the sheets of each parent job, including sheets that are about to be replaced.
+    func jobs(of parents: Set<JobID>) async -> [JobID: [JobView]] {
+        await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
-            return wholes.reduce(into: [:]) { sheets, whole in
-                let found = jobs.book.sheets(of: whole).map { JobView($0.seen(in: jobs.view)) }
-                if !found.isEmpty { sheets[whole] = found }
+            return parents.reduce(into: [:]) { sheets, parent in
+                let found = jobs.jobTable.sheets(of: parent).map { JobView($0.seen(in: jobs.view)) }
+                if !found.isEmpty { sheets[parent] = found }
             }
         }
     }
@@ -89,7 +89,7 @@ public struct JobSheets: Sendable {
 extension SheetView {
     var cell: SheetLayout.Cell { SheetLayout.Cell(column: column, row: row) }
 
-    /// A sheet of release 0.3.0, whose title ends with its place.
+    /// Creates the view of a sheet of release 0.3.0, whose title ends with its column and row.
     fileprivate init?(legacy job: JobView) {
         let numbers = job.title.split { $0 == " " || $0 == "," }.suffix(2).compactMap { Int($0) }
         guard numbers.count == 2 else { return nil }

@@ -1,9 +1,9 @@
-/// When a job began and ended, in seconds since 1970. What no running node remembers is nil.
+/// The times of a job in seconds since 1970. A time is nil if no running node knows it.
 public struct JobTimes: Equatable, Sendable {
-    /// The job was submitted.
+    /// The time of submission.
     public var created: Double?
-    /// The last run began.
+    /// The start of the last run.
     public var started: Double?
-    /// The last run ended.
+    /// The end of the last run.
     public var finished: Double?
 }

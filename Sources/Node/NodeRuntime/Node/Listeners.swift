@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Who listens to news on this node.
+/// Broadcasts events to subscribers within this process.
 final class Listeners<News: Sendable>: Sendable {
     private struct Listener {
         let isWanted: @Sendable (News) -> Bool
@@ -14,8 +14,8 @@ final class Listeners<News: Sendable>: Sendable {
 
     private let state = Mutex(State())
 
-    /// The news from now on, until the task that reads them ends. Who is slow misses the oldest.
-    func news(where isWanted: @escaping @Sendable (News) -> Bool = { _ in true }) -> AsyncStream<News> {
+    /// Subscribes to future events until the reading task ends. A slow reader loses the oldest ones.
+    func subscribe(where isWanted: @escaping @Sendable (News) -> Bool = { _ in true }) -> AsyncStream<News> {
         AsyncStream(bufferingPolicy: .bufferingNewest(256)) { continuation in
             let number = state.withLock { state in
                 state.next += 1
@@ -28,7 +28,7 @@ final class Listeners<News: Sendable>: Sendable {
         }
     }
 
-    func tell(_ news: News) {
+    func publish(_ news: News) {
         for listener in state.withLock({ Array($0.listeners.values) }) where listener.isWanted(news) {
             listener.stream.yield(news)
         }

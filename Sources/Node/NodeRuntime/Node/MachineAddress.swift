@@ -1,11 +1,11 @@
 import Cluster
 import Foundation
-import Raster
+import Platform
 
-/// Where other machines reach this one, when nobody has said it.
+/// Guesses the IP address at which other machines can reach this one, when none is configured.
 public enum MachineAddress {
-    /// The address of the host's name, by which batch systems reach their hosts; else that of the interface
-    /// with the default route, else that of any interface, else loopback. Written as before a port.
+    /// The first available of: the host name's address (which batch systems use), the default route's
+    /// interface, any interface, and loopback. An IPv6 address is in brackets.
     public static var host: String {
         let routes = ProcFile.text("/proc/net/route").split(separator: "\n").map { $0.split(separator: "\t") }
         let named = Port(Address("\(ProcessInfo.processInfo.hostName):0")).addresses

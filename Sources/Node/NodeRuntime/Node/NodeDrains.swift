@@ -1,33 +1,35 @@
 public import Cluster
 import Foundation
+import NodeState
+import Transfers
 import Wire
 
-/// What operators say about leaving, and what they are told. When a node goes, the protocol decides
-/// (Members.md, Leaving).
+/// Starts and cancels drains, in which a node hands over its work and data and then leaves the cluster. The
+/// protocol decides when the node may leave (Members.md, Leaving).
 public struct NodeDrains: Sendable {
     let id: NodeID
     let loop: NodeLoop
     let orders: PeerOrders
     let confirmations: ChangeConfirmations
 
-    /// What came of an operator's wish that a node leave.
+    /// The outcome of a request to remove a node.
     public enum Removal: String, Sendable {
-        /// It hands everything on, and leaves then.
+        /// The node is handing over its work and data, and will then leave.
         case draining
-        /// It was dead, and is no member any more.
+        /// The node was dead, and is no longer a member.
         case removed
     }
 
-    /// Has a node leave the cluster: this one, another, or a dead one.
+    /// Removes any node from the cluster, and drains it first if it is alive.
     ///
-    /// - Parameter forced: also when finished mosaics are on that node alone, or nobody is there to take its
-    ///   jobs.
-    /// - Throws: `RuntimeError` or `BulkFailure`: it cannot be reached, or should not leave, and why.
+    /// - Parameter forced: whether to proceed even if the node has the only replica of a mosaic, or no other
+    ///   node can take over its jobs.
+    /// - Throws: `RuntimeError` or `BulkFailure` if the node is unreachable or should not leave.
     @discardableResult
     public func begin(_ node: NodeID, forced: Bool) async throws -> Removal {
-        if await loop.look({ $0.membership.isRemovable(node) }) {
+        if await loop.readState({ $0.membership.isRemovable(node) }) {
             loop.post(.remove(node))
-            await loop.look { _ in }
+            await loop.readState { _ in }
             try await confirmations.ofRemoval(node)
             return .removed
         }
@@ -35,21 +37,22 @@ public struct NodeDrains: Sendable {
         return .draining
     }
 
-    /// Has a node that is being drained stay. Nothing happens to another one.
+    /// Cancels a node's drain. It has no effect on a node that is not being drained.
     ///
     /// - Throws: `RuntimeError` or `BulkFailure`: it cannot be reached, or has left.
     public func cancel(of node: NodeID) async throws { try await order(.cancel, to: node) }
 
     private func order(_ order: DrainOrder, to node: NodeID) async throws {
-        if node == id { return try await obey(order) }
+        if node == id { return try await execute(order) }
         guard let member = await loop.members().first(where: { $0.id == node }) else {
-            throw RuntimeError("no node is called \(node); list the nodes with arbutus members")
+            throw RuntimeError("unknown node \(node); list the nodes with arbutus members")
         }
-        guard member.standing.isPresent else {
-            throw RuntimeError("node \(node) is \(member.standing), so there is nothing to drain")
+        guard member.status.isPresent else {
+            throw RuntimeError("node \(node) is \(member.status), so there is nothing to drain")
         }
         guard order != .cancel || member.record.claim.engine?.isLegacy == false else {
-            throw RuntimeError("node \(node) is too old to call a drain off; restart it instead")
+            throw RuntimeError(
+                "node \(node) runs an older release, which cannot cancel a drain; restart it instead")
         }
         do {
             _ = try await orders.instruct(node, .drain(order))
@@ -59,14 +62,14 @@ public struct NodeDrains: Sendable {
     }
 
     /// Hands an order to this node's protocol.
-    func obey(_ order: DrainOrder) async throws {
+    func execute(_ order: DrainOrder) async throws {
         loop.post(.job(.drain(order)))
-        // A look comes after the inputs before it.
-        let (isDraining, duties) = await loop.look {
+        // Reading the state waits until the posted input has been processed.
+        let (isDraining, duties) = await loop.readState {
             ($0.isDraining, $0.jobs?.duties(now: MonotonicClock().now))
         }
         if order == .cancel, isDraining {
-            throw RuntimeError("node \(id) has handed everything on and is leaving; start it again")
+            throw RuntimeError("node \(id) has handed over all its work and is leaving; start it again")
         }
         if order != .cancel, !isDraining {
             let reason = duties?.obstacle(on: id) ?? "node \(id) is stopping"
@@ -76,16 +79,17 @@ public struct NodeDrains: Sendable {
 }
 
 extension Duties {
-    /// What no other node could take, and what to do; nil when there is nothing of the kind.
+    /// Returns a message about the work or data that no other node can take over, if there is any.
     func obstacle(on node: NodeID) -> String? {
         var found: [String] = []
-        if let first = heldAlone.first, !hasHeir {
+        if let first = heldAlone.first, !hasReplicaTarget {
             let jobs = "the outputs of \(heldAlone.count) jobs, such as \(first),"
             found.append(
                 hasSuccessor
-                    ? "\(jobs) would be left to nodes that are too old to keep their plans; update one first"
-                    : "\(jobs) are only on node \(node), or on nodes that leave, too; start another node, or "
-                        + "call a drain off")
+                    ? "\(jobs) would remain only on older releases, which keep no plans; upgrade a node first"
+                    : "\(jobs) are only on node \(node), or on nodes that are also leaving; start another "
+                        + "node, or cancel a drain"
+            )
         }
         if coordinated > 0, !hasSuccessor {
             found.append(
@@ -95,12 +99,12 @@ extension Duties {
         return found.isEmpty ? nil : found.joined(separator: "; ")
     }
 
-    /// What a node that is being drained waits for.
+    /// Returns a message that says what a draining node is waiting for.
     func sentence(on node: NodeID) -> String {
         if let obstacle = obstacle(on: node) { return "waiting: \(obstacle)" }
         let counts = [
             (held.count, "finished job"), (coordinated + kept, "running job"), (tasks, "task"),
         ].filter { $0.0 > 0 }.map { "\($0.0) \($0.1)\($0.0 == 1 ? "" : "s")" }
-        return counts.isEmpty ? "everything is handed on" : "handing on " + counts.joined(separator: ", ")
+        return counts.isEmpty ? "everything is handed over" : "handing over " + counts.joined(separator: ", ")
     }
 }

@@ -1,29 +1,30 @@
 package import Blobs
 package import Cluster
 package import Logging
+package import Transfers
 
-/// A part that a node carries beside its jobs, and that talks with the same part of other nodes. The data
-/// share is one; a node knows no more of it than this.
+/// A plug-in that runs in a node and communicates with its counterparts on other nodes. The data share (the
+/// optional exchange of a team's map data) is one, and the node knows it only through this protocol.
 package protocol NodeExtension: Sendable {
-    /// Begins its own work: the node is on the network.
+    /// Starts the extension, once the node is on the network.
     func start()
 
-    /// Answers the same part of another node; nil for a question of a later version. May block.
+    /// Answers a request from a peer's extension, or returns nil if its type is unknown. It may block.
     func answer(_ question: [UInt8]) throws -> [UInt8]?
 
-    /// Where a file lies that other nodes may copy; nil when it is not here.
+    /// Returns the path of a file that peers may download, or nil if it is not stored here.
     func path(_ digest: ContentHash) -> String?
 
-    /// Ends its work.
+    /// Stops the extension.
     func shutDown()
 }
 
-/// What a node gives its part to work with.
+/// The services that a node provides to its extension.
 package struct ExtensionContext: Sendable {
-    package let own: NodeID
+    package let localID: NodeID
     /// The node's data folder.
     package let folder: String
-    /// Asks other nodes.
+    /// Sends requests to other nodes.
     package let peers: any PeerFiles
     /// Members that are alive.
     package let members: @Sendable () -> [NodeID]
@@ -31,6 +32,6 @@ package struct ExtensionContext: Sendable {
 }
 
 extension ClusterNode {
-    /// What the node carries beside its jobs.
-    package var part: (any NodeExtension)? { answers.part }
+    /// The node's extension, if it has one.
+    package var nodeExtension: (any NodeExtension)? { queryHandler.nodeExtension }
 }

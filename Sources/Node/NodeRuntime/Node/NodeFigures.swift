@@ -1,12 +1,11 @@
 public import Blobs
 public import Cluster
-import Engine
 import Foundation
-import Mosaic
+public import NodeState
 import Synchronization
 import Transport
 
-/// What a node counts and measures of itself, for metrics.
+/// A snapshot of a node's counters and gauges, which are exported as metrics.
 public struct NodeFigures: Sendable {
     /// Messages and bytes of one kind.
     public struct Traffic: Sendable {
@@ -20,39 +19,39 @@ public struct NodeFigures: Sendable {
     public let engine: String
     public let isReady: Bool
     public let isLeaving: Bool
-    /// Why it knows no other node, if it should.
-    public let solitude: IsolationReason?
-    /// What is wrong with the cluster as a whole.
+    /// The reason why the node has no peers, if it expects some.
+    public let isolationReason: IsolationReason?
+    /// The cluster-wide warnings.
     public let warnings: [ClusterWarning]
     /// When the TLS certificate expires, in seconds since 1970.
     public let certificateExpiry: Int?
-    /// The disks on which it keeps things.
+    /// The usage of the disks with the node's data and mosaics.
     public let disks: [DiskFigures]
-    /// Members by state, this node among the living.
+    /// The number of members by state. This node counts as alive.
     public let members: [String: Int]
     /// Jobs by state.
     public let jobs: [String: Int]
     /// Running jobs by what they wait for.
     public let waiting: [String: Int]
-    /// Mosaics with no copy on a node that may answer, with one, and with more.
+    /// The numbers of mosaics with zero, one, and several replicas on nodes that may be reachable.
     public let mosaics: [Int]
-    /// What this node has read of its copies to check them, and the damaged ones by what came of them.
+    /// The bytes read to verify replicas, and the number of damaged replicas by repair outcome.
     public let checkedBytes: Int
     public let damagedCopies: [String: Int]
-    /// Jobs that this node coordinates, and that it keeps the record of.
+    /// The numbers of jobs that this node coordinates, and whose records it replicates.
     public let coordinates: Int
-    public let keeps: Int
+    public let recordReplicas: Int
     /// Tasks on this node's workers.
     public let tasksAtWork: Int
     public let slots: Int
     /// The number of tasks that this node has started, including repeated and speculative ones.
     public let startedTasks: Int
-    /// Tasks that ended here, by how.
+    /// The number of tasks that ended on this node, by outcome.
     public let tasks: [String: Int]
     public let assemblies: Int
-    /// What it was granted, and what it stole.
+    /// The work that this node was granted or stole.
     public let work: WorkTally
-    /// Ranges that it gave to thieves of jobs that it does not coordinate.
+    /// The number of task ranges stolen from this node, in jobs that it does not coordinate.
     public let stealsOut: Int
     /// Frames and bulk items by kind.
     public let sent: [Traffic]
@@ -60,31 +59,31 @@ public struct NodeFigures: Sendable {
     /// Datagrams: probes and gossip.
     public let datagramsSent: Traffic
     public let datagramsReceived: Traffic
-    /// Datagrams that were not used, by why.
+    /// The number of dropped datagrams, by reason.
     public let datagramsDropped: [String: Int]
     public let handshakesFailed: Int
     public let connectionsTurnedAway: Int
     /// Inputs of the protocol that were dropped because too many waited.
     public let inputsDropped: Int
-    /// Bytes for two peers or more wait for the network: thieves get nothing of what waits here.
+    /// Whether data for two or more peers waits for the network, so that no queued tasks can be stolen.
     public let isUplinkFull: Bool
     public let store: BlobStore.Usage
 }
 
-/// The disk on which a node keeps something.
+/// The size and the free space of a disk that a node uses.
 public struct DiskFigures: Sendable {
-    /// What lies there: `data` or `mosaics`.
+    /// The purpose of the disk: `data` or `mosaics`.
     public let folder: String
     public let bytes: Int
-    /// What this user may still write.
+    /// The free bytes available to the node's user.
     public let free: Int
 
-    /// Nil when the disk does not answer.
+    /// Measures the disk at `path`, or returns nil if it does not respond.
     init?(_ folder: String, _ path: String) {
-        var facts = statvfs()
-        guard statvfs(path, &facts) == 0 else { return nil }
+        var info = statvfs()
+        guard statvfs(path, &info) == 0 else { return nil }
         self.folder = folder
-        bytes = Int(clamping: UInt64(facts.f_blocks) * UInt64(facts.f_frsize))
-        free = Int(clamping: UInt64(facts.f_bavail) * UInt64(facts.f_frsize))
+        bytes = Int(clamping: UInt64(info.f_blocks) * UInt64(info.f_frsize))
+        free = Int(clamping: UInt64(info.f_bavail) * UInt64(info.f_frsize))
     }
 }

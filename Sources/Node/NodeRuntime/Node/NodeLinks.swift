@@ -1,23 +1,25 @@
 import Cluster
 import Foundation
 import Logging
+import NodeState
 import Sodium
 import Synchronization
+import Transfers
 import Transport
 import Wire
 
-/// Between the protocol's values and the transport's bytes: encodes, decodes, and lets no record pass that
-/// its subject did not sign.
+/// Connects the cluster protocol to the network transport. It encodes and decodes messages, and drops
+/// membership records that are not signed by the node that they describe.
 final class NodeLinks: Sendable {
     private let identity: NodeIdentity
     private let transport: Transport
-    private let tally: NodeTally
+    private let tally: NodeCounters
     private let nodeLog: NodeLog
     private let logger: Logger
-    /// Dials that led to nobody.
+    /// The failed connection attempts.
     let missed = MissedDials()
     private let port = Mutex(0)
-    private let lastOwn = Mutex<[Address]>([])
+    private let selfAddresses = Mutex<[Address]>([])
     private let dials = Mutex<(last: UInt64, pending: [UInt64: Purpose])>((0, [:]))
 
     private enum Purpose {
@@ -25,7 +27,7 @@ final class NodeLinks: Sendable {
         case bulk(NodeID)
     }
 
-    /// What a transport's event means.
+    /// A transport event, translated for the node.
     enum Meaning {
         case input(Input)
         case bulkFailed(NodeID, isLost: Bool)
@@ -33,17 +35,17 @@ final class NodeLinks: Sendable {
     }
 
     init(
-        identity: NodeIdentity, transport: Transport, tally: NodeTally, nodeLog: NodeLog, logger: Logger
+        identity: NodeIdentity, transport: Transport, tally: NodeCounters, nodeLog: NodeLog, logger: Logger
     ) {
         (self.identity, self.transport, self.tally) = (identity, transport, tally)
         (self.nodeLog, self.logger) = (nodeLog, logger)
     }
 
-    /// The port at which this node can be reached.
+    /// Records the port on which this node listens.
     func listens(at port: Int) { self.port.withLock { $0 = port } }
 
-    /// The last addresses at which a dial met this node itself.
-    var ownAddresses: [Address] { lastOwn.withLock { $0 } }
+    /// The most recent addresses that turned out to lead to this node itself.
+    var localAddresses: [Address] { selfAddresses.withLock { $0 } }
 
     // MARK: Out
 
@@ -64,13 +66,13 @@ final class NodeLinks: Sendable {
     }
 
     func dial(_ target: DialTarget) {
-        let number = nextNumber(.control(target))
+        let number = registerDial(.control(target))
         let expected: NodeID? = if case .member(let id, _) = target { id } else { nil }
         transport.dial(number, target.address, expecting: expected)
     }
 
     func dialBulk(_ peer: NodeID, at address: Address) {
-        transport.dial(nextNumber(.bulk(peer)), address, expecting: peer, purpose: .bulk)
+        transport.dial(registerDial(.bulk(peer)), address, expecting: peer, purpose: .bulk)
     }
 
     func sign(_ claim: AliveClaim) -> AliveRecord {
@@ -79,7 +81,7 @@ final class NodeLinks: Sendable {
             signature: identity.sign(claim.signedBytes, purpose: .record))
     }
 
-    private func nextNumber(_ purpose: Purpose) -> UInt64 {
+    private func registerDial(_ purpose: Purpose) -> UInt64 {
         dials.withLock { dials in
             dials.last += 1
             dials.pending[dials.last] = purpose
@@ -87,15 +89,15 @@ final class NodeLinks: Sendable {
         }
     }
 
-    private func taken(_ number: UInt64) -> Purpose? {
+    private func takePendingDial(_ number: UInt64) -> Purpose? {
         dials.withLock { $0.pending.removeValue(forKey: number) }
     }
 
     // MARK: In
 
-    /// A bulk link that we dialled stands; its number is done with. If another node answered, the number
-    /// stays: the transport tells next that the dial failed.
-    func bulkStands(_ dial: UInt64, with peer: NodeID) {
+    /// Forgets the pending dial of an established bulk link. If the wrong node answered, the entry stays,
+    /// because the transport reports the dial as failed next.
+    func bulkEstablished(_ dial: UInt64, with peer: NodeID) {
         dials.withLock { dials in
             if case .bulk(peer)? = dials.pending[dial] { dials.pending[dial] = nil }
         }
@@ -105,7 +107,7 @@ final class NodeLinks: Sendable {
         switch event {
         case .linkUp(let up):
             var target: DialTarget?
-            if let dial = up.dial, case .control(let dialled)? = taken(dial) { target = dialled }
+            if let dial = up.dial, case .control(let dialled)? = takePendingDial(dial) { target = dialled }
             if let target { missed.reached(target.address) }
             return .input(.linkUp(up.peer.id, up.peer.start, seenAt: up.seenAt, target: target))
         case .linkLost(let peer, let loss):
@@ -124,12 +126,12 @@ final class NodeLinks: Sendable {
     }
 
     private func dialFailed(_ number: UInt64, _ failure: FailedDial) -> Meaning {
-        switch taken(number) {
+        switch takePendingDial(number) {
         case .control(let target)?:
             nodeLog.dialFailed(target, failure)
             missed.failed(target.address, failure)
             if failure == .handshake(.ourselves) {
-                lastOwn.withLock { $0 = $0.suffix(15) + [target.address] }
+                selfAddresses.withLock { $0 = $0.suffix(15) + [target.address] }
             }
             return .input(.dialFailed(target, DialFailure(failure)))
         case .bulk(let peer)?:
@@ -148,14 +150,17 @@ final class NodeLinks: Sendable {
                 return .nothing
             }
             return .input(.frame(withOwnPort(frame), from: peer.id, start: peer.start))
+        } catch WireError.unknown(let field) {
+            // Other releases send messages that are newer or retired, and expect them to be ignored.
+            logger.debug("ignored an unknown \(field) from node \(peer.id)")
+            return .nothing
         } catch {
             logger.warning("cannot read a message from node \(peer.id): \(error)")
             return .nothing
         }
     }
 
-    /// A peer that we called sees the port of that call; the one that others can call is the one we listen
-    /// at.
+    /// Replaces the ephemeral port that a peer has observed with the port on which this node listens.
     private func withOwnPort(_ frame: Frame) -> Frame {
         guard case .hello(let record, let root, let keys, let rumour, let seen?) = frame else { return frame }
         return .hello(
@@ -179,8 +184,8 @@ final class NodeLinks: Sendable {
         }
     }
 
-    /// Whether the record's subject signed it: the id is the key's, and the key's signature is over the
-    /// claim.
+    /// Returns whether a record is signed by the node that it describes: the node id must match the public
+    /// key, and the signature must be valid.
     private func isSigned(_ record: AliveRecord) -> Bool {
         guard let seal = try? WireRecord.seal(of: record),
             let key = SigningPublicKey(bytes: seal.publicKey), NodeID(of: key) == record.id
@@ -190,7 +195,6 @@ final class NodeLinks: Sendable {
 }
 
 extension DialFailure {
-    /// What the protocol makes of a transport's failure.
     init(_ problem: FailedDial) {
         switch problem {
         case .refused: self = .refused

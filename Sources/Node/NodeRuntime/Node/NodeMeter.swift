@@ -1,22 +1,27 @@
+import Basics
 import Blobs
 import Cluster
 import Engine
 import Foundation
-import Mosaic
+import NodeDisk
+import NodeState
+import Platform
 import Synchronization
+import Transfers
 import Transport
 
-/// Counts what a node does, for metrics and readiness.
+/// Collects a node's metrics and readiness from its components.
 public struct NodeMeter: Sendable {
     let node: ClusterNode
 
-    /// What the protocol's thread knows for `figures`.
+    /// The metrics that must be read on the protocol's thread.
     private struct Snapshot: Sendable {
         var members: [String: Int]
         var jobs: [String: Int] = [:]
         var coordinates = 0
-        var keeps = 0
+        var recordReplicas = 0
         var waiting: [String: Int] = [:]
+        /// The numbers of mosaics with zero, one, and several replicas.
         var mosaics = [0, 0, 0]
         var tally: WorkTally
 
@@ -24,54 +29,56 @@ public struct NodeMeter: Sendable {
             members = ["alive": 1]
             let replaced = node.membership.replaced
             for member in node.membership.table.rows where !replaced.contains(member.id) {
-                guard member.standing == .alive || !member.record.isGuest else { continue }
-                members["\(member.standing)", default: 0] += 1
+                guard member.status == .alive || !member.record.isGuest else { continue }
+                members["\(member.status)", default: 0] += 1
             }
             tally = node.workTally
             guard let known = node.jobs else { return }
-            let counts = known.book.counts
+            let counts = known.jobTable.counts
             jobs = [
                 "running": counts.running, "complete": counts.complete, "partial": counts.partial,
                 "failed": counts.failed, "cancelled": counts.cancelled,
             ]
-            (waiting, mosaics, keeps) = (
-                counts.waiting, counts.mosaicsByCopies(in: known.view), known.keptCount
+            (waiting, mosaics, recordReplicas) = (
+                counts.waiting, counts.mosaicsByReplicaCount(in: known.view), known.replicatedRecordCount
             )
             coordinates = known.coordinators.values.count { !$0.isOver }
         }
     }
 
-    /// The figures now. The store is counted at most every 15 s.
+    /// Returns the current metrics. The blob store is measured at most every 15 s.
     public func figures() async -> NodeFigures {
-        let sight = await node.loop.look { Snapshot($0) }
+        let snapshot = await node.loop.readState { Snapshot($0) }
         let network = await node.transport.counts()
         let (counts, checks) = (node.tally.counts, node.scrubber.findings)
-        let solitude = await node.cluster.solitude()
-        let warnings = await node.loop.look { [missed = node.wires.missed] in
+        let isolation = await node.cluster.isolationReason()
+        let warnings = await node.loop.readState { [missed = node.links.missed] in
             ClusterMembers.warnings(of: $0.membership, missed)
         }
         let expiring = ClusterWarning(certificateOf: "this node", expiry: node.certificateExpiry)
-        func list(_ traffic: [String: NodeTally.Traffic]) -> [NodeFigures.Traffic] {
+        func list(_ traffic: [String: NodeCounters.Traffic]) -> [NodeFigures.Traffic] {
             traffic.sorted { $0.key < $1.key }.map {
                 NodeFigures.Traffic(kind: $0.key, messages: $0.value.messages, bytes: $0.value.bytes)
             }
         }
         return NodeFigures(
-            version: ArbutusVersion.string, engine: node.shell.parts.fingerprint,
-            isReady: node.isReady && solitude?.isShutOut != true, isLeaving: node.isLeaving.withLock { $0 },
-            solitude: solitude, warnings: warnings + [expiring].compactMap(\.self),
+            version: ArbutusVersion.string, engine: node.shell.dependencies.fingerprint,
+            isReady: node.isReady && isolation?.isShutOut != true, isLeaving: node.isLeaving.withLock { $0 },
+            isolationReason: isolation, warnings: warnings + [expiring].compactMap(\.self),
             certificateExpiry: node.certificateExpiry,
             disks: [DiskFigures("data", node.dataFolder), DiskFigures("mosaics", node.outputs.folder)]
                 .compactMap(
                     \.self),
-            members: sight.members, jobs: sight.jobs, waiting: sight.waiting, mosaics: sight.mosaics,
+            members: snapshot.members, jobs: snapshot.jobs, waiting: snapshot.waiting,
+            mosaics: snapshot.mosaics,
             checkedBytes: checks.bytes,
             damagedCopies: ["repaired": checks.repaired, "unrepaired": checks.unrepaired],
-            coordinates: sight.coordinates, keeps: sight.keeps, tasksAtWork: node.shell.pool.count,
-            slots: node.shell.parts.limits.threads,
+            coordinates: snapshot.coordinates, recordReplicas: snapshot.recordReplicas,
+            tasksAtWork: node.shell.pool.count,
+            slots: node.shell.dependencies.limits.threads,
             startedTasks: node.shell.startedTasks.load(ordering: .relaxed), tasks: counts.tasks,
             assemblies: counts.assemblies,
-            work: sight.tally, stealsOut: counts.stealsOut,
+            work: snapshot.tally, stealsOut: counts.stealsOut,
             sent: list(counts.sent), received: list(counts.received),
             datagramsSent: NodeFigures.Traffic(
                 kind: "gossip", messages: network.datagramsSent, bytes: network.datagramBytesSent),
@@ -90,12 +97,12 @@ public struct NodeMeter: Sendable {
     private func storeUsage() async -> BlobStore.Usage {
         await withCheckedContinuation { continuation in
             node.operations.async(flags: .barrier) { [self] in
-                let known = node.storeCount.withLock { $0 }
+                let known = node.cachedStoreUsage.withLock { $0 }
                 if let known, ContinuousClock.now - known.at < .seconds(15) {
                     return continuation.resume(returning: known.usage)
                 }
-                let usage = node.shell.parts.store.usage()
-                node.storeCount.withLock { $0 = (usage, .now) }
+                let usage = node.shell.dependencies.store.usage()
+                node.cachedStoreUsage.withLock { $0 = (usage, .now) }
                 continuation.resume(returning: usage)
             }
         }

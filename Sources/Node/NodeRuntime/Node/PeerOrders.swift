@@ -1,17 +1,17 @@
 import Cluster
 import Foundation
+import Transfers
 import Wire
 
-/// What users of this node want of another.
+/// Forwards users' commands, such as a drain or a replica check, to other nodes.
 struct PeerOrders: Sendable {
     let bulk: BulkClient
-    /// Threads that wait for what other nodes do.
+    /// The queue on which calls block until the peer responds.
     let operations: DispatchQueue
 
-    /// Has another node do something.
+    /// Sends a command to a node, and returns its response.
     ///
-    /// - Returns: its answer.
-    /// - Throws: `BulkFailure`: it cannot be reached, or says why not.
+    /// - Throws: `BulkFailure` if the node is unreachable or refuses.
     func instruct(_ node: NodeID, _ instruction: PeerInstruction) async throws -> Data {
         try await withCheckedThrowingContinuation { continuation in
             operations.async { [bulk] in

@@ -2,16 +2,17 @@ public import API
 public import Cluster
 import Foundation
 import Threads
+import Transfers
 import Wire
 
-/// Asks this node and others, and runs what waits for them.
+/// Sends queries to this node or its peers. It blocks on a thread pool, so that callers can use `await`.
 public struct PeerQuestions: Sendable {
     let id: NodeID
     let peers: any PeerFiles
-    let answers: NodeAnswers
+    let queryHandler: NodeQueryHandler
     let threads: TransferQueue
 
-    /// What a node says of itself, and how long the answer took in seconds.
+    /// Returns a node's status report and the response time in seconds.
     ///
     /// - Throws: `BulkFailure` when it cannot be reached.
     public func facts(of node: NodeID) async throws -> (facts: NodeFacts, seconds: Double)? {
@@ -22,9 +23,9 @@ public struct PeerQuestions: Sendable {
         return (try JSONDecoder().decode(NodeFacts.self, from: Data(bytes)), took)
     }
 
-    /// The answer of the first of `nodes` that has one.
+    /// Queries the nodes in order, and returns the first answer.
     ///
-    /// - Throws: the last failure, when none has and one could not be asked.
+    /// - Throws: the last failure, if no node has an answer and at least one request failed.
     func ask(_ question: PeerQuestion, of nodes: [NodeID]) async throws -> [UInt8]? {
         var order: [NodeID] = []
         for node in nodes where !order.contains(node) { order.append(node) }
@@ -33,7 +34,7 @@ public struct PeerQuestions: Sendable {
             for node in order {
                 do {
                     if node == id {
-                        if let bytes = try answers.answer(question) { return bytes }
+                        if let bytes = try queryHandler.answer(question) { return bytes }
                     } else {
                         return try peers.bytes(
                             .question(question), from: node, limit: Self.answerLimit)
@@ -42,8 +43,6 @@ public struct PeerQuestions: Sendable {
                     continue
                 } catch let refusal as BulkFailure {
                     failure = refusal
-                } catch {
-                    throw error
                 }
             }
             if let failure { throw failure }
@@ -51,10 +50,10 @@ public struct PeerQuestions: Sendable {
         }
     }
 
-    /// Bytes of an answer at most: the states of a million tasks.
+    /// The size limit of an answer, which suffices for the states of a million tasks.
     private static let answerLimit = 256 << 20
 
-    /// Runs what may block on a thread that may.
+    /// Runs blocking work on the thread pool.
     package func blocking<T: Sendable>(_ work: @escaping @Sendable () throws -> T) async throws -> T {
         try await withCheckedThrowingContinuation { continuation in
             threads.add { continuation.resume(with: Result(catching: work)) }

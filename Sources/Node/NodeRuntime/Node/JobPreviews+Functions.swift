@@ -1,0 +1,52 @@
+public import API
+import Basics
+import Cluster
+import Engine
+import Foundation
+public import NodeState
+import Plans
+import Platform
+public import Requests
+import Scenes
+import Threads
+
+/// Serves the clients of jobs with a user's function. Nothing here runs the function.
+extension JobPreviews {
+    /// Returns a small window of a request's outputs as a chunk, on which a client tries its function.
+    ///
+    /// - Throws: `RequestError`, or an error about a scene.
+    public func sample(of request: MosaicRequest) async throws -> [UInt8] {
+        try request.validate()
+        let (locator, cache) = (node.shell.dependencies.scenes, node.shell.planningService.cache)
+        return try await node.peerQueries.blocking {
+            guard node.loop.readStateBlocking({ $0.pythonGroups.isEmpty }) != true else {
+                throw RequestError(NodeFunctions.noPython)
+            }
+            var work = PlanningWork(threads: MachineSize.cores)
+            (work.helpers, work.cache) = (PeerPlanning(locator), cache)
+            let resolved = try locator.resolveSearch(request).request
+            let (plan, sources) = try JobPlanner(
+                resolved, providers: locator.fileProviders(of: resolved), signer: locator.services
+            ).planned(work: work)
+            return try MemoryAccount.holding(
+                MemoryNeed(plan, png: false).worker, for: "a sample for the function"
+            ) {
+                try FunctionChunks(plan, of: resolved, from: sources).sample().bytes
+            }
+        }
+    }
+
+    /// Collects what a job's function has printed on the live nodes.
+    public func log(of job: JobView) async throws -> FunctionLog {
+        let (locator, functions) = (node.shell.dependencies.scenes, node.shell.dependencies.functions)
+        return try await node.peerQueries.blocking {
+            let names = locator.cluster()?.names ?? [:]
+            return FunctionLog(
+                nodes: ([locator.localID] + locator.members()).sorted().compactMap { member in
+                    functions?.ask(.log(job: "\(job.id)"), of: member)?.log.map {
+                        FunctionLog.Part(name: names[member] ?? "\(member)", text: $0)
+                    }
+                })
+        }
+    }
+}
