@@ -1,82 +1,85 @@
 import Cluster
 import Engine
 import Foundation
-import Mosaic
-public import Raster
+public import MapTiles
+public import NodeState
+import Plans
+import Requests
 public import Wire
 
-/// What a mosaic shows: answered here, or by a node that has the pixels.
+/// Gets map tiles, histograms and pixel values of a mosaic, locally or from a node that has its pixels.
 public struct PixelQueries: Sendable {
     let node: ClusterNode
 
-    /// A map tile as PNG, painted here or by a node that has the pixels; nil when none has them.
+    /// A map tile as PNG, painted here or by a node that has the pixels, or nil if none has them.
     ///
     /// - Parameters:
-    ///   - index: the place of the index in the job's plan.
-    ///   - colours: nil: those of the job.
-    /// - Throws: a sentence when the pixels cannot be read.
+    ///   - index: the position of the output in the job's plan.
+    ///   - colours: the colour map and range, or nil for the job's defaults.
+    /// - Throws: an error when the pixels cannot be read.
     public func tile(
         _ tile: MapTileName, index: Int, _ colours: MapColours? = nil, of job: JobView
     ) async throws -> [UInt8]? {
         guard let sheets = try await sheets(under: tile, of: job) else {
-            return try await ownTile(tile, index: index, colours, of: job)
+            return try await rasterTile(tile, index: index, colours, of: job)
         }
         return try await self.tile(tile, index: index, colours, of: sheets, in: job)
     }
 
-    /// The same of the job's own pixels, which are an overview where it has sheets.
-    private func ownTile(
+    /// Returns a tile of the job's own raster, which is only an overview if the mosaic is split into sheets.
+    private func rasterTile(
         _ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobView
     ) async throws -> [UInt8]? {
         let outputs = job.outputs
         let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
-        if let name, let found = node.answers.pictures.cache[name] { return found }
+        if let name, let found = node.queryHandler.images.cache[name] { return found }
         let job = try await sources(of: job, output: index).first ?? job
-        let nodes = [node.id] + (outputs == nil ? [job.coordinator] : job.holders)
-        let bytes = try await node.questions.ask(.tile(job.id, index: index, tile, colours), of: nodes)
-        if let name, let bytes { node.answers.pictures.cache[name] = bytes }
+        let nodes = [node.id] + (outputs == nil ? [job.coordinator] : job.outputReplicas)
+        let bytes = try await node.peerQueries.ask(.tile(job.id, index: index, tile, colours), of: nodes)
+        if let name, let bytes { node.queryHandler.images.cache[name] = bytes }
         return bytes
     }
 
-    /// How often the values of an index occur in a box of a mosaic; nil when no reachable node has the
-    /// pixels.
+    /// Returns the histogram of an output in a bounding box, or nil if no reachable node has the pixels.
     ///
-    /// - Throws: a sentence when the pixels cannot be read.
+    /// - Throws: an error when the pixels cannot be read.
     public func histogram(in box: MapBox, index: Int, of job: JobView) async throws -> ValueHistogram? {
         let job = try await sources(of: job, output: index).first ?? job
-        let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.holders)
-        guard let bytes = try await node.questions.ask(.values(job.id, index: index, box), of: nodes) else {
+        let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.outputReplicas)
+        guard let bytes = try await node.peerQueries.ask(.values(job.id, index: index, box), of: nodes) else {
             return nil
         }
         do { return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes)) } catch {
-            throw RuntimeError("the node with the pixels is older than this one; update it")
+            throw RuntimeError("the node with the pixels runs an older release; upgrade it")
         }
     }
 
-    /// What a mosaic shows at a place (degrees); nil when no reachable node has the pixels.
+    /// Returns a mosaic's values at a longitude and latitude, or nil if no reachable node has the pixels.
     ///
-    /// - Throws: `PointOutside`; a sentence when the pixels cannot be read.
+    /// - Throws: `PointOutside`; an error when the pixels cannot be read.
     public func point(
         longitude: Double, latitude: Double, of job: JobView
     ) async throws -> PointAnswer? {
         if let sheet = try await sheet(longitude: longitude, latitude: latitude, of: job) {
             return try await point(longitude: longitude, latitude: latitude, of: sheet)
         }
-        let asked = try await sources(of: job).map { part in
-            let nodes = [node.id] + (part.outputs == nil ? [part.coordinator] : part.holders)
+        let queries = try await sources(of: job).map { source in
+            let nodes = [node.id] + (source.outputs == nil ? [source.coordinator] : source.outputReplicas)
             return Task {
-                try await node.questions.ask(
-                    .point(part.id, longitude: longitude, latitude: latitude), of: nodes)
+                try await node.peerQueries.ask(
+                    .point(source.id, longitude: longitude, latitude: latitude), of: nodes)
             }
         }
-        var parts: [PointAnswer] = []
-        for question in asked {
-            guard let bytes = try await question.value else { return nil }
-            parts.append(try JSONDecoder().decode(PointAnswer.self, from: Data(bytes)))
+        var partitionValues: [PointAnswer] = []
+        for query in queries {
+            guard let bytes = try await query.value else { return nil }
+            partitionValues.append(try JSONDecoder().decode(PointAnswer.self, from: Data(bytes)))
         }
-        guard var answer = parts.first else { return nil }
-        (answer.values, answer.doubt) = (parts.flatMap(\.values), parts.compactMap(\.doubt).first)
-        // Who made it is the coordinator's to say; without it the rest of the answer stands.
+        guard var answer = partitionValues.first else { return nil }
+        (answer.values, answer.doubt) = (
+            partitionValues.flatMap(\.values), partitionValues.compactMap(\.doubt).first
+        )
+        // Only the coordinator knows which node computed the task. The answer is valid without that.
         if let states = try? await node.monitor.taskStates(of: job),
             let task = answer.task, states.tasks.indices.contains(task), states.tasks[task].node >= 0
         {
@@ -85,28 +88,28 @@ public struct PixelQueries: Sendable {
         return answer
     }
 
-    /// The values of a pixel over time; nil when no reachable node has the pixels.
+    /// The values of a pixel over time, or nil if no reachable node has the pixels.
     ///
-    /// The mosaics are read where they are. Scenes are read on this node, from their owners.
+    /// The mosaics are read where they are. Scenes are read on this node, from their providers.
     ///
-    /// - Throws: `PointOutside`; a sentence when the mosaics cannot be read.
+    /// - Throws: `PointOutside`; an error when the mosaics cannot be read.
     public func series(
         longitude: Double, latitude: Double, of job: JobView
     ) async throws -> PixelSeries? {
         if let sheet = try await sheet(longitude: longitude, latitude: latitude, of: job) {
             return try await series(longitude: longitude, latitude: latitude, of: sheet)
         }
-        guard let digest = job.header.reign.plan,
+        guard let digest = job.header.termState.plan,
             let point = try await point(longitude: longitude, latitude: latitude, of: job)
         else { return nil }
-        let nodes = job.planHolders.filter { $0 != node.id }
-        return try await node.questions.blocking {
-            let known = try node.shell.contents.planToShow(digest, of: job.id, from: nodes)
+        let nodes = job.planProviders.filter { $0 != node.id }
+        return try await node.peerQueries.blocking {
+            let loaded = try node.shell.contents.planToShow(digest, of: job.id, from: nodes)
             var (scenes, doubt): ([PixelSeries.SceneValue], String?) = ([], point.doubt)
-            if known.engine.plan.periods == nil {
+            if loaded.renderPlan.plan.periods == nil, loaded.renderPlan.request.function == nil {
                 do {
-                    let found = try node.answers.pictures.sceneValues(
-                        longitude: longitude, latitude: latitude, known, "\(digest.hash)")
+                    let found = try node.queryHandler.images.sceneValues(
+                        longitude: longitude, latitude: latitude, loaded, "\(digest.hash)")
                     scenes = found.scenes
                     if !found.isWhole {
                         doubt = "reading took too long; some scenes are missing from the list"
@@ -117,19 +120,20 @@ public struct PixelQueries: Sendable {
             }
             return PixelSeries(
                 longitude: longitude, latitude: latitude, column: point.column, row: point.row,
-                select: known.engine.plan.rules.select.rawValue, mosaics: point.values, scenes: scenes,
+                select: loaded.renderPlan.plan.rules.select.rawValue, mosaics: point.values, scenes: scenes,
                 doubt: doubt)
         }
     }
 
     /// Returns the partitions that have the COG of an output, or of any output, or else the job itself.
     private func sources(of job: JobView, output: Int? = nil) async throws -> [JobView] {
-        guard let partitions = try await node.files.partitions(of: job), let digest = job.header.reign.plan
+        guard let partitions = try await node.files.partitions(of: job),
+            let digest = job.header.termState.plan
         else { return [job] }
-        let planned = try await node.questions.blocking {
+        let planned = try await node.peerQueries.blocking {
             try node.shell.contents.planToShow(
-                digest, of: job.id, from: job.planHolders.filter { $0 != node.id }
-            ).engine
+                digest, of: job.id, from: job.planProviders.filter { $0 != node.id }
+            ).renderPlan
         }
         let outputs = output.map { $0..<$0 + 1 } ?? planned.plan.outputs.indices
         return zip(OutputPartition.all(of: planned), partitions).compactMap { partition, view in
@@ -139,46 +143,46 @@ public struct PixelQueries: Sendable {
 
     // MARK: Sheets
 
-    /// The sheet at a place in degrees; nil for a mosaic without sheets, and where it has none.
+    /// Returns the sheet that contains a point, or nil if there is none or the mosaic has no sheets.
     private func sheet(longitude: Double, latitude: Double, of job: JobView) async throws -> JobView? {
-        guard let places = try await node.plans.grid(of: job)?.sheets,
-            let cell = try places.sheet(longitude: longitude, latitude: latitude)
+        guard let layout = try await node.plans.grid(of: job)?.sheets,
+            let cell = try layout.sheet(longitude: longitude, latitude: latitude)
         else { return nil }
         return try await node.sheets.all(of: job).first { $0.cell == cell && $0.job.outputs != nil }?.job
     }
 
-    /// The sheets under a map tile; nil when the job's own pixels are fine enough for it.
+    /// The sheets under a map tile, or nil if the job's own pixels are fine enough for it.
     private func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
         guard job.header.sheet == nil,
             let cells = try await node.plans.grid(of: job)?.sheets?.sheets(under: tile)
-        else {
-            return nil
-        }
+        else { return nil }
         let found = try await node.sheets.all(of: job).filter {
             cells.contains($0.cell) && $0.job.outputs != nil
         }
         return found.isEmpty ? nil : found.map(\.job)
     }
 
-    /// A map tile of some sheets of a job; nil when the pixels of one cannot be had, for a tile with a hole
-    /// would stay in browsers.
+    /// Combines the map tiles of several sheets. Returns nil if one is unavailable, because browsers would
+    /// cache the incomplete tile.
     private func tile(
         _ tile: MapTileName, index: Int, _ colours: MapColours?, of sheets: [JobView], in job: JobView
     ) async throws -> [UInt8]? {
         let name = try await node.plans.grid(of: job)?.indices.dropFirst(index).first?.name
-        var pictures: [[UInt8]] = []
+        var images: [[UInt8]] = []
         for sheet in sheets {
             // A sheet lacks the periods in which it has no scene.
             guard
-                let own = try await node.plans.grid(of: sheet)?.indices.firstIndex(where: { $0.name == name })
-            else {
-                continue
+                let sheetIndex = try await node.plans.grid(of: sheet)?.indices.firstIndex(where: {
+                    $0.name == name
+                })
+            else { continue }
+            guard let image = try await self.tile(tile, index: sheetIndex, colours, of: sheet) else {
+                return nil
             }
-            guard let picture = try await self.tile(tile, index: own, colours, of: sheet) else { return nil }
-            pictures.append(picture)
+            images.append(image)
         }
-        guard !pictures.isEmpty else { return try await ownTile(tile, index: index, colours, of: job) }
-        guard pictures.count > 1 else { return pictures.first }
-        return try await node.questions.blocking { [pictures] in try PictureStack.png(pictures) }
+        guard !images.isEmpty else { return try await rasterTile(tile, index: index, colours, of: job) }
+        guard images.count > 1 else { return images.first }
+        return try await node.peerQueries.blocking { [images] in try ImageStack.png(images) }
     }
 }

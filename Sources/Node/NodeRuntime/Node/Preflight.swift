@@ -1,21 +1,21 @@
 public import Cluster
 import Foundation
+import NodeDisk
 import ObjectStorage
-import Raster
 import Transport
 
-/// Something that would keep a node from starting, or trouble it: a sentence with the remedy.
+/// A problem found by checking a node's configuration before it starts, with the remedy.
 public struct PreflightFinding: Equatable, Sendable {
-    /// The node would not start.
+    /// Whether the problem prevents the node from starting.
     public let isFatal: Bool
     public let text: String
 
-    /// - Parameter isFatal: the node would not start.
+    /// Creates a finding with the given message.
     public init(_ text: String, isFatal: Bool = false) { (self.text, self.isFatal) = (text, isFatal) }
 }
 
 extension ClusterNode.Setup {
-    /// Looks at folders, keys and addresses as a start would, and makes, changes and starts nothing.
+    /// Checks folders, keys and addresses as a start would, but without side effects.
     ///
     /// - Parameter web: where the HTTP API is to listen.
     public func preflight(web: Address) -> [PreflightFinding] {
@@ -33,7 +33,7 @@ extension ClusterNode.Setup {
         if isRunning {
             found.append(
                 PreflightFinding(
-                    "a node is running with the data folder \(data), so its addresses were not tried"))
+                    "a node is running with the data folder \(data), so its addresses were not checked"))
         } else {
             for (key, address, kinds) in [
                 ("cluster.listen", listen, [SOCK_STREAM, SOCK_DGRAM]), ("web.listen", web, [SOCK_STREAM]),
@@ -52,20 +52,20 @@ extension ClusterNode.Setup {
 
     private func dataFindings() -> [PreflightFinding] {
         var found: [PreflightFinding] = []
-        if let refusal = Self.refusal(data) {
+        if let refusal = Self.writeProblem(data) {
             found.append(PreflightFinding("node.data: cannot write to \(data): \(refusal)", isFatal: true))
         }
-        if !isTemporary, let code = FolderLock.refusal(at: Self.nearest(data)) {
+        if !isTemporary, let code = FolderLock.refusal(at: Self.nearestExisting(data)) {
             found.append(PreflightFinding(DataFolder.lackOfLocks(data, code), isFatal: true))
         }
         let key = NodeKeyFile(path: data + "/node.key", machine: NodeKeyFile.machineName())
         do {
-            guard let origin = try key.look() else { return found }
+            guard let origin = try key.existingOrigin() else { return found }
             if origin != .kept {
                 found.append(
                     PreflightFinding(
-                        "\(key.path) was created on another machine; this node will get a new key and be a "
-                            + "new one"
+                        "\(key.path) was created on another machine; this node will get a new key and join "
+                            + "as a new node"
                     ))
             }
             if access(data + "/journal.sqlite", F_OK) != 0 {
@@ -83,18 +83,18 @@ extension ClusterNode.Setup {
     private func outputFindings() -> [PreflightFinding] {
         var found: [PreflightFinding] = []
         if let named = namedOutputs {
-            if let absence = named.absence(mark: nil) {
+            if let absence = named.unavailableReason(mark: nil) {
                 found.append(PreflightFinding("outputs.store: \(absence)", isFatal: true))
-            } else if let refusal = Self.refusal(named.path) {
+            } else if let refusal = Self.writeProblem(named.path) {
                 found.append(
                     PreflightFinding(
                         "outputs.store: cannot write to \(named.path): \(refusal)", isFatal: true))
             } else if access("\(named.path)/manifests", F_OK) != 0 {
-                found.append(PreflightFinding(named.newness))
+                found.append(PreflightFinding(named.emptyNotice))
             }
         }
         if let folder = store?.address.folder,
-            let notice = MountedStore(NamedFolder(folder), isMarked: false).notice
+            let notice = MountedStore(ExternalFolder(folder), isMarked: false).notice
         {
             found.append(PreflightFinding(notice))
         }
@@ -108,7 +108,7 @@ extension ClusterNode.Setup {
         where !Port(address).isKnown {
             found.append(
                 PreflightFinding(
-                    "\(key): the name in \(address) has no address; correct it, or add it to DNS"))
+                    "\(key): the host name in \(address) cannot be resolved; correct it, or add it to DNS"))
         }
         if let advertise, !isRunning, Port(advertise).answers(within: 2) {
             found.append(
@@ -120,27 +120,27 @@ extension ClusterNode.Setup {
     }
 
     /// The folder, or the nearest one above it that exists.
-    private static func nearest(_ folder: String) -> String {
-        var place = NamedFolder(folder).path
-        while access(place, F_OK) != 0, errno == ENOENT, place != "/" {
-            place = NamedFolder(URL(filePath: place).deletingLastPathComponent().path).path
+    private static func nearestExisting(_ folder: String) -> String {
+        var path = ExternalFolder(folder).path
+        while access(path, F_OK) != 0, errno == ENOENT, path != "/" {
+            path = ExternalFolder(URL(filePath: path).deletingLastPathComponent().path).path
         }
-        return place
+        return path
     }
 
-    /// Why a folder cannot be written, or made where it does not exist; nil: it can.
-    private static func refusal(_ folder: String) -> String? {
-        let place = nearest(folder)
-        guard access(place, W_OK | X_OK) != 0 else { return nil }
+    /// Returns why a folder cannot be written or created, or nil if it can.
+    private static func writeProblem(_ folder: String) -> String? {
+        let path = nearestExisting(folder)
+        guard access(path, W_OK | X_OK) != 0 else { return nil }
         return
-            "\(String(cString: strerror(errno))) (\(place)); let this user write there, or choose another "
+            "\(String(cString: strerror(errno))) (\(path)); let this user write there, or choose another "
             + "folder"
     }
 }
 
-/// The lock of a data folder, seen from outside.
+/// Probes the lock of a data folder without keeping it.
 enum FolderLock {
-    /// Why the file system of a folder gives no locks; nil: it does, or that cannot be told.
+    /// Returns the `errno` value if a folder's file system is known not to support locks.
     static func refusal(at folder: String) -> Int32? {
         let file = open(folder, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return nil }
@@ -149,7 +149,6 @@ enum FolderLock {
             ? errno : nil
     }
 
-    /// Whether a process holds it.
     static func isHeld(_ path: String) -> Bool {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return false }

@@ -1,13 +1,15 @@
 public import API
 import Cluster
 import Foundation
+import NodeDisk
+public import NodeState
 import Wire
 
-/// Has the holders of a job's outputs read their copies through, and repair them.
-public struct CopyChecker: Sendable {
+/// Makes the replica nodes of a job verify their output files and repair any damage.
+public struct ReplicaChecker: Sendable {
     let node: ClusterNode
 
-    /// What each holder found, when the last is done.
+    /// Waits for all replica nodes, and returns their findings.
     public func check(_ job: JobView) async -> [CheckedCopy] {
         var copies = await checkOwnFiles(of: job)
         // The first check has reported it if the list of partitions is unreadable.
@@ -15,25 +17,26 @@ public struct CopyChecker: Sendable {
         for check in partitions.map({ partition in Task { await checkOwnFiles(of: partition) } }) {
             copies += await check.value
         }
-        // A node is called whole once, and only if all that it holds is.
+        // A node is reported as intact once, and only if all of its files are.
         let faulty = copies.filter { $0.state != .whole }
-        var named = Set(faulty.map(\.node))
-        let whole = copies.filter { named.insert($0.node).inserted }
+        var reported = Set(faulty.map(\.node))
+        let whole = copies.filter { reported.insert($0.node).inserted }
         return (faulty + whole).sorted { $0.node < $1.node }
     }
 
     private func checkOwnFiles(of job: JobView) async -> [CheckedCopy] {
-        let (peers, named) = await node.look { node in
-            (node.jobs?.view.peers ?? [], node.jobs?.book[job.id]?.outputHolders ?? [])
+        let (peers, listedReplicas) = await node.readState { node in
+            (node.jobs?.view.peers ?? [], node.jobs?.jobTable[job.id]?.outputReplicas ?? [])
         }
-        let hasCopy = job.outputs.map { node.outputs.owns(job.id, $0.hash) } ?? false
-        // A node that has left is missed no more, and nor is one whose copy was made anew elsewhere.
-        let missed =
-            job.holders.count >= 2 ? [] : peers.filter { named.contains($0.id) && $0.standing == .dead }
-        let asked = peers.filter { job.holders.contains($0.id) || hasCopy && $0.id == node.id }
+        let hasCopy = job.outputs.map { node.outputs.hasReference(job.id, $0.hash) } ?? false
+        // A node is not reported as missing if it has left, or its replica has been replaced.
+        let offline =
+            job.outputReplicas.count >= 2
+            ? [] : peers.filter { listedReplicas.contains($0.id) && $0.status == .dead }
+        let asked = peers.filter { job.outputReplicas.contains($0.id) || hasCopy && $0.id == node.id }
         return await withTaskGroup(of: CheckedCopy.self) { group in
             for peer in asked { group.addTask { await check(job.id, on: peer) } }
-            var copies = missed.map { CheckedCopy(node: "\($0.id)", .unchecked, reason: "it is away") }
+            var copies = offline.map { CheckedCopy(node: "\($0.id)", .unchecked, reason: "it is offline") }
             for await copy in group { copies.append(copy) }
             return copies.sorted { $0.node < $1.node }
         }
@@ -41,7 +44,7 @@ public struct CopyChecker: Sendable {
 
     private func check(_ job: JobID, on peer: Peer) async -> CheckedCopy {
         guard peer.keepsJobs else {
-            return CheckedCopy(node: "\(peer.id)", .unchecked, reason: "its version checks no copies")
+            return CheckedCopy(node: "\(peer.id)", .unchecked, reason: "its version cannot check replicas")
         }
         do {
             var pause = Duration.milliseconds(10)

@@ -1,18 +1,18 @@
 import Cluster
 
-/// Finds the nodes behind seeds whose name stands for several, as a headless service of Kubernetes does. A
-/// dial of such a name reaches whoever answers first, which may be the caller itself (Members.md, Addresses).
+/// Resolves seed host names that have several addresses, such as a headless Kubernetes service. Connecting to
+/// the name alone reaches an arbitrary node, possibly the caller itself (Members.md, Addresses).
 struct SeedNames: Sendable {
-    /// Names are looked up again after so long.
+    /// The interval between DNS lookups.
     static let pause = Duration.seconds(5)
-    /// Addresses that are taken of one name. All nodes take the same ones, and meet there.
+    /// The limit of addresses per name. All nodes choose the same ones, so that they find each other.
     static let maxAddresses = 8
 
     private let seeds: [Address]
-    /// What each name gave last.
+    /// The latest addresses of each name.
     private var last: [Address: [Address]] = [:]
-    /// Names that had several addresses of one family, or moved: the dial of the name does not do for them.
-    private var wide: Set<Address> = []
+    /// The names that had several addresses of one family or changed, so that each address is dialled.
+    private var expanded: Set<Address> = []
 
     init(_ seeds: [Address]) { self.seeds = seeds }
 
@@ -21,13 +21,13 @@ struct SeedNames: Sendable {
     /// - Parameter lookUp: all addresses of a seed, in order; none when the name server fails.
     mutating func found(_ lookUp: (Address) -> [Address] = { Port($0).addresses }) -> [Address] {
         for seed in seeds {
-            let now = lookUp(seed)
-            guard !now.isEmpty else { continue }
-            let short = now.filter { !$0.text.hasPrefix("[") }
-            let family = short.isEmpty ? now : short
-            if family.count > 1 || last[seed].map({ $0 != family }) == true { wide.insert(seed) }
+            let resolved = lookUp(seed)
+            guard !resolved.isEmpty else { continue }
+            let ipv4 = resolved.filter { !$0.text.hasPrefix("[") }
+            let family = ipv4.isEmpty ? resolved : ipv4
+            if family.count > 1 || last[seed].map({ $0 != family }) == true { expanded.insert(seed) }
             last[seed] = family
         }
-        return seeds.filter(wide.contains).flatMap { last[$0, default: []].prefix(Self.maxAddresses) }
+        return seeds.filter(expanded.contains).flatMap { last[$0, default: []].prefix(Self.maxAddresses) }
     }
 }

@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Journals
+import NodeState
 import Threads
 
 /// A change of the cluster's state that a user has requested. Nodes ask each other whether they have it.
@@ -13,7 +14,7 @@ enum StateChange: Codable, Sendable {
     /// How far a change has come on one node.
     enum Status: Codable, Equatable, Sendable {
         case pending
-        /// The node knows the change, and does not keep the job on its disk.
+        /// The node knows of the change, but has not stored it in its journal.
         case known
         case stored
         case failed(reason: String)
@@ -26,21 +27,23 @@ enum StateChange: Codable, Sendable {
         switch self {
         case .keys(let digest):
             guard
-                let keys = loop.lookNow({
+                let keys = loop.readStateBlocking({
                     (digest: $0.membership.keys.table.digest, isWriting: $0.membership.isWritingKeys)
                 }),
                 keys.digest == digest
             else { return .pending }
             guard keys.isWriting else { return .stored }
-            return shell.parts.journal.failure(since: .now - .seconds(8)).map { .failed(reason: "\($0)") }
+            return shell.dependencies.journal.failure(since: .now - .seconds(8)).map {
+                .failed(reason: "\($0)")
+            }
                 ?? .pending
         case .job(let id, let run, let hasEnded):
-            guard let job = JobID(id), let header = loop.lookNow({ $0.jobs?.book[job] }) ?? nil,
+            guard let job = JobID(id), let header = loop.readStateBlocking({ $0.jobs?.jobTable[job] }) ?? nil,
                 header.state.run.number > run
                     || header.state.run.number == run && !(hasEnded && header.isLive)
             else { return .pending }
-            let isStored = Awaited<Bool>()
-            shell.disk(of: job).async { isStored.give(Result { try shell.confirmStored(header) }) }
+            let isStored = BlockingFuture<Bool>()
+            shell.disk(of: job).async { isStored.resolve(Result { try shell.confirmStored(header) }) }
             do {
                 return try isStored.wait(atMost: .seconds(5)).map { $0 ? .stored : .known } ?? .pending
             } catch {

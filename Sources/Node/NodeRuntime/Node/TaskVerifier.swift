@@ -1,16 +1,16 @@
 public import API
 import Cluster
-import Engine
 import Foundation
 import Logging
+public import NodeState
 import Wire
 
-/// `verify`: some tasks of a finished job are rendered again on other nodes than those that made them, and
-/// the digests are compared with those in the published `provenance.json`.
+/// Implements `verify`, which recomputes a sample of a finished job's tasks on different nodes, and compares
+/// their digests with those in the published `provenance.json`.
 public struct TaskVerifier: Sendable {
     let node: ClusterNode
 
-    /// The blobs of tasks as `provenance.json` tells of them.
+    /// The task results that `provenance.json` lists.
     private struct Published: Decodable {
         struct Blob: Decodable {
             let task: Int
@@ -21,26 +21,27 @@ public struct TaskVerifier: Sendable {
         let tasks: [Blob]
     }
 
-    /// A verification that can begin.
+    /// A prepared verification, with the sampled tasks and the nodes that can recompute them.
     public struct Verification: Sendable {
         fileprivate let job: JobID
         fileprivate let plan: Digest
         fileprivate let digests: [Int: String]
-        fileprivate let makers: [Int: NodeID]
+        /// The node that computed each task originally.
+        fileprivate let computedBy: [Int: NodeID]
         fileprivate let checkers: [NodeID]
-        /// The tasks that were drawn.
+        /// The randomly sampled tasks.
         public let tasks: [Int]
-        /// Tasks of the job that have a result.
+        /// The number of the job's tasks that have a result.
         public let total: Int
     }
 
-    /// Draws the tasks of a verification and looks for nodes that can make them again.
+    /// Samples the tasks of a verification and looks for nodes that can recompute them.
     ///
-    /// - Parameter share: of the tasks, above 0 and at most 1; at least one is drawn.
+    /// - Parameter share: the fraction of tasks, above 0 and at most 1; at least one is drawn.
     /// - Throws: `RuntimeError`: the job has no outputs, or there is no other node with its engine.
     public func verification(of job: JobView, share: Double) async throws -> Verification {
         let header = job.header
-        guard let plan = header.reign.plan, job.outputs != nil else {
+        guard let plan = header.termState.plan, job.outputs != nil else {
             throw RuntimeError(job.lackOfOutputs)
         }
         guard let bytes = try await node.smallOutput("provenance.json", of: job) else {
@@ -50,30 +51,36 @@ public struct TaskVerifier: Sendable {
         do { published = try JSONDecoder().decode(Published.self, from: Data(bytes)) } catch {
             throw RuntimeError("the provenance.json of job \(header.id) is damaged: \(error); resume the job")
         }
-        let whole = published.tasks.filter(\.failures.isEmpty)
-        let able = await node.look { node in
+        let succeeded = published.tasks.filter(\.failures.isEmpty)
+        let tasks = header.termState.plan.flatMap { try? node.shell.contents.plan($0, of: header.id) }?.plan
+        let capableNodes = await node.readState { node in
             (node.jobs?.view.peers ?? []).filter { peer in
-                peer.standing == .alive && peer.fingerprint == header.reign.fingerprint
+                peer.status == .alive && peer.fingerprint == header.termState.fingerprint
+                    && tasks?.canRun(on: peer) != false
             }.map(\.id)
         }
-        guard able.contains(where: { $0 != node.id }) else {
+        guard capableNodes.contains(where: { $0 != node.id }) else {
             throw RuntimeError(
-                "no other reachable node has the engine of job \(header.id); start one to verify the job")
+                "no other reachable node has the engine version of job \(header.id); start one to verify it"
+            )
         }
-        try await knowPlan(plan, of: header)
-        var makers: [Int: NodeID] = [:]
-        for maker in await node.members().filter(\.standing.isPresent).map(\.id) + [node.id] {
-            for task in await made(header.id, by: maker).tasks { makers[task.index] = maker }
+        try await fetchPlan(plan, of: header)
+        var computedBy: [Int: NodeID] = [:]
+        for worker in await node.members().filter(\.status.isPresent).map(\.id) + [node.id] {
+            for task in await computedTasks(of: header.id, by: worker).tasks {
+                computedBy[task.index] = worker
+            }
         }
-        let count = max(1, Int((Double(whole.count) * min(1, share)).rounded(.up)))
-        let drawn = whole.shuffled().prefix(count).sorted { $0.task < $1.task }
+        let count = max(1, Int((Double(succeeded.count) * min(1, share)).rounded(.up)))
+        let sampled = succeeded.shuffled().prefix(count).sorted { $0.task < $1.task }
         return Verification(
             job: header.id, plan: plan,
-            digests: Dictionary(drawn.map { ($0.task, $0.digest) }) { first, _ in first }, makers: makers,
-            checkers: able, tasks: drawn.map(\.task), total: whole.count)
+            digests: Dictionary(sampled.map { ($0.task, $0.digest) }) { first, _ in first },
+            computedBy: computedBy,
+            checkers: capableNodes, tasks: sampled.map(\.task), total: succeeded.count)
     }
 
-    /// Has the tasks made again.
+    /// Recomputes the sampled tasks and compares their results.
     ///
     /// - Parameter report: called for each task, one at a time.
     public func verify(
@@ -82,29 +89,30 @@ public struct TaskVerifier: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             var queues: [NodeID: [Int]] = [:]
             for (number, task) in verification.tasks.enumerated() {
-                let others = verification.checkers.filter { $0 != verification.makers[task] }
+                let others = verification.checkers.filter { $0 != verification.computedBy[task] }
                 guard !others.isEmpty else {
                     try await report(
-                        verification.failed(task, "only the node that computed it can compute it"))
+                        verification.failed(
+                            task, "no node other than the one that computed it can recompute it"))
                     continue
                 }
                 queues[others[number % others.count], default: []].append(task)
             }
-            let told = AsyncStream<VerifiedTask>.makeStream()
+            let results = AsyncStream<VerifiedTask>.makeStream()
             for (checker, tasks) in queues {
                 group.addTask {
                     for task in tasks {
-                        told.continuation.yield(await self.check(task, of: verification, on: checker))
+                        results.continuation.yield(await self.check(task, of: verification, on: checker))
                     }
                 }
             }
             let expected = queues.values.reduce(0) { $0 + $1.count }
-            if expected == 0 { told.continuation.finish() }
-            var heard = 0
-            for await task in told.stream {
+            if expected == 0 { results.continuation.finish() }
+            var receivedCount = 0
+            for await task in results.stream {
                 try await report(task)
-                heard += 1
-                if heard == expected { break }
+                receivedCount += 1
+                if receivedCount == expected { break }
             }
         }
     }
@@ -127,7 +135,7 @@ public struct TaskVerifier: Sendable {
                             ])
                     }
                     return VerifiedTask(
-                        task: task, maker: verification.makers[task].map { "\($0)" },
+                        task: task, maker: verification.computedBy[task].map { "\($0)" },
                         checker: "\(checker)", isEqual: isEqual, reason: nil)
                 }
             }
@@ -150,27 +158,27 @@ public struct TaskVerifier: Sendable {
         }
     }
 
-    /// Has the plan in this node's journal, from where the checkers take it.
-    private func knowPlan(_ plan: Digest, of header: JobHeader) async throws {
-        let nodes = ([header.term.node] + header.reign.keepers + header.outputHolders).filter {
+    /// Fetches the plan into this node's journal, from which the verifying nodes download it.
+    private func fetchPlan(_ plan: Digest, of header: JobHeader) async throws {
+        let nodes = ([header.term.node] + header.termState.recordReplicas + header.outputReplicas).filter {
             $0 != node.id
         }
         try await onOperations { _ = try node.shell.contents.plan(plan, of: header.id, from: nodes) }
     }
 
-    /// What a node remembers to have made; nothing when it does not answer.
-    private func made(_ job: JobID, by maker: NodeID) async -> TaskSet {
-        if maker == node.id { return node.madeLog.tasks(of: job) }
+    /// Returns the tasks that a node reports having computed, or none if it does not answer.
+    private func computedTasks(of job: JobID, by worker: NodeID) async -> TaskSet {
+        if worker == node.id { return node.computedTasks.tasks(of: job) }
         do {
-            let answer = try await node.orders.instruct(maker, .made(job))
+            let answer = try await node.orders.instruct(worker, .made(job))
             return TaskSet(decoding: Array(answer), count: JobPlan.maxTasks) ?? TaskSet()
         } catch {
-            node.logger.debug("node \(maker) did not return its result of job \(job): \(error)")
+            node.logger.debug("node \(worker) did not return its result of job \(job): \(error)")
             return TaskSet()
         }
     }
 
-    /// Runs what may wait on a thread that may.
+    /// Runs blocking work on the node's operations queue.
     private func onOperations<T: Sendable>(_ body: @escaping @Sendable () throws -> T) async throws -> T {
         try await withCheckedThrowingContinuation { continuation in
             node.operations.async { continuation.resume(with: Result(catching: body)) }
@@ -181,7 +189,8 @@ public struct TaskVerifier: Sendable {
 extension TaskVerifier.Verification {
     fileprivate func failed(_ task: Int, _ reason: String, _ checker: NodeID? = nil) -> VerifiedTask {
         VerifiedTask(
-            task: task, maker: makers[task].map { "\($0)" }, checker: checker.map { "\($0)" }, isEqual: nil,
+            task: task, maker: computedBy[task].map { "\($0)" }, checker: checker.map { "\($0)" },
+            isEqual: nil,
             reason: reason)
     }
 }

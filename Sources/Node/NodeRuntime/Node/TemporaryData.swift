@@ -1,11 +1,11 @@
 import Foundation
+import NodeState
 
-/// The data folder of a node that lives as long as its process: on the machine's own disk, closed to other
-/// users.
+/// A private, temporary data folder on a local disk, for a node that keeps no state after it exits.
 public struct TemporaryData: Sendable {
     public let path: String
 
-    /// Makes it in the first place that can be written and has locks, which the journal needs.
+    /// Creates the folder in the first writable location with file locks, which the journal needs.
     ///
     /// - Throws: `RuntimeError` when no place can be written.
     public init() throws {
@@ -23,6 +23,6 @@ public struct TemporaryData: Sendable {
         )
     }
 
-    /// Removes it with all that it holds. What stays goes when the system clears its temporary files.
+    /// Removes the folder. Anything that remains is left to the system's cleanup of temporary files.
     public func remove() { try? FileManager.default.removeItem(atPath: path) }
 }

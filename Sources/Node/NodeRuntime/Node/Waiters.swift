@@ -1,11 +1,11 @@
 import Cluster
 import Foundation
+import NodeState
 import Synchronization
 
-/// Users of this node who wait for the protocol's word: on a job that they handed in, on a request, on the
-/// node's end.
+/// Suspends callers until the cluster protocol acknowledges their job, answers their request, or exits.
 final class Waiters: Sendable {
-    /// A request that was handed in under a job's id.
+    /// Identifies a submission by its job id and the digest of its request.
     struct Submission: Hashable {
         let job: JobID
         let request: Digest
@@ -19,12 +19,12 @@ final class Waiters: Sendable {
     private struct State {
         var submissions: [UInt64: Submitter] = [:]
         var requests: [UInt64: CheckedContinuation<UserAnswer?, Never>] = [:]
-        /// The number of who came to wait last. Begins anywhere: coordinators remember what they answered to
-        /// the numbers of this node's last start.
-        var last = UInt64.random(in: 0...(.max >> 1))
+        /// The latest request number. It starts at random, because coordinators remember their answers to the
+        /// numbers used before this node restarted.
+        var lastNumber = UInt64.random(in: 0...(.max >> 1))
         var exit: ExitReason?
-        var ends: [CheckedContinuation<Void, Never>] = []
-        var departures: [CheckedContinuation<Departure, Never>] = []
+        var exitWaiters: [CheckedContinuation<Void, Never>] = []
+        var departureWaiters: [CheckedContinuation<Departure, Never>] = []
         var departure: Departure?
         var keyRefusal: KeyRefusal?
     }
@@ -33,35 +33,36 @@ final class Waiters: Sendable {
 
     // MARK: Waiting
 
-    /// The copies of a job's record once it is acknowledged.
+    /// Waits until a job is acknowledged, and returns the number of replicas of its record.
     ///
     /// - Parameters:
     ///   - span: how long to wait.
-    ///   - begin: hands the job to the protocol; called when the waiter stands.
+    ///   - begin: hands the job to the protocol; called when the waiter is registered.
     func copies(
         of submission: Submission, within span: Duration, begin: () -> Void
     ) async -> Result<Int, JobRefusal> {
         await withCheckedContinuation { continuation in
             let number = state.withLock { state in
-                state.last += 1
-                state.submissions[state.last] = Submitter(submission: submission, continuation: continuation)
-                return state.last
+                state.lastNumber += 1
+                state.submissions[state.lastNumber] = Submitter(
+                    submission: submission, continuation: continuation)
+                return state.lastNumber
             }
             begin()
             DispatchQueue.global().asyncAfter(deadline: .now() + span / .seconds(1)) {
-                let late = self.state.withLock { $0.submissions.removeValue(forKey: number) }
-                late?.continuation.resume(returning: .failure(.unconfirmed(submission.job)))
+                let timedOut = self.state.withLock { $0.submissions.removeValue(forKey: number) }
+                timedOut?.continuation.resume(returning: .failure(.unconfirmed(submission.job)))
             }
         }
     }
 
-    /// The answer to a request; nil when there was none in time.
+    /// The answer to a request, or nil if there was none in time.
     func answer(within span: Duration, begin: (UInt64) -> Void) async -> UserAnswer? {
         await withCheckedContinuation { continuation in
             let number = state.withLock { state in
-                state.last += 1
-                state.requests[state.last] = continuation
-                return state.last
+                state.lastNumber += 1
+                state.requests[state.lastNumber] = continuation
+                return state.lastNumber
             }
             begin(number)
             DispatchQueue.global().asyncAfter(deadline: .now() + span / .seconds(1)) {
@@ -70,54 +71,53 @@ final class Waiters: Sendable {
         }
     }
 
-    /// The node has said goodbye, or some time has passed.
+    /// Waits until the protocol has exited, or for `span` at most.
     func ended(within span: Duration) async {
         await withCheckedContinuation { continuation in
             let isOver = state.withLock { state in
-                if state.exit == nil { state.ends.append(continuation) }
+                if state.exit == nil { state.exitWaiters.append(continuation) }
                 return state.exit != nil
             }
             if isOver { return continuation.resume() }
-            DispatchQueue.global().asyncAfter(deadline: .now() + span / .seconds(1)) { self.release() }
+            DispatchQueue.global().asyncAfter(deadline: .now() + span / .seconds(1)) {
+                self.resumeExitWaiters()
+            }
         }
     }
 
-    /// Why the node stopped by itself; nil while it runs.
+    /// The reason why the protocol exited, or nil while it runs.
     var exit: ExitReason? { state.withLock { $0.exit } }
 
-    /// Why this node's process is to end; returns when there is such a reason.
+    /// Waits until the node's process should exit, and returns the reason.
     func departure() async -> Departure {
         await withCheckedContinuation { continuation in
             let known = state.withLock { state in
-                if state.departure == nil { state.departures.append(continuation) }
+                if state.departure == nil { state.departureWaiters.append(continuation) }
                 return state.departure
             }
             if let known { continuation.resume(returning: known) }
         }
     }
 
-    /// The last refusal of a request about keys, which is forgotten.
+    /// Returns and clears the last refusal of a key request.
     func takeKeyRefusal() -> KeyRefusal? {
-        state.withLock { state in
-            defer { state.keyRefusal = nil }
-            return state.keyRefusal
-        }
+        state.withLock { $0.keyRefusal.take() }
     }
 
-    // MARK: Words
+    // MARK: Resuming
 
     func keysRefused(_ refusal: KeyRefusal) { state.withLock { $0.keyRefusal = refusal } }
 
     func depart(_ departure: Departure) {
         let waiting = state.withLock { state in
             state.departure = state.departure ?? departure
-            defer { state.departures = [] }
-            return state.departures
+            defer { state.departureWaiters = [] }
+            return state.departureWaiters
         }
         for waiter in waiting { waiter.resume(returning: departure) }
     }
 
-    /// What became of a submission: on how many disks its job is, or why it is not taken.
+    /// Resumes the waiters of a submission with its replica count or its refusal.
     func submitted(_ submission: Submission, _ result: Result<Int, JobRefusal>) {
         let waiting = state.withLock { state in
             let waiting = state.submissions.filter { $0.value.submission == submission }
@@ -131,18 +131,15 @@ final class Waiters: Sendable {
         state.withLock { $0.requests.removeValue(forKey: number) }?.resume(returning: answer)
     }
 
-    /// - Parameter departure: why the process is to end; nil: because it was told to.
+    /// - Parameter departure: why the process should exit, or nil if the shutdown was requested.
     func exited(_ reason: ExitReason, departure: Departure?) {
         state.withLock { $0.exit = reason }
-        release()
+        resumeExitWaiters()
         if let departure { depart(departure) }
     }
 
-    private func release() {
-        let ends = state.withLock { state in
-            defer { state.ends = [] }
-            return state.ends
-        }
-        for end in ends { end.resume() }
+    private func resumeExitWaiters() {
+        let exitWaiters = state.withLock { exchange(&$0.exitWaiters, with: []) }
+        for end in exitWaiters { end.resume() }
     }
 }

@@ -1,10 +1,10 @@
-/// Where readers reach a node's web API.
+/// Derives the address and the URL at which clients can reach a node's HTTP API.
 struct WebEndpoint: Sendable {
     /// Where the server listens; nil while it does not.
     var listener: (host: String, port: Int)?
     /// The address by which other nodes reach this one; empty until it is known.
     var clusterAddress = ""
-    /// `web.advertise` as a URL, without a slash at its end; nil: what follows from the listener.
+    /// The URL from `web.advertise` without a trailing slash, or nil to derive it from the listener.
     var advertised: String?
     var isEncrypted = false
 
@@ -16,20 +16,20 @@ struct WebEndpoint: Sendable {
             let hasPort = (text.split(separator: "]").last ?? "").contains(":")
             return hasPort ? text : text + ":80"
         }
-        guard Self.isAny(host) else { return "\(host.contains(":") ? "[\(host)]" : host):\(port)" }
-        guard let end = clusterAddress.lastIndex(of: ":"), !Self.isAny(clusterAddress[..<end]) else {
+        guard Self.isWildcard(host) else { return "\(host.contains(":") ? "[\(host)]" : host):\(port)" }
+        guard let end = clusterAddress.lastIndex(of: ":"), !Self.isWildcard(clusterAddress[..<end]) else {
             return nil
         }
         return "\(clusterAddress[..<end]):\(port)"
     }
 
-    /// Where browsers find the pages, as a URL; nil while there is no such place.
+    /// The URL of the web UI, or nil while browsers cannot reach it.
     var url: String? {
         listener == nil ? nil : advertised ?? address.map { "\(isEncrypted ? "https" : "http")://\($0)" }
     }
 
-    /// The host stands for every address of its machine, so that nobody can ask it.
-    private static func isAny(_ host: some StringProtocol) -> Bool {
+    /// Returns whether the host is a wildcard address, to which clients cannot connect.
+    private static func isWildcard(_ host: some StringProtocol) -> Bool {
         ["0.0.0.0", "::", "[::]", "*", ""].contains(String(host))
     }
 }

@@ -4,47 +4,53 @@ import Cluster
 import Engine
 import Foundation
 import Logging
+import NodeDisk
+import NodeState
+import Platform
 
-/// Checks this node's copy of one job's outputs, and replaces damaged files: from other holders, or else
-/// from the tasks. A file counts only if it has the published digest, so a repair changes no mosaic. Blocks.
+/// Verifies the local replica of a job's outputs, and replaces damaged files from other replicas or by
+/// recomputing them. A replacement must match the published digest, so the mosaic never changes.
 struct OutputRepair {
     let shell: JobShell
     let header: JobHeader
     let outputs: Digest
 
-    private var store: OutputStore { shell.parts.outputs }
-    private var holders: [NodeID] { header.outputHolders.filter { $0 != shell.parts.own } }
+    private var store: OutputStore { shell.dependencies.outputs }
+    private var replicas: [NodeID] { header.outputReplicas.filter { $0 != shell.dependencies.localID } }
 
-    /// - Parameter pace: as for `OutputStore.damagedFiles`.
+    /// Blocks until the check and any repair are done. `pace` gets the size of each chunk read.
     func run(pace: (Int) throws -> Void) -> CheckedCopy {
-        let node = "\(shell.parts.own)"
-        let own = store.listed(outputs.hash)
-        // A holder that does not answer is like one without a manifest: the tasks give another.
-        let manifest = own ?? (try? shell.manifest(outputs, from: holders))
+        let node = "\(shell.dependencies.localID)"
+        let localManifest = store.uncheckedManifest(outputs.hash)
+        // If no replica node supplies the manifest, it is rebuilt from the tasks.
+        let manifest = localManifest ?? (try? shell.manifest(outputs, from: replicas))
         let damaged: [WrittenFile]
         do {
             damaged = try manifest.map { try store.damagedFiles(of: $0, pace: pace) } ?? []
             try store.checkIsThere()
         } catch { return CheckedCopy(node: node, .unchecked, reason: "\(error)") }
-        if own != nil, damaged.isEmpty { return CheckedCopy(node: node, .whole) }
-        guard store.listed(outputs.hash) == own, store.owns(header.id, outputs.hash),
+        if localManifest != nil, damaged.isEmpty { return CheckedCopy(node: node, .whole) }
+        guard store.uncheckedManifest(outputs.hash) == localManifest,
+            store.hasReference(header.id, outputs.hash),
             !shell.isDeleted(header.id)
         else { return CheckedCopy(node: node, .unchecked, reason: "it was replaced or deleted meanwhile") }
-        store.setAside(damaged)
-        let names = damaged.map(\.name) + (own == nil ? ["manifest"] : [])
-        let facts: Logger.Metadata = ["job": "\(header.id)", "files": "\(names.joined(separator: ","))"]
-        shell.parts.logger.warning("this node's copy of a mosaic is damaged; check its disk", metadata: facts)
+        store.quarantine(damaged)
+        let names = damaged.map(\.name) + (localManifest == nil ? ["manifest"] : [])
+        let metadata: Logger.Metadata = ["job": "\(header.id)", "files": "\(names.joined(separator: ","))"]
+        shell.dependencies.logger.warning(
+            "this node's replica of a mosaic is damaged; check its disk", metadata: metadata)
         do {
             try replace(damaged, in: manifest)
-            shell.parts.logger.notice("repaired this node's copy of a mosaic", metadata: facts)
-            shell.answer(.outputsStored(header.id, outputs: outputs))
+            shell.dependencies.logger.notice("repaired this node's replica of a mosaic", metadata: metadata)
+            shell.postEvent(.outputsStored(header.id, outputs: outputs))
             return CheckedCopy(node: node, .repaired, files: names)
         } catch {
             guard !shell.isClosing.isSet else {
                 return CheckedCopy(node: node, .unchecked, reason: "the node is stopping")
             }
-            shell.parts.logger.error("cannot repair this node's copy of a mosaic: \(error)", metadata: facts)
-            shell.answer(.outputsLost(header.id, outputs: outputs))
+            shell.dependencies.logger.error(
+                "cannot repair this node's replica of a mosaic: \(error)", metadata: metadata)
+            shell.postEvent(.outputsLost(header.id, outputs: outputs))
             return CheckedCopy(node: node, .damaged, files: names, reason: "\(error)")
         }
     }
@@ -56,21 +62,22 @@ struct OutputRepair {
         let copied = damaged.filter { copy($0, into: work) }
         if let manifest { try store.replace(copied, in: manifest, of: header.id, from: work) }
         guard manifest == nil || copied.count < damaged.count else { return }
-        let made = try render(into: work + "/made")
-        // A whole provenance.json stays, because the new one does not say who made the tasks.
+        let rendered = try render(into: work + "/made")
+        // An intact provenance.json is kept, because the new one does not say which nodes computed the tasks.
         let wanted = damaged.filter { !copied.contains($0) }.map(\.name)
-        let fresh = made.files.filter { manifest == nil || wanted.contains($0.name) }
+        let fresh = rendered.files.filter { manifest == nil || wanted.contains($0.name) }
         var repaired = manifest ?? OutputManifest(files: [])
         repaired.files = repaired.files.filter { !wanted.contains($0.name) } + fresh
         guard repaired.digest == outputs.hash else {
-            throw RuntimeError("no other node gives a whole copy, and the job's tasks now give other files")
+            throw RuntimeError(
+                "no other node has an intact replica, and recomputing the job's tasks gives different files")
         }
         try store.replace(fresh, in: repaired, of: header.id, from: work + "/made")
     }
 
-    /// Whether a holder gave the file whole. Why one did not does not matter: the tasks are next.
+    /// Returns whether a replica node sent the intact file. Any error just leads to recomputation.
     private func copy(_ file: WrittenFile, into work: String) -> Bool {
-        holders.contains { node in
+        replicas.contains { node in
             unlink("\(work)/\(file.name)")
             return (try? shell.copy(file, from: node, to: "\(work)/\(file.name)")) != nil
         }
@@ -78,14 +85,18 @@ struct OutputRepair {
 
     /// Makes all outputs again, from the results in the store and by rendering the others.
     private func render(into folder: String) throws -> OutputManifest {
-        guard let plan = header.reign.plan,
-            header.reign.fingerprint == Digest(of: Array(shell.parts.fingerprint.utf8))
-        else { throw RuntimeError("no other node gives a whole copy, and this one has another engine") }
-        let known = try shell.contents.plan(plan, of: header.id, from: holders)
+        guard let plan = header.termState.plan,
+            header.termState.fingerprint == Digest(of: Array(shell.dependencies.fingerprint.utf8))
+        else {
+            throw RuntimeError(
+                "no other node has an intact replica, and this node has a different engine version")
+        }
+        let loaded = try shell.contents.plan(plan, of: header.id, from: replicas)
         let runner = JobRunner(
-            job: known.content.job(reading: try shell.parts.scenes.opener(of: known)),
-            store: shell.parts.store, limits: MachineLimits(threads: 1, memory: shell.parts.limits.memory),
-            isWhole: true)
+            job: loaded.content.job(reading: try shell.dependencies.scenes.opener(of: loaded)),
+            store: shell.dependencies.store,
+            limits: MachineLimits(threads: 1, memory: shell.dependencies.limits.memory),
+            isUnsplit: true)
         let stop = shell.isClosing
         let names = try runner.run(into: folder) { stop.isSet }.files
         return OutputManifest(

@@ -4,17 +4,20 @@ import Engine
 import Foundation
 import Journals
 import Logging
+import NodeDisk
+import NodeState
 public import ObjectStorage
-import Raster
+import Platform
 import Synchronization
 import Threads
+import Transfers
 
-/// Where nodes copy finished outputs.
+/// The settings of the object storage to which nodes copy finished outputs.
 public struct StoreSettings: Equatable, Sendable {
     public var address: StoreAddress
-    /// Where browsers read the same folder without a signature; nil: nowhere.
+    /// The public URL of the folder, if browsers can read it without a signature.
     public var url: String?
-    /// Reads each file back, and compares its bytes and not its size alone.
+    /// Whether to verify each uploaded file by reading it back, rather than only by its size.
     public var readsBack: Bool
 
     public init(_ address: StoreAddress, url: String? = nil, readsBack: Bool = false) {
@@ -23,210 +26,226 @@ public struct StoreSettings: Equatable, Sendable {
 }
 
 /// Copies finished outputs from this node's disk into object storage (Jobs.md, Outputs). Jobs never wait for
-/// it: what is not copied yet is tried again, by this node, its next start or another holder.
-final class StoreCopies: Sendable {
+/// it: what is not copied yet is tried again, by this node, its next start or another replica node.
+final class OutputUploader: Sendable {
     let settings: StoreSettings
     let store: StoreFolder
-    private let own: NodeID
-    /// For people.
+    private let localID: NodeID
+    /// The node's name in messages.
     private let name: String
     private let journal: Journal
     private let disk: OutputStore
     private let logger: Logger
-    private let book: Mutex<CopyTracker>
-    /// The store, when it is a folder.
-    private let share: MountedStore?
+    private let tracker: Mutex<CopyTracker>
+    /// The store, if it is a mounted folder.
+    private let mountedStore: MountedStore?
     private let threads = TransferQueue(atOnce: CopyTracker.atOnce)
     private let isClosing = StopSignal()
-    private let looking = Mutex<Task<Void, Never>?>(nil)
+    private let pollTask = Mutex<Task<Void, Never>?>(nil)
 
     private static let interval = Duration.seconds(1)
     private static let key = "copies"
 
-    /// What a start finds in the journal.
-    private struct Kept: Codable {
+    /// The state that is saved in the journal across restarts.
+    private struct SavedState: Codable {
         var store: String
         var copied: Set<String>
-        /// A mark lies in the store, which is a folder.
+        /// Whether the `MountedStore` has its marker.
         var isMarked: Bool?
     }
 
-    init(_ settings: StoreSettings, _ parts: JobShell.Parts, name: String) {
+    init(_ settings: StoreSettings, _ dependencies: JobShell.Dependencies, name: String) {
         self.settings = settings
         store = StoreFolder(settings.address)
-        (own, journal, disk, logger) = (parts.own, parts.journal, parts.outputs, parts.logger)
-        self.name = name.isEmpty ? "\(parts.own)" : name
+        (localID, journal, disk, logger) = (
+            dependencies.localID, dependencies.journal, dependencies.outputs, dependencies.logger
+        )
+        self.name = name.isEmpty ? "\(dependencies.localID)" : name
         var copied: Set<String> = []
         var isMarked = false
         do {
-            let kept = try parts.journal.value(Self.key).map {
-                try JSONDecoder().decode(Kept.self, from: Data($0))
+            let saved = try dependencies.journal.value(Self.key).map {
+                try JSONDecoder().decode(SavedState.self, from: Data($0))
             }
-            if let kept, kept.store == "\(settings.address)" {
-                (copied, isMarked) = (kept.copied, kept.isMarked == true)
+            if let saved, saved.store == "\(settings.address)" {
+                (copied, isMarked) = (saved.copied, saved.isMarked == true)
             }
         } catch {
-            parts.logger.warning("checking the store again for all copies: \(error)")
+            dependencies.logger.warning("checking the store again for all copies: \(error)")
         }
-        book = Mutex(CopyTracker(copied: copied))
-        share = settings.address.folder.map { MountedStore(NamedFolder($0), isMarked: isMarked) }
-        if let notice = share?.notice { parts.logger.notice("\(notice)") }
+        tracker = Mutex(CopyTracker(copied: copied))
+        mountedStore = settings.address.folder.map { MountedStore(ExternalFolder($0), isMarked: isMarked) }
+        if let notice = mountedStore?.notice { dependencies.logger.notice("\(notice)") }
     }
 
-    // MARK: Looking
+    // MARK: Polling
 
-    /// What a node tells its copies of the cluster.
-    struct Snapshot: Sendable {
-        /// Every job with outputs that it knows.
+    /// The callbacks through which the uploader reaches the cluster.
+    struct ClusterAccess: Sendable {
+        /// Returns all known jobs that have outputs.
         var jobs: @Sendable () async -> [JobHeader]
-        /// What another node says of its copy; nil when it copies none, or cannot be asked.
-        var standing: @Sendable (_ job: JobID, _ node: NodeID) async -> CopyStanding?
-        /// Has this node's copy of a job's outputs checked and repaired.
+        /// Returns the status of another node's copy, or nil if it makes none or is unreachable.
+        var status: @Sendable (_ job: JobID, _ node: NodeID) async -> StorageCopyStatus?
+        /// Triggers a check and repair of the local replica of a job's outputs.
         var suspect: @Sendable (JobID) -> Void = { _ in }
         /// Gets manifests and files from other nodes.
         var shell: JobShell
     }
 
     /// Looks for outputs to copy until `shutDown`.
-    func start(_ sight: Snapshot) {
+    func start(_ cluster: ClusterAccess) {
         let task = Task {
             while !Task.isCancelled {
-                let count = await look(sight)
-                // A look takes time for each job.
+                let count = await poll(cluster)
+                // The cost of a poll grows with the number of jobs.
                 do { try await Task.sleep(for: Self.interval * (1 + count / 2000)) } catch { return }
             }
         }
-        looking.withLock { $0 = task }
+        pollTask.withLock { $0 = task }
     }
 
-    /// Ends copies; the next start goes on with them.
+    /// Interrupts the copies, which resume after the next start.
     func shutDown() async {
         isClosing.set()
-        let task = looking.withLock { $0 }
+        let task = pollTask.withLock { $0 }
         task?.cancel()
         await task?.value
         threads.shutDown()
     }
 
-    /// - Returns: how many jobs there are.
-    private func look(_ sight: Snapshot) async -> Int {
-        let jobs = await sight.jobs()
+    /// Starts the copies that are due, and returns the number of jobs.
+    private func poll(_ cluster: ClusterAccess) async -> Int {
+        let jobs = await cluster.jobs()
         let byID = Dictionary(uniqueKeysWithValues: jobs.map { ($0.id, $0) })
         let partitions = Dictionary(grouping: jobs.filter { $0.sheet?.isPartition == true }) {
             $0.sheet?.whole
         }
         // The files of a partition go to the folder of its job, when that has ended.
-        let whole = { @Sendable (job: JobHeader) in
+        let parent = { @Sendable (job: JobHeader) in
             job.sheet?.isPartition == true ? job.sheet.flatMap { byID[$0.whole] } : job
         }
-        let place = { @Sendable (job: JobHeader) in whole(job).flatMap { self.place(of: job, in: $0) } }
-        let (due, before) = book.withLock { book in
-            let before = book.copied
-            return (book.due(jobs, now: .now, place), before)
+        let place = { @Sendable (job: JobHeader) in parent(job).flatMap { self.place(of: job, in: $0) } }
+        let (due, before) = tracker.withLock { tracker in
+            let before = tracker.copied
+            return (tracker.due(jobs, now: .now, place), before)
         }
         for job in due where !isClosing.isSet {
-            guard let whole = whole(job), let address = place(job)?.address else { continue }
-            let (told, parts) = (await standings(of: job, at: address, sight), partitions[job.id] ?? [])
-            var turn = CopyTracker.turn(of: own, among: job.outputHolders, told: told)
-            if turn == .copy, await awaits(parts, of: job, at: address, sight) { turn = .wait }
-            if book.withLock({ [turn] in $0.take(turn, job.id, now: .now) }) {
-                threads.add { self.copy(job, of: whole, partitions: parts, sight) }
+            guard let parent = parent(job), let address = place(job)?.address else { continue }
+            let (statuses, ownPartitions) = (
+                await replicaStatuses(of: job, at: address, cluster), partitions[job.id] ?? []
+            )
+            var turn = CopyTracker.turn(of: localID, among: job.outputReplicas, statuses: statuses)
+            if turn == .copy, await mustWaitForPartitions(ownPartitions, of: job, at: address, cluster) {
+                turn = .wait
+            }
+            if tracker.withLock({ [turn] in $0.take(turn, job.id, now: .now) }) {
+                threads.add { self.copy(job, of: parent, partitions: ownPartitions, cluster) }
             }
         }
-        if book.withLock({ $0.copied != before }) { keep() }
+        if tracker.withLock({ $0.copied != before }) { saveState() }
         return jobs.count
     }
 
-    /// Asks the other holders how their copy stands.
-    private func standings(of job: JobHeader, at address: String, _ sight: Snapshot) async -> [NodeID:
-        CopyStanding]
+    /// Asks the other replica nodes for the status of their copies.
+    private func replicaStatuses(of job: JobHeader, at address: String, _ cluster: ClusterAccess) async
+        -> [NodeID:
+        StorageCopyStatus]
     {
-        var told: [NodeID: CopyStanding] = [:]
-        for holder in job.outputHolders where holder != own {
-            // A node may have another store: its copies are not ours.
-            if let standing = await sight.standing(job.id, holder), standing.address == address {
-                told[holder] = standing
+        var statuses: [NodeID: StorageCopyStatus] = [:]
+        for replica in job.outputReplicas where replica != localID {
+            // Ignore a node that uploads to a different store.
+            if let status = await cluster.status(job.id, replica), status.address == address {
+                statuses[replica] = status
             }
         }
-        return told
+        return statuses
     }
 
-    /// Returns whether the holders of a partition may still upload it, so that `mosaic.json` has to wait.
-    private func awaits(_ partitions: [JobHeader], of job: JobHeader, at address: String, _ sight: Snapshot)
+    /// Returns whether the replica nodes of a partition may still upload it, so that `mosaic.json` has to
+    /// wait.
+    private func mustWaitForPartitions(
+        _ partitions: [JobHeader], of job: JobHeader, at address: String, _ cluster: ClusterAccess
+    )
         async -> Bool
     {
-        for partition in partitions where standing(of: partition.id)?.state != .copied {
-            var told = await standings(of: partition, at: address, sight)
-            if partition.outputHolders.contains(own) { told[own] = standing(of: partition.id) }
-            if told.values.contains(where: { $0.state == .copied }) { continue }
-            if told.values.contains(where: { $0.reason == nil }) || !book.withLock({ $0.hasWaited(job.id) }) {
+        for partition in partitions where status(of: partition.id)?.state != .copied {
+            var statuses = await replicaStatuses(of: partition, at: address, cluster)
+            if partition.outputReplicas.contains(localID) { statuses[localID] = status(of: partition.id) }
+            if statuses.values.contains(where: { $0.state == .copied }) { continue }
+            if statuses.values.contains(where: { $0.reason == nil })
+                || !tracker.withLock({ $0.hasWaited(job.id) })
+            {
                 return true
             }
         }
         return false
     }
 
-    private func place(of job: JobHeader, in whole: JobHeader) -> (name: String, address: String)? {
-        whole.state.manifest.outputs.map { outputs in
-            let folder = OutputCopy.folder(of: outputs, whole.id)
-            let name = folder + (job.id == whole.id ? [] : ["\(job.id)"])
+    private func place(of job: JobHeader, in parent: JobHeader) -> (name: String, address: String)? {
+        parent.state.outcome.outputs.map { outputs in
+            let folder = OutputCopy.folder(of: outputs, parent.id)
+            let name = folder + (job.id == parent.id ? [] : ["\(job.id)"])
             return (name.joined(separator: "/"), settings.address.address(of: folder))
         }
     }
 
-    private func keep() {
+    private func saveState() {
         do {
-            let kept = Kept(
-                store: "\(settings.address)", copied: book.withLock { $0.copied }, isMarked: share?.isMarked)
-            try journal.setValue(Self.key, Array(try JSONEncoder().encode(kept)))
+            let saved = SavedState(
+                store: "\(settings.address)", copied: tracker.withLock { $0.copied },
+                isMarked: mountedStore?.isMarked)
+            try journal.setValue(Self.key, Array(try JSONEncoder().encode(saved)))
         } catch { logger.warning("all copies will be checked again at the next start: \(error)") }
     }
 
     // MARK: Copying
 
-    /// - Parameter whole: the job itself, or the job whose partition it is.
-    private func copy(_ job: JobHeader, of whole: JobHeader, partitions: [JobHeader], _ sight: Snapshot) {
-        guard !isClosing.isSet, let outputs = job.state.manifest.outputs,
-            let all = whole.state.manifest.outputs
+    /// - Parameter parent: the job itself, or the job whose partition it is.
+    private func copy(
+        _ job: JobHeader, of parent: JobHeader, partitions: [JobHeader], _ cluster: ClusterAccess
+    ) {
+        guard !isClosing.isSet, let outputs = job.state.outcome.outputs,
+            let parentOutputs = parent.state.outcome.outputs
         else { return }
         let copy = OutputCopy(
-            store: store, folder: OutputCopy.folder(of: all, whole.id), mark: "\(own)",
+            store: store, folder: OutputCopy.folder(of: parentOutputs, parent.id), mark: "\(localID)",
             readsBack: settings.readsBack
-        ) { [self] in try download($0, from: partitions, sight.shell) }
+        ) { [self] in try download($0, from: partitions, cluster.shell) }
         do {
             guard let manifest = disk.manifest(outputs.hash) else {
                 throw RuntimeError("the outputs of job \(job.id) are no longer on the disk of node \(name)")
             }
             if let file = try disk.damagedFiles(of: manifest).first {
-                sight.suspect(job.id)
+                cluster.suspect(job.id)
                 throw RuntimeError("\(file.name) of job \(job.id) is damaged on the disk of node \(name)")
             }
-            try share?.open()
-            if job.id == whole.id {
+            try mountedStore?.open()
+            if job.id == parent.id {
                 try copy.run(manifest, in: disk) { [isClosing] in !isClosing.isSet }
             } else {
                 let list =
-                    try disk.listed(all.hash)
-                    ?? sight.shell.manifest(all, from: whole.outputHolders.filter { $0 != own })
-                // A partition that was replaced has other files of the same names.
+                    try disk.uncheckedManifest(parentOutputs.hash)
+                    ?? cluster.shell.manifest(
+                        parentOutputs, from: parent.outputReplicas.filter { $0 != localID })
+                // Skip a partition that was replaced, whose files have the same names but other contents.
                 if list?.partitions?.values.contains("\(outputs.hash)") == true {
                     try copy.run(partition: manifest, in: disk) { [isClosing] in !isClosing.isSet }
                 }
             }
-            share?.publish(copy.folder)
-            book.withLock { $0.succeeded(job.id) }
-            keep()
+            mountedStore?.publish(copy.folder)
+            tracker.withLock { $0.succeeded(job.id) }
+            saveState()
             logger.info(
                 "copied the outputs of a job",
                 metadata: ["job": "\(job.id)", "to": "\(settings.address.address(of: copy.folder))"])
         } catch let failure as StoreFailure {
             guard !isClosing.isSet else { return }
             let reason = "node \(name) cannot copy to \(settings.address): \(failure)"
-            if let rest = book.withLock({ $0.storeFailed(job.id, reason, now: .now) }) {
-                logger.warning("\(reason); next attempt in \(rest.components.seconds) s")
+            if let backOff = tracker.withLock({ $0.storeFailed(job.id, reason, now: .now) }) {
+                logger.warning("\(reason); next attempt in \(backOff.components.seconds) s")
             }
         } catch {
-            book.withLock { $0.jobFailed(job.id, "\(error)", now: .now) }
+            tracker.withLock { $0.jobFailed(job.id, "\(error)", now: .now) }
             logger.warning("\(error)")
         }
     }
@@ -242,16 +261,16 @@ final class StoreCopies: Sendable {
         {
             return path
         }
-        for node in Set(partitions.flatMap(\.outputHolders)).sorted() where node != own {
+        for node in Set(partitions.flatMap(\.outputReplicas)).sorted() where node != localID {
             // Most of these nodes hold other partitions.
             if (try? shell.copy(file, from: node, to: path)) != nil { return path }
             unlink(path)
         }
-        throw RuntimeError("no node that answers has \(file.name); start its holders, or resume the job")
+        throw RuntimeError(
+            "no reachable node has \(file.name); start a node that stores a replica, or resume the job")
     }
 
     // MARK: Answers
 
-    /// How a job's copy stands, as far as this node knows.
-    func standing(of job: JobID) -> CopyStanding? { book.withLock { $0.standing(of: job) } }
+    func status(of job: JobID) -> StorageCopyStatus? { tracker.withLock { $0.status(of: job) } }
 }

@@ -1,12 +1,13 @@
+import Basics
 import Blobs
 import Cluster
 import Engine
 import Foundation
-import Raster
+import NodeState
 import Synchronization
 
-/// Renders tasks again for `verify`, apart from the node's work: one at a time, in a store of its own that
-/// forgets each blob at once, so that nothing made before can answer.
+/// Recomputes tasks for `verify`, one at a time and separately from the node's regular work. It uses its own
+/// store and discards each result at once, so that no cached result can be reused.
 final class Recomputations: Sendable {
     /// How far the recomputation of one task is.
     enum Status: Codable, Equatable, Sendable {
@@ -24,18 +25,18 @@ final class Recomputations: Sendable {
     private let shell: JobShell
     private let folder: String
     private let states = Mutex<[Name: Status]>([:])
-    private let bench = Mutex<(store: BlobStore, pool: TaskPool)?>(nil)
+    private let workspace = Mutex<(store: BlobStore, pool: TaskPool)?>(nil)
 
-    /// Recomputations that are remembered at most; others are refused until these were told.
-    private static let most = 1024
+    /// The limit of tracked recomputations. Further ones are refused until results are collected.
+    private static let maxTracked = 1024
 
-    /// - Parameter folder: of the store; made when it is needed.
+    /// - Parameter folder: the folder of the store, which is created on demand.
     init(_ shell: JobShell, folder: String) { (self.shell, self.folder) = (shell, folder) }
 
-    /// Begins to render the task, or tells how far it is; how it ended is told once.
+    /// Starts the task or returns its status. A final status is returned only once.
     ///
-    /// - Parameter node: has the plan.
-    /// - Throws: a sentence: nobody has the plan, the disk is full.
+    /// - Parameter node: a node that has the plan.
+    /// - Throws: an error if nobody has the plan, the disk is full.
     func status(_ job: JobID, _ plan: Digest, _ task: TaskID, from node: NodeID) throws -> Status {
         let name = Name(plan: plan, task: task)
         let known: Status? = try states.withLock { states in
@@ -43,8 +44,8 @@ final class Recomputations: Sendable {
                 if state != .running { states[name] = nil }
                 return state
             }
-            guard states.count < Self.most else {
-                throw RuntimeError("this node is verifying too many tasks; ask again later")
+            guard states.count < Self.maxTracked else {
+                throw RuntimeError("this node is verifying too many tasks; try again later")
             }
             states[name] = .running
             return nil
@@ -59,36 +60,36 @@ final class Recomputations: Sendable {
 
     private func begin(_ name: Name, _ job: JobID, from node: NodeID) throws {
         let known = try shell.contents.plan(name.plan, of: job, from: [node])
-        guard known.engine.keys.indices.contains(name.task.index) else {
+        guard known.renderPlan.keys.indices.contains(name.task.index) else {
             throw RuntimeError("job \(job) has no task \(name.task)")
         }
-        let bench = try bench.withLock { known in
-            let bench = try known ?? makeBench()
-            known = bench
-            return bench
+        let workspace = try workspace.withLock { known in
+            let workspace = try known ?? makeWorkspace()
+            known = workspace
+            return workspace
         }
-        // Opened for each task: scene blocks that were decoded before answer nothing either.
-        bench.pool.start(name.task.index, of: try shell.openApart(known)) { [self] outcome in
+        // The job is reopened for each task, so that no decoded blocks are reused either.
+        workspace.pool.start(name.task.index, of: try shell.openSeparately(known)) { [self] outcome in
             let status: Status
             switch outcome {
             case .finished(let entry, _):
-                bench.store.forget(entry.key)
+                workspace.store.forget(entry.key)
                 status = .done(digest: "\(entry.digest)")
             case .unreadable(let failures, _):
                 status = .failed(reason: failures.map(\.description).joined(separator: "; "))
-            case .failed(let reason), .noRoom(let reason): status = .failed(reason: reason)
+            case .failed(let reason), .diskFull(let reason): status = .failed(reason: reason)
+            case .functionFailed(let failure): status = .failed(reason: "\(failure)")
             case .stopped: status = .failed(reason: "the node is stopping")
             }
             states.withLock { $0[name] = status }
         }
     }
 
-    private func makeBench() throws -> (store: BlobStore, pool: TaskPool) {
+    private func makeWorkspace() throws -> (store: BlobStore, pool: TaskPool) {
         let store = try BlobStore(folder: folder, limit: 1 << 30)
         store.collect(everything: true)
         return (store, TaskPool(threads: 1, store: store))
     }
 
-    /// Stops what runs.
-    func shutDown() { bench.withLock { $0 }?.pool.shutDown() }
+    func shutDown() { workspace.withLock { $0 }?.pool.shutDown() }
 }
