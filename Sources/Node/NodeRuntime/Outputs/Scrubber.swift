@@ -1,17 +1,19 @@
 import API
 import Blobs
 import Cluster
-import Engine
 import Foundation
 import Journals
 import Logging
+import NodeDisk
+import NodeState
 import Synchronization
 import Threads
+import Transfers
 
-/// Decides when this node reads its mosaics through: slowly in the background, and at once when somebody asks
-/// or suspects damage (Jobs.md, Damaged copies).
+/// Schedules integrity checks of this node's mosaics. They run slowly in the background, and immediately on
+/// request or when damage is suspected (Jobs.md, Damaged copies).
 final class Scrubber: Sendable {
-    /// What the checks have done since the start.
+    /// The totals of all checks since the node started.
     struct Findings {
         var bytes = 0
         var repaired = 0
@@ -19,22 +21,22 @@ final class Scrubber: Sendable {
     }
 
     private struct State {
-        var isOver = false
+        var isStopped = false
         /// Jobs whose check somebody has asked for, and that have no result yet.
-        var asked: Set<JobID> = []
+        var requested: Set<JobID> = []
         var results: [JobID: (copy: CheckedCopy, at: ContinuousClock.Instant)] = [:]
         var findings = Findings()
     }
 
-    /// The background reads so many bytes a second.
+    /// The read rate of background checks, in bytes per second.
     private static let rate = 10e6
-    /// Other holders have to be met before anything is repaired.
+    /// The initial delay lets the node find other replica nodes before it repairs anything.
     private static let firstPause = Duration.seconds(10)
-    /// Between two rounds lies nine times as long as the last one took, and at least this.
+    /// The pause between rounds is nine times the last round's duration, and at least this long.
     private static let shortestPause = Duration.seconds(600)
-    /// A result waits so long for the one who asked.
+    /// A result is kept this long for the requester to collect.
     private static let resultLife = Duration.seconds(3)
-    /// The journal's name for the job at which the round goes on after a restart.
+    /// The journal key for the job at which a round resumes after a restart.
     private static let cursor = "checked"
 
     private let shell: JobShell
@@ -50,25 +52,25 @@ final class Scrubber: Sendable {
 
     var findings: Findings { state.withLock { $0.findings } }
 
-    /// The result of a check that has just ended. Otherwise one begins or goes on, and the caller asks again.
+    /// Returns the result of a check that has just ended. Otherwise it ensures that one runs, for polling.
     func status(of job: JobID) -> CheckedCopy {
         let (result, isNew) = state.withLock { state -> (CheckedCopy?, Bool) in
             state.results = state.results.filter { .now - $0.value.at < Self.resultLife }
             if let result = state.results.removeValue(forKey: job) { return (result.copy, false) }
-            return (nil, state.asked.insert(job).inserted)
+            return (nil, state.requested.insert(job).inserted)
         }
         if isNew {
             urgent.add { [self] in
                 running.enter()
                 defer { running.leave() }
-                let copy = check(job, isSlow: false)
+                let copy = check(job, isThrottled: false)
                 state.withLock { state in
-                    state.asked.remove(job)
+                    state.requested.remove(job)
                     state.results[job] = (copy, .now)
                 }
             }
         }
-        return result ?? CheckedCopy(node: "\(shell.parts.own)", .checking)
+        return result ?? CheckedCopy(node: "\(shell.dependencies.localID)", .checking)
     }
 
     /// Begins the rounds in the background.
@@ -78,7 +80,7 @@ final class Scrubber: Sendable {
             // On Linux 0 is the calling thread.
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
             var pause = Self.firstPause
-            while goesOn(after: pause) {
+            while shouldContinue(after: pause) {
                 let took = ContinuousClock().measure { round() }
                 pause = max(Self.shortestPause, took * 9)
             }
@@ -89,43 +91,45 @@ final class Scrubber: Sendable {
         thread.start()
     }
 
-    /// No further check begins, and those that read end.
-    func stop() { state.change { $0.isOver = true } }
+    /// Cancels the running checks and prevents new ones.
+    func stop() { state.change { $0.isStopped = true } }
 
-    /// Returns after `stop` when no check runs any more, or one hangs on a disk that does not answer.
+    /// Waits, after `stop`, for the running checks to end. It gives up if one hangs on a disk.
     func shutDown() {
         urgent.close()
         _ = running.wait(timeout: .now() + 5)
     }
 
-    /// Looks for missing files in all mosaics, which is quick, and then reads each through.
+    /// Runs one round: a quick search for missing files in all mosaics, and then a full read of each.
     func round() {
-        let (store, journal) = (shell.parts.outputs, shell.parts.journal)
-        let owned = store.owned().sorted { $0.key < $1.key }
-        for (job, all) in owned
-        where goesOn(after: .zero) && all.contains(where: { store.manifest($0) == nil }) {
-            _ = check(job, isSlow: true)
+        let (store, journal) = (shell.dependencies.outputs, shell.dependencies.journal)
+        let owned = store.references().sorted { $0.key < $1.key }
+        for (job, digests) in owned
+        where shouldContinue(after: .zero) && digests.contains(where: { store.manifest($0) == nil }) {
+            _ = check(job, isThrottled: true)
         }
-        // Without its place, a round begins with the first job.
+        // Without a saved cursor, a round begins with the first job.
         let last = (try? journal.value(Self.cursor)).flatMap { JobID(bytes: $0) }
         let begin = last.flatMap { last in owned.firstIndex { $0.key > last } } ?? 0
-        var noted = ContinuousClock.now
+        var cursorSaved = ContinuousClock.now
         for (job, _) in owned[begin...] + owned[..<begin] {
-            _ = check(job, isSlow: true)
-            guard goesOn(after: .milliseconds(10)) else { return }
-            guard .now - noted > .seconds(60) else { continue }
-            noted = .now
+            _ = check(job, isThrottled: true)
+            guard shouldContinue(after: .milliseconds(10)) else { return }
+            guard .now - cursorSaved > .seconds(60) else { continue }
+            cursorSaved = .now
             try? journal.setValue(Self.cursor, job.bytes)
         }
     }
 
-    private func check(_ job: JobID, isSlow: Bool) -> CheckedCopy {
+    private func check(_ job: JobID, isThrottled: Bool) -> CheckedCopy {
         guard let header = header(job), let outputs = header.files?.outputs,
-            shell.parts.outputs.owns(job, outputs.hash)
-        else { return CheckedCopy(node: "\(shell.parts.own)", .unchecked, reason: "it has no copy") }
+            shell.dependencies.outputs.hasReference(job, outputs.hash)
+        else {
+            return CheckedCopy(node: "\(shell.dependencies.localID)", .unchecked, reason: "it has no replica")
+        }
         let copy = OutputRepair(shell: shell, header: header, outputs: outputs).run { bytes in
             state.withLock { $0.findings.bytes += bytes }
-            guard goesOn(after: isSlow ? .seconds(Double(bytes) / Self.rate) : .zero) else {
+            guard shouldContinue(after: isThrottled ? .seconds(Double(bytes) / Self.rate) : .zero) else {
                 throw RuntimeError("the node is stopping")
             }
         }
@@ -136,9 +140,9 @@ final class Scrubber: Sendable {
         return copy
     }
 
-    /// Waits; false when the node ends meanwhile.
-    private func goesOn(after span: Duration) -> Bool {
-        guard span > .zero else { return !state.withLock { $0.isOver } }
-        return state.wait(atMost: span) { $0.isOver ? true : nil } == nil
+    /// Sleeps for `span`, and returns false if the node shuts down meanwhile.
+    private func shouldContinue(after span: Duration) -> Bool {
+        guard span > .zero else { return !state.withLock { $0.isStopped } }
+        return state.wait(atMost: span) { $0.isStopped ? true : nil } == nil
     }
 }

@@ -1,43 +1,50 @@
+import Basics
 import Cluster
 import Engine
 import Foundation
-import Mosaic
-import Raster
+import MapTiles
+import NodeState
+import Plans
+import Projection
+import Render
+import Requests
+import Writers
 
-extension MosaicPictures {
-    /// What the mosaics show at a place; nil when their pixels are not on this node.
+/// Reads the values of a single pixel, and explains which scene they came from or why they are nodata.
+extension MosaicImages {
+    /// Returns the values of a job's outputs at a point, or nil if their pixels are not on this node.
     ///
-    /// - Throws: a sentence when the place lies outside them, or the pixels cannot be read.
+    /// - Throws: an error if the point is outside the mosaic, or the pixels cannot be read.
     func point(longitude: Double, latitude: Double, of job: JobID) throws -> PointAnswer? {
-        guard let header = header(job), let known = try known(header) else { return nil }
-        let plan = known.engine.plan
+        guard let header = header(job), let loaded = try known(header) else { return nil }
+        let plan = loaded.renderPlan.plan
         let shown = plan.outputs
-        let sources = pixels(of: header, known.engine)
+        let sources = pixels(of: header, loaded.renderPlan)
         guard sources.count == shown.count || header.sheet?.isPartition == true && !sources.isEmpty,
             plan.fields == nil
         else { return nil }
-        return try pool.run { [self] desk in
+        return try pool.run { [self] context in
             let (pixel, place) = try Self.pixel(longitude, latitude, plan.grid)
             let values = try shown.indices.map { number in
                 var value = Float.nan
                 switch sources[number] {
-                case .cog(let path): try desk.cog(path, plan.grid).read(pixel, level: 0, into: &value)
-                case .blobs: try blobs(of: number, known, job).read(pixel, level: 0, into: &value)
+                case .cog(let path): try context.cog(path, plan.grid).read(pixel, level: 0, into: &value)
+                case .blobs: try blobs(of: number, loaded, job).read(pixel, level: 0, into: &value)
                 case .empty: break
                 // Another partition has this output, so no gap has to be explained here.
                 case nil: value = 0
                 }
                 return value
             }
-            let digest = header.reign.plan.map { "\($0.hash)" } ?? ""
+            let digest = header.termState.plan.map { "\($0.hash)" } ?? ""
             let verdicts = Self.verdicts(pixel, plan, values) { isQuick in
-                try desk.probe(digest, plan, from: try scenes.opener(of: known), isQuick: isQuick)
+                try context.probe(digest, plan, from: try scenes.opener(of: loaded), isQuick: isQuick)
             }
             return PointAnswer(
                 longitude: longitude, latitude: latitude, column: pixel.x, row: pixel.y,
                 crs: "\(plan.grid.crs)", x: place.x, y: place.y,
                 task: plan.periods == nil ? plan.tasks.first { $0.window.contains(pixel) }?.number : nil,
-                isFinished: header.state.manifest.outputs != nil,
+                isFinished: header.state.outcome.outputs != nil,
                 values: sources.keys.sorted().map {
                     Self.value(values[$0], verdicts.found[$0], plan, shown, $0)
                 },
@@ -45,9 +52,9 @@ extension MosaicPictures {
         }
     }
 
-    /// The pixel of the grid at a place, and where that is in the grid's system.
+    /// Returns the pixel at a longitude and latitude, and the point's coordinates in the grid's CRS.
     ///
-    /// - Throws: `PointOutside`; `RasterError` when PROJ knows no way there.
+    /// - Throws: `PointOutside`; `RasterError` when PROJ cannot transform the coordinates.
     private static func pixel(
         _ longitude: Double, _ latitude: Double, _ grid: Grid
     ) throws -> (PixelWindow, place: (x: Double, y: Double)) {
@@ -58,23 +65,25 @@ extension MosaicPictures {
         return (pixel, place)
     }
 
-    /// What the scenes say of a pixel, for each output; why not, when they cannot be read from here.
+    /// Explains a pixel of each output from the scenes, with a warning if this node cannot read them.
     ///
-    /// Of many periods only those without a value are looked at, to say why, and for a few seconds at most.
-    /// Whole blocks are rendered only to tell why the one mosaic has no value.
+    /// With several periods, only the nodata values are explained, within a few seconds. Whole blocks are
+    /// rendered only to explain nodata in a single mosaic.
     private static func verdicts(
         _ pixel: PixelWindow, _ plan: MosaicPlan, _ values: [Float],
         by makeProbe: (_ isQuick: Bool) throws -> PixelProbe
     ) -> (found: [PixelVerdict?], doubt: String?) {
         var found = [PixelVerdict?](repeating: nil, count: values.count)
+        // Only the function could explain its result, and showing a result never runs it.
+        guard plan.function == nil, plan.indices.first?.result == nil else { return (found, nil) }
         var doubt: String?
         let end = ContinuousClock.now + timeout
         do {
             let isQuick = plan.periods != nil || !values.contains(where: \.isNaN)
             let probe = try makeProbe(isQuick)
             for mosaic in 0..<plan.mosaicCount {
-                let own = mosaic * plan.indices.count..<(mosaic + 1) * plan.indices.count
-                if plan.periods != nil, !own.contains(where: { values[$0].isNaN }) { continue }
+                let layers = mosaic * plan.indices.count..<(mosaic + 1) * plan.indices.count
+                if plan.periods != nil, !layers.contains(where: { values[$0].isNaN }) { continue }
                 guard mosaic == 0 || .now < end else { break }
                 let verdicts = probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)
                 guard verdicts.allSatisfy({ $0.reason != "\(Reason.readFailed)" }) else {
@@ -83,7 +92,7 @@ extension MosaicPictures {
                         + "the pixel"
                     continue
                 }
-                found.replaceSubrange(own, with: verdicts)
+                found.replaceSubrange(layers, with: verdicts)
             }
             return (found, doubt)
         } catch {
@@ -91,48 +100,49 @@ extension MosaicPictures {
         }
     }
 
-    /// For so long scenes are read to explain a pixel.
+    /// The time limit for reading scenes to explain a pixel.
     private static let timeout = Duration.seconds(5)
 
     private static func value(
-        _ value: Float, _ verdict: PixelVerdict?, _ plan: MosaicPlan, _ shown: [SpectralIndex], _ number: Int
+        _ value: Float, _ verdict: PixelVerdict?, _ plan: MosaicPlan, _ shown: [OutputLayer], _ number: Int
     ) -> PointAnswer.Value {
         let period = plan.periods?[plan.origin(ofOutput: number).mosaic]
-        // The only scene of a period is known without a look at it.
-        let only = value.isNaN || period?.scenes.count != 1 ? nil : period?.scenes[0]
-        let scene = (verdict?.scene ?? only).map { plan.scenes[$0] }
+        // If a period has only one scene, the value must come from it, so the scene need not be read.
+        let onlyScene = value.isNaN || period?.scenes.count != 1 ? nil : period?.scenes[0]
+        let scene = (verdict?.scene ?? onlyScene).map { plan.scenes[$0] }
         let reason = value.isNaN ? verdict?.reason ?? "unknown" : "\(Reason.valid)"
         let isColour = shown[number].isTrueColour && !value.isNaN
         return PointAnswer.Value(
-            index: shown[number].name, title: shown[number].title, period: period?.name,
+            index: shown[number].name, title: shown[number].title,
+            period: period?.name ?? shown[number].result?.period,
             value: value.isNaN || isColour ? nil : Double(value),
-            colour: isColour ? ColourPicture.text(value) : nil,
-            // Scenes say that there is a value, and the mosaic has none yet.
+            colour: isColour ? ColourImage.text(value) : nil,
+            // A pixel that is valid in the scenes but nodata in the mosaic has not been computed yet.
             reason: value.isNaN && reason == "\(Reason.valid)" ? "notYetMade" : reason, scene: scene?.id,
             date: scene?.acquired.map(PointAnswer.text))
     }
 
     // MARK: Each scene
 
-    /// What each scene of a plan that covers a place says about it, by its date. Read on this node.
+    /// Returns the value of each scene that covers a point, by date. This node reads the scenes.
     ///
-    /// - Throws: `PointOutside`; a sentence when the plan cannot be rendered here.
+    /// - Throws: `PointOutside`; an error when the plan cannot be rendered here.
     func sceneValues(
-        longitude: Double, latitude: Double, _ known: JobContents.Known, _ digest: String
+        longitude: Double, latitude: Double, _ loaded: JobContents.LoadedPlan, _ digest: String
     ) throws -> (scenes: [PixelSeries.SceneValue], isWhole: Bool) {
-        let plan = known.engine.plan
-        return try pool.run { [scenes] desk in
+        let plan = loaded.renderPlan.plan
+        return try pool.run { [scenes] context in
             let (pixel, _) = try Self.pixel(longitude, latitude, plan.grid)
-            let probe = try desk.probe(digest, plan, from: try scenes.opener(of: known), isQuick: true)
+            let probe = try context.probe(digest, plan, from: try scenes.opener(of: loaded), isQuick: true)
             let end = ContinuousClock.now + Self.timeout * 3
             var isWhole = true
             let findings = try probe.findings(column: pixel.x, row: pixel.y) {
                 isWhole = .now < end
                 return isWhole
             }
-            // Without the time for each scene there is none to compare them either.
+            // After a timeout, there is no time to compare the scenes either.
             let chosen = isWhole ? probe.verdicts(column: pixel.x, row: pixel.y).map(\.scene) : []
-            let inputs = plan.hasTimeFormulas ? plan.observed().indices.map(\.name) : nil
+            let inputs = plan.hasTimeFormulas ? plan.withSceneInputsAsOutputs().indices.map(\.name) : nil
             let values = findings.map { finding in
                 let scene = plan.scenes[finding.scene]
                 let values = finding.verdicts.enumerated().map { number, verdict in

@@ -1,16 +1,22 @@
+import Basics
 import Blobs
 import Cluster
 import Engine
 import Foundation
-import Mosaic
-import Raster
+import MapTiles
+import NodeDisk
+import NodeState
+import Plans
+import Platform
+import Requests
 import Synchronization
 import Threads
 import Wire
+import Writers
 
-/// Map tiles and pixel values of the mosaics on this node: of finished ones from their COG, of those that
-/// this node coordinates from the blobs of their tasks.
-final class MosaicPictures: Sendable {
+/// Renders map tiles and reads pixel values of the mosaics on this node. It reads finished mosaics from their
+/// COGs, and running jobs that this node coordinates from their task results (blobs).
+final class MosaicImages: Sendable {
     /// Where the pixels of a job are on this node.
     enum Pixels {
         case cog(path: String)
@@ -26,7 +32,7 @@ final class MosaicPictures: Sendable {
     private let remote: RemotePixels
     let header: @Sendable (JobID) -> JobHeader?
     let pool: PixelPool
-    /// Tiles of finished mosaics, and the tile without values.
+    /// Caches the tiles of finished mosaics, including empty ones.
     let cache = TileCache(limit: 64 << 20)
 
     /// - Parameter header: looks a job up; may block.
@@ -42,16 +48,16 @@ final class MosaicPictures: Sendable {
 
     func shutDown() { pool.shutDown() }
 
-    /// A tile as PNG; nil when the pixels are not on this node.
+    /// A tile as PNG, or nil if the pixels are not on this node.
     ///
-    /// - Parameter colours: nil: those of the job.
-    /// - Throws: a sentence when they are and cannot be read.
+    /// - Parameter colours: the colour map and range, or nil for the job's defaults.
+    /// - Throws: an error when the local pixels cannot be read.
     func tile(_ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobID) throws -> [UInt8]? {
-        let outputs = header(job)?.state.manifest.outputs
+        let outputs = header(job)?.state.outcome.outputs
         let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
         if let name, let found = cache[name] { return found }
-        let bytes = try reading(index, of: job) { painter, pixels, own in
-            let shown = colours.map { own.shown(in: $0) } ?? own
+        let bytes = try reading(index, of: job) { painter, pixels, layer in
+            let shown = colours.map { layer.shown(in: $0) } ?? layer
             return try pixels.flatMap {
                 try painter.tile(
                     zoom: tile.zoom, column: tile.column, row: tile.row, of: $0, index: shown)
@@ -61,100 +67,136 @@ final class MosaicPictures: Sendable {
         return bytes
     }
 
-    /// How often the values of an index occur in a box; nil when the pixels are not on this node.
+    /// Returns the histogram of an output in a bounding box, or nil if the pixels are not on this node.
     ///
-    /// - Throws: a sentence when they are and cannot be read.
+    /// - Throws: an error when the local pixels cannot be read.
     func histogram(in box: MapBox, index: Int, of job: JobID) throws -> ValueHistogram? {
         let area = Area(west: box.west, south: box.south, east: box.east, north: box.north)
         return try reading(index, of: job) { painter, pixels, index in
-            // The colours of a picture have no order.
+            // A true-colour image has no scalar values, so its histogram is empty.
             guard let pixels, !index.isTrueColour else { return ValueHistogram([]) }
             return ValueHistogram(try painter.sample(of: pixels, in: area))
         }
     }
 
-    /// Hands `work` the pixels of an index, nil where none has a value; nil when they are not on this node.
+    /// Returns a window of a finished raster after it is halved `level` times, or nil if it is not on this
+    /// node.
+    func pixels(of job: JobID, output: String, in window: PixelWindow, level: Int) throws -> [Float]? {
+        guard let header = header(job), header.state.outcome.outputs != nil,
+            let plan = try known(header)?.renderPlan.plan,
+            let index = plan.outputs.firstIndex(where: { $0.name == output })
+        else { return nil }
+        return try reading(index, of: job) { _, pixels, layer in
+            guard let pixels else { return [Float](repeating: .nan, count: window.count) }
+            // A file has no overview smaller than a block, so the last level is halved further here.
+            let stored = min(level, pixels.deepestLevel)
+            let factor = 1 << (level - stored)
+            let extent = PixelWindow(
+                x: 0, y: 0, width: (plan.grid.columns - 1) >> stored + 1,
+                height: (plan.grid.rows - 1) >> stored + 1)
+            let part = PixelWindow(
+                x: window.x * factor, y: window.y * factor, width: window.width * factor,
+                height: window.height * factor
+            ).intersection(extent)
+            guard !part.isEmpty else { return [] }
+            var image = (
+                pixels: [Float](repeating: .nan, count: part.count), columns: part.width, rows: part.height
+            )
+            try pixels.read(part, level: stored, into: &image.pixels)
+            for _ in stored..<level {
+                image = Overview.halved(
+                    image.pixels, columns: image.columns, rows: image.rows, isDiscrete: layer.isDiscrete)
+            }
+            return image.pixels
+        }
+    }
+
+    /// Calls `work` with an output's pixels, or nil if all are nodata. Returns nil if they are not local.
     private func reading<T: Sendable>(
         _ index: Int, of job: JobID,
-        _ work: @escaping @Sendable (MapTilePainter, (any MosaicPixels)?, SpectralIndex) throws -> T
+        _ work: @escaping @Sendable (MapTilePainter, (any MosaicPixels)?, OutputLayer) throws -> T
     ) throws -> T? {
-        guard let header = header(job), let known = try known(header) else { return nil }
-        let plan = known.engine.plan
-        let shown = plan.outputs
-        guard let pixels = pixels(of: header, known.engine)[index]
-        else { return nil }
-        return try pool.run { [self] desk in
+        guard let header = header(job), let loaded = try known(header) else { return nil }
+        let plan = loaded.renderPlan.plan
+        let layers = plan.outputs
+        guard let pixels = pixels(of: header, loaded.renderPlan)[index] else { return nil }
+        return try pool.run { [self] context in
             let source: (any MosaicPixels)? =
                 switch pixels {
-                case .cog(let path): try desk.cog(path, plan.grid)
-                case .blobs: blobs(of: index, known, job)
+                case .cog(let path): try context.cog(path, plan.grid)
+                case .blobs: blobs(of: index, loaded, job)
                 case .empty: nil
                 }
-            return try work(desk.painter, source, shown[index])
+            return try work(context.painter, source, layers[index])
         }
     }
 
     // MARK: Where pixels are
 
-    func known(_ header: JobHeader) throws -> JobContents.Known? {
-        guard let digest = header.reign.plan else { return nil }
-        if let known = contents.plan(inMemory: digest) { return known }
+    /// Returns a job's plan if this node has it, without asking other nodes.
+    func known(_ header: JobHeader) throws -> JobContents.LoadedPlan? {
+        guard let digest = header.termState.plan else { return nil }
+        if let loaded = contents.plan(inMemory: digest) { return loaded }
         guard try contents.bytes(digest) != nil else { return nil }
         return try contents.plan(digest, of: header.id)
     }
 
     /// Returns the pixels that this node has of a job or a partition, by the number of their output.
     func pixels(of header: JobHeader, _ job: RenderPlan) -> [Int: Pixels] {
-        let shown = job.plan.outputs
-        guard let digest = header.state.manifest.outputs else {
-            return header.term.node == scenes.own ? shown.indices.reduce(into: [:]) { $0[$1] = .blobs } : [:]
+        let layers = job.plan.outputs
+        guard let digest = header.state.outcome.outputs else {
+            return header.term.node == scenes.localID
+                ? layers.indices.reduce(into: [:]) { $0[$1] = .blobs } : [:]
         }
         guard let manifest = outputs.manifest(digest.hash), manifest.partitions == nil else { return [:] }
         let files = Dictionary(manifest.files.map { ($0.name, $0.digest) }) { first, _ in first }
         let partition = header.sheet.flatMap {
             $0.isPartition ? OutputPartition.all(of: job).dropFirst($0.number - 1).first : nil
         }
-        return shown.indices.reduce(into: [:]) { pixels, number in
-            if let file = files["\(shown[number].name).tif"].flatMap({ ContentHash(hexadecimal: $0) }) {
+        return layers.indices.reduce(into: [:]) { pixels, number in
+            if let file = files["\(layers[number].name).tif"].flatMap({ ContentHash(hexadecimal: $0) }) {
                 pixels[number] = .cog(path: outputs.path(of: file))
-            } else if job.plan.periods != nil, partition?.hasRaster(ofOutput: number, in: job.plan) != false {
+            } else if job.plan.periods != nil || layers[number].result?.period != nil,
+                partition?.hasRaster(ofOutput: number, in: job.plan) != false
+            {
                 pixels[number] = .empty
             }
         }
     }
 
-    /// The pixels of the output `number` in the blobs of its mosaic's tasks.
-    func blobs(of number: Int, _ known: JobContents.Known, _ job: JobID) -> BlobPixels {
-        let origin = known.engine.plan.origin(ofOutput: number)
-        let (mosaic, tasks) = known.engine.plan.mosaic(origin.mosaic)
-        let locate = known.plan.partitions.isEmpty ? nil : remote.locator(for: job)
+    /// Returns a reader for the pixels of output `number` from the stored task results.
+    func blobs(of number: Int, _ loaded: JobContents.LoadedPlan, _ job: JobID) -> BlobPixels {
+        let origin = loaded.renderPlan.plan.origin(ofOutput: number)
+        let (mosaic, tasks) = loaded.renderPlan.plan.mosaic(origin.mosaic)
+        let locate = loaded.plan.partitions.isEmpty ? nil : remote.locator(for: job)
         return BlobPixels(plan: mosaic, index: origin.index) { [store] in
-            Self.place(tasks[$0], known, store) ?? locate?(TaskID(tasks[$0]), known.engine.keys[tasks[$0]])
+            Self.localBlob(tasks[$0], loaded, store)
+                ?? locate?(TaskID(tasks[$0]), loaded.renderPlan.keys[tasks[$0]])
         }
     }
 
-    private static func place(
-        _ task: Int, _ known: JobContents.Known, _ store: BlobStore
-    ) -> BlobPixels.Place? {
-        store.find(known.engine.keys[task], verify: false).flatMap {
-            BlobPixels.Place(path: $0.path, offset: BlobStore.Entry.headBytes, length: $0.length)
+    private static func localBlob(
+        _ task: Int, _ loaded: JobContents.LoadedPlan, _ store: BlobStore
+    ) -> BlobPixels.BlobAccess? {
+        store.find(loaded.renderPlan.keys[task], verify: false).flatMap {
+            BlobPixels.BlobAccess(path: $0.path, offset: BlobStore.Entry.headBytes, length: $0.length)
         }
     }
 }
 
-/// Tiles in memory, the latest used ones up to a limit of bytes.
+/// A least-recently-used cache of map tiles, limited in bytes.
 final class TileCache: Sendable {
     struct Name: Hashable, Sendable {
         let outputs: Digest
         let index: Int
         let tile: MapTileName
-        /// Nil: those of the job.
+        /// The requested colours, or nil for the job's defaults.
         let colours: MapColours?
     }
 
     private struct State {
-        var tiles: [Name: (bytes: [UInt8], used: UInt64)] = [:]
-        var held = 0
+        var tiles: [Name: (bytes: [UInt8], lastUse: UInt64)] = [:]
+        var totalBytes = 0
         var clock: UInt64 = 0
     }
 
@@ -170,33 +212,32 @@ final class TileCache: Sendable {
         get {
             state.withLock { state in
                 state.clock += 1
-                state.tiles[name]?.used = state.clock
+                state.tiles[name]?.lastUse = state.clock
                 return state.tiles[name]?.bytes
             }
         }
         set {
             state.withLock { state in
                 state.clock += 1
-                if let old = state.tiles.removeValue(forKey: name) { state.held -= old.bytes.count }
+                if let old = state.tiles.removeValue(forKey: name) { state.totalBytes -= old.bytes.count }
                 guard let newValue else { return }
                 state.tiles[name] = (newValue, state.clock)
-                state.held += newValue.count
-                guard state.held > limit else { return }
-                // A quarter goes at a time, so that sorting is rare.
-                for (name, tile) in state.tiles.sorted(by: { $0.value.used < $1.value.used })
-                where state.held > limit * 3 / 4 {
+                state.totalBytes += newValue.count
+                guard state.totalBytes > limit else { return }
+                // Evict a quarter of the cache at a time, so that sorting is rare.
+                for (name, tile) in state.tiles.sorted(by: { $0.value.lastUse < $1.value.lastUse })
+                where state.totalBytes > limit * 3 / 4 {
                     state.tiles[name] = nil
-                    state.held -= tile.bytes.count
+                    state.totalBytes -= tile.bytes.count
                 }
             }
         }
     }
 }
 
-extension SpectralIndex {
-    /// The same index in the colours that a reader chose; a colour map that this version lacks changes
-    /// nothing.
-    fileprivate func shown(in colours: MapColours) -> SpectralIndex {
+extension OutputLayer {
+    /// Returns the output with the colours that a user chose. An unknown colour map is ignored.
+    fileprivate func shown(in colours: MapColours) -> OutputLayer {
         shown(
             in: Colormap(rawValue: colours.colormap) ?? colormap,
             over: ValueRange(low: colours.low, high: colours.high))

@@ -1,12 +1,16 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import MapTiles
+import NodeState
+import Plans
+import Render
 import Threads
 
-/// A few threads for map tiles and points, each with its own open files and scratch memory, so that pixel
-/// work never holds up an event loop, and a flood of requests waits in a queue of bounded length.
+/// A thread pool for map tiles and pixel queries, which keeps that work off the event loops. Each thread has
+/// its own open files and scratch memory, and the queue of requests is bounded.
 final class PixelPool: Sendable {
-    /// What one thread keeps.
-    final class Desk {
+    /// The open files and scratch memory of one thread.
+    final class ThreadContext {
         let painter = MapTilePainter()
         private var open: [String: CogPixels] = [:]
         private var order: [String] = []
@@ -14,7 +18,7 @@ final class PixelPool: Sendable {
 
         private static let maxOpen = 8
 
-        /// An opened COG; the ones that were used longest ago are closed.
+        /// Returns an open COG, and closes the least recently used one if too many are open.
         func cog(_ path: String, _ grid: Grid) throws -> CogPixels {
             order.removeAll { $0 == path }
             order.append(path)
@@ -25,31 +29,31 @@ final class PixelPool: Sendable {
             return cog
         }
 
-        /// Looks at single pixels of a plan; the latest plan's is kept.
+        /// Returns a probe for single pixels of a plan. The latest probe is cached.
         func probe(
             _ name: String, _ plan: MosaicPlan, from sources: any SourceOpener, isQuick: Bool = false
         ) throws -> PixelProbe {
             if let probe, probe.name == name, probe.isQuick == isQuick { return probe.probe }
-            let made = try PixelProbe(plan: plan, sources: RememberedAccesses(sources), isQuick: isQuick)
+            let made = try PixelProbe(plan: plan, sources: CachingSourceOpener(sources), isQuick: isQuick)
             probe = (name, isQuick, made)
             return made
         }
     }
 
-    private typealias Work = @Sendable (Desk?) -> Void
+    private typealias Work = @Sendable (ThreadContext?) -> Void
 
     private let threads: WorkThreads<Work>
 
-    /// Requests that wait at most, or a few more.
+    /// The approximate limit of queued requests.
     static let maxWaiting = 2048
 
     init(threads: Int) {
         self.threads = WorkThreads("tiles", count: threads, replacesBlocked: true) { next in
-            var desk = Desk()
+            var context = ThreadContext()
             while let work = next() {
-                MemoryBudget.shared.relieve()
-                work(desk)
-                if MemoryBudget.shared.spare < 0 { desk = Desk() }
+                MemoryBudget.shared.shrinkCaches()
+                work(context)
+                if MemoryBudget.shared.spare < 0 { context = ThreadContext() }
             }
         }
     }
@@ -57,24 +61,24 @@ final class PixelPool: Sendable {
     /// Runs `work` on one of the threads and waits for its result.
     ///
     /// - Throws: what `work` throws; `RuntimeError` when too much waits.
-    func run<T: Sendable>(_ work: @escaping @Sendable (Desk) throws -> T) throws -> T {
-        let result = Awaited<T>()
+    func run<T: Sendable>(_ work: @escaping @Sendable (ThreadContext) throws -> T) throws -> T {
+        let result = BlockingFuture<T>()
         let isTaken =
             threads.count < Self.maxWaiting
-            && threads.add { desk in
-                guard let desk else { return result.give(.failure(Self.isBusy)) }
-                result.give(Result { try work(desk) })
+            && threads.add { context in
+                guard let context else { return result.resolve(.failure(Self.isBusy)) }
+                result.resolve(Result { try work(context) })
             }
         guard isTaken else { throw Self.isBusy }
         return try result.wait()
     }
 
-    /// Refuses what waits and returns when the threads have ended.
+    /// Fails the queued requests, and returns when the threads have ended.
     func shutDown() {
         for work in threads.close() { work(nil) }
         threads.wait()
     }
 
     private static let isBusy = RuntimeError(
-        "this node is drawing too many map tiles; ask again in a second, or ask another node")
+        "this node is drawing too many map tiles; try again in a second, or use another node")
 }

@@ -1,33 +1,31 @@
 import Cluster
-import Engine
 import Foundation
-import Mosaic
 
-/// The values of a pixel over time: of each mosaic of a job, or of each scene where the job has one mosaic.
+/// The time series of a pixel, with values for each mosaic of a job, or each scene of a single mosaic.
 public struct PixelSeries: Codable, Sendable {
-    /// A scene at the pixel.
+    /// The observation of the pixel in one scene.
     public struct SceneValue: Codable, Sendable {
-        /// An index of it.
+        /// The value of one output in the scene.
         public struct Value: Codable, Sendable {
             public let index: String
             public let value: Double?
-            /// Of true colour, in place of the value: `#rrggbb`.
+            /// The colour as `#rrggbb`, which replaces the value in a true-colour output.
             public let colour: String?
             /// `valid`, or why there is no value.
             public let reason: String
             /// Whether the mosaic shows this value.
             public let isChosen: Bool
-            /// Of a formula over time: the index or band that this is an observation of.
+            /// The observed index or band, if the output is a formula over time.
             public var input: String?
         }
 
         public let scene: String
-        /// When it was acquired.
+        /// The acquisition time of the scene.
         public let date: String?
-        /// What its classification says, `9 cloud`; nil without one.
+        /// The pixel's class, such as `9 cloud`, if the scene has a classification.
         public let className: String?
         public let values: [Value]
-        /// Why it could not be read; nil when it could.
+        /// The error message, if the scene could not be read.
         public let failure: String?
     }
 
@@ -35,12 +33,12 @@ public struct PixelSeries: Codable, Sendable {
     public let latitude: Double
     public let column: Int
     public let row: Int
-    /// The rule that makes one value of several scenes.
+    /// The compositing method.
     public let select: String
-    /// Of each mosaic and index, the earliest first.
+    /// The value of each output in each mosaic, in chronological order.
     public let mosaics: [PointAnswer.Value]
-    /// The earliest first; empty for a job with a mosaic for each period.
+    /// The observations in chronological order. The list is empty if the job has a mosaic per period.
     public let scenes: [SceneValue]
-    /// What is not known, and why; nil when nothing is missing.
+    /// A warning that explains what is missing, if anything.
     public let doubt: String?
 }

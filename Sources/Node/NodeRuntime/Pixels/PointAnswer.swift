@@ -1,6 +1,6 @@
 import Foundation
 
-/// A place that a mosaic does not cover.
+/// An error which says that a queried point is outside the mosaic.
 public struct PointOutside: Error, CustomStringConvertible {
     let longitude: Double
     let latitude: Double
@@ -8,16 +8,16 @@ public struct PointOutside: Error, CustomStringConvertible {
     public var description: String { "the mosaic does not cover \(longitude), \(latitude)" }
 }
 
-/// The mosaics of a job at a place.
+/// The values of a job's mosaics at one point, with the scenes that they came from.
 public struct PointAnswer: Codable, Sendable {
-    /// One index there, or one index in one period.
+    /// The value of one output, in one period if the job has several.
     public struct Value: Codable, Sendable {
         public let index: String
         public let title: String
-        /// The period of the mosaic (`MosaicPeriod.name`); nil: it is made of all scenes.
+        /// The period of the mosaic (`MosaicPeriod.name`), or nil if one mosaic covers all scenes.
         public let period: String?
         public let value: Double?
-        /// Of true colour, in place of the value: `#rrggbb`.
+        /// The colour as `#rrggbb`, which replaces the value in a true-colour output.
         public let colour: String?
         /// `valid`, or why there is no value.
         public let reason: String
@@ -37,7 +37,7 @@ public struct PointAnswer: Codable, Sendable {
     public let task: Int?
     public let isFinished: Bool
     public var values: [Value]
-    /// Why scene and reason are not known; nil when they are.
+    /// A warning that explains why the scene and the reason are unknown, if they are.
     public var doubt: String?
     /// The node that made the task, when it is known.
     public var node: String?

@@ -1,13 +1,15 @@
 import Blobs
 import Cluster
-import Raster
+import MapTiles
+import NodeState
 import Synchronization
 import Threads
+import Transfers
 import Wire
 
 /// Reads the parts of other nodes' task results that the map of a running job shows.
 final class RemotePixels: Sendable {
-    private struct Piece: Hashable {
+    private struct CacheKey: Hashable {
         let key: ContentHash
         let range: Range<Int>
     }
@@ -15,29 +17,29 @@ final class RemotePixels: Sendable {
     /// The map asks for the same pieces each time that a task ends.
     private static let cacheBytes = 64 << 20
 
-    private let own: NodeID
+    private let localID: NodeID
     private let peers: any PeerFiles
-    private let holders: @Sendable (JobID) -> Holders?
-    private let cache = Mutex((pieces: [Piece: [UInt8]](), bytes: 0))
+    private let holders: @Sendable (JobID) -> BlobLocations?
+    private let cache = Mutex((pieces: [CacheKey: [UInt8]](), bytes: 0))
 
     /// - Parameter holders: looks up who holds the results of a job that this node coordinates; may block.
-    init(own: NodeID, peers: any PeerFiles, holders: @escaping @Sendable (JobID) -> Holders?) {
-        (self.own, self.peers, self.holders) = (own, peers, holders)
+    init(localID: NodeID, peers: any PeerFiles, holders: @escaping @Sendable (JobID) -> BlobLocations?) {
+        (self.localID, self.peers, self.holders) = (localID, peers, holders)
         MemoryBudget.shared.onShortage(.idle, of: self) { pixels, _ in pixels.cache.withLock { $0 = ([:], 0) }
         }
     }
 
     /// Returns a function that finds the result of one of the job's tasks.
-    func locator(for job: JobID) -> (TaskID, ContentHash) -> BlobPixels.Place? {
+    func locator(for job: JobID) -> (TaskID, ContentHash) -> BlobPixels.BlobAccess? {
         let holders = holders(job)
         return { [self] task, key in
             guard let holders, holders.held.contains(task) else { return nil }
-            let nodes = holders.holders(of: task).filter { $0 != own }
+            let nodes = holders.nodesWithBlob(of: task).filter { $0 != localID }
             // A result that cannot be reached will be computed again, and is shown as not made yet.
             guard !nodes.isEmpty, let head = try? BlobHead(read(0..<BlobHead.byteCount, key, nodes)) else {
                 return nil
             }
-            return BlobPixels.Place(length: head.length) { [self] offset, target in
+            return BlobPixels.BlobAccess(length: head.length) { [self] offset, target in
                 let start = BlobHead.byteCount + offset
                 target.copyBytes(from: try read(start..<start + target.count, key, nodes))
             }
@@ -45,7 +47,7 @@ final class RemotePixels: Sendable {
     }
 
     private func read(_ range: Range<Int>, _ key: ContentHash, _ nodes: [NodeID]) throws -> [UInt8] {
-        let piece = Piece(key: key, range: range)
+        let piece = CacheKey(key: key, range: range)
         if let bytes = cache.withLock({ $0.pieces[piece] }) { return bytes }
         let bytes = try peers.bytes(range, of: .result(key: Digest(key)), from: nodes)
         guard bytes.count == range.count else { throw BulkFailure.absent(nodes[0]) }

@@ -1,31 +1,36 @@
 import Cluster
 
-/// What planning and the summary of a job need to know of the members.
+/// A snapshot of the cluster's members and capacity, for planning a job and writing its summary.
 struct ClusterOutline: Sendable {
     /// The other live nodes that run this engine and this release or a later one.
     let helpers: [NodeID]
-    /// The slots of all live nodes of this engine.
+    /// The total task slots of the live nodes with this node's engine (program and library versions).
     let slots: Int
     /// Whether all members, absent ones included, can read compact plans.
     let readsCompactPlans: Bool
     /// The names of the members that have one.
     let names: [NodeID: String]
 
-    init?(_ node: Node, ownName: String) {
+    init?(_ node: Node, localName: String) {
         guard let view = node.jobs?.view else { return nil }
-        let able = view.peers.filter { view.isAlive($0.id) && $0.fingerprint == view.own.fingerprint }
-        helpers = able.filter { $0.id != view.own.id && $0.supportsPartitions }.map(\.id).sorted()
-        slots = able.reduce(0) { $0 + $1.slots }
+        let compatible = view.peers.filter {
+            view.isAlive($0.id) && $0.fingerprint == view.localPeer.fingerprint
+        }
+        helpers = compatible.filter { $0.id != view.localPeer.id && $0.supportsPartitions }.map(\.id).sorted()
+        slots = compatible.reduce(0) { $0 + $1.slots }
         readsCompactPlans = view.allowsPartitions
         names = Dictionary(
-            node.membership.table.rows.map { ($0.id, $0.record.claim.name) } + [(view.own.id, ownName)]
+            node.membership.table.rows.map { ($0.id, $0.record.claim.name) } + [
+                (view.localPeer.id, localName)
+            ]
         ) { $1 }.filter { !$1.isEmpty }
     }
 }
 
 extension NodeLoop {
-    /// Returns the function that looks at the members. It may block.
-    func outline(ownName: String) -> @Sendable () -> ClusterOutline? {
-        { [self] in lookNow(within: .seconds(5)) { ClusterOutline($0, ownName: ownName) } ?? nil }
+    /// Returns a function that takes a snapshot of the cluster. That function may block.
+    func outline(localName: String) -> @Sendable () -> ClusterOutline? {
+        { [self] in readStateBlocking(within: .seconds(5)) { ClusterOutline($0, localName: localName) } ?? nil
+        }
     }
 }

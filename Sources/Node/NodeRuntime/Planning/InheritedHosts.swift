@@ -1,11 +1,14 @@
+import Basics
 import Cluster
 import Engine
+import Files
 import Foundation
 import Journals
-import Mosaic
-import Raster
+import Plans
+import Requests
 
-/// Finds the servers of the jobs that releases up to 0.5.0 stored. They keep getting the node's credentials.
+/// Migrates the list of hosts that may receive the node's HTTP credentials. It collects the hosts named by
+/// jobs that releases up to 0.5.0 stored, so that they keep receiving the credentials.
 struct InheritedHosts {
     private static let valueName = "inherited hosts"
 

@@ -1,15 +1,18 @@
 public import Cluster
 import Foundation
+import NodeState
 import Threads
+import Transfers
+import Wire
 
-/// The one place that feeds a `Node` and carries out what it asks for: a thread of its own with a queue of
-/// inputs and one timer, so that gossip never waits behind pixels.
+/// The event loop that drives the protocol's state machine, `Node`. It has a dedicated thread, an input queue
+/// and one timer, so that rendering never delays gossip.
 ///
-/// It keeps the contract of `Node`: inputs go in as they came, all that wait before the timer, and effects
-/// are carried out in order.
+/// As `Node` requires, inputs are applied in arrival order and before the timer, and effects are performed in
+/// order.
 public final class NodeLoop: Sendable {
-    /// Inputs that wait at most; what comes beyond is dropped, as a network drops packets. The protocol
-    /// survives that, and memory stays bounded.
+    /// The capacity of the input queue, which bounds memory. Further inputs are dropped, which the protocol
+    /// tolerates like packet loss.
     static let maxWaiting = 65_536
 
     private let clock = MonotonicClock()
@@ -18,9 +21,9 @@ public final class NodeLoop: Sendable {
     private let perform: @Sendable (Effect, NodeLoop) -> Void
 
     private struct State {
-        var first: [Input] = []
+        var startupInputs: [Input] = []
         var waiting: [Input] = []
-        var questions: [@Sendable (Node) -> Void] = []
+        var readers: [@Sendable (Node) -> Void] = []
         var isRunning = false
         var isStopped = false
         var dropped = 0
@@ -32,12 +35,12 @@ public final class NodeLoop: Sendable {
 
     /// Starts the thread. The node's first input is `.start`; what was posted before comes after it.
     ///
-    /// - Parameter first: follows `.start`, however long it is. A node that heard others before it knew its
-    ///   own disk would tell them that it has lost their mosaics.
+    /// - Parameter first: any number of inputs to follow `.start`. A node that heard others before it knew
+    ///   its own disk would tell them that it has lost their mosaics.
     public func start(_ node: Node, first: [Input] = []) {
         state.withLock { state in
             state.isRunning = true
-            state.first = [.start] + first
+            state.startupInputs = [.start] + first
         }
         let thread = Thread { [self] in
             run(node)
@@ -59,10 +62,10 @@ public final class NodeLoop: Sendable {
         }
     }
 
-    /// Calls `question` with the node as it stands between two inputs, on the loop's thread: for views of
+    /// Calls `reader` with the node as it stands between two inputs, on the loop's thread: for views of
     /// members and jobs.
-    public func ask(_ question: @escaping @Sendable (Node) -> Void) {
-        state.change { $0.questions.append(question) }
+    public func ask(_ reader: @escaping @Sendable (Node) -> Void) {
+        state.change { $0.readers.append(reader) }
     }
 
     /// Inputs that were dropped because too many waited.
@@ -81,22 +84,22 @@ public final class NodeLoop: Sendable {
 
     private func run(_ start: Node) {
         var node = start
-        for input in state.withLock({ exchange(&$0.first, with: []) }) { step(&node, input) }
-        while let (inputs, asked) = next(before: node.nextDeadline) {
+        for input in state.withLock({ exchange(&$0.startupInputs, with: []) }) { step(&node, input) }
+        while let (inputs, readers) = next(before: node.nextDeadline) {
             for input in inputs { step(&node, input) }
             if let deadline = node.nextDeadline, deadline <= clock.now { step(&node, .timer) }
-            for question in asked { question(node) }
+            for reader in readers { reader(node) }
         }
     }
 
-    /// What waits; empty lists when the deadline is reached first; nil when the loop is to end.
+    /// Waits for queued work. Returns empty lists at the deadline, and nil once the loop is stopped.
     private func next(before deadline: Instant?) -> ([Input], [@Sendable (Node) -> Void])? {
         typealias Waiting = ([Input], [@Sendable (Node) -> Void])
         let take = { (state: inout State) -> Waiting?? in
             guard !state.isStopped else { return .some(nil) }
-            guard !state.waiting.isEmpty || !state.questions.isEmpty else { return nil }
-            defer { (state.waiting, state.questions) = ([], []) }
-            return (state.waiting, state.questions)
+            guard !state.waiting.isEmpty || !state.readers.isEmpty else { return nil }
+            defer { (state.waiting, state.readers) = ([], []) }
+            return (state.waiting, state.readers)
         }
         guard let deadline else { return state.wait { take(&$0) } }
         return state.wait(atMost: .nanoseconds(max(0, (deadline - clock.now).nanoseconds))) { take(&$0) } ?? (
@@ -106,5 +109,45 @@ public final class NodeLoop: Sendable {
 
     private func step(_ node: inout Node, _ input: Input) {
         for effect in node.step(input, at: clock.now) { perform(effect, self) }
+    }
+}
+
+extension NodeLoop {
+    /// Reads the protocol's state between two of its steps.
+    func readState<T: Sendable>(_ reader: @escaping @Sendable (Node) -> T) async -> T {
+        await withCheckedContinuation { continuation in ask { continuation.resume(returning: reader($0)) } }
+    }
+
+    /// Returns the live members, or none if the protocol's thread does not respond, as during shutdown.
+    func liveMembers() -> [NodeID] {
+        readStateBlocking(within: .seconds(5)) { node in
+            node.membership.table.rows.filter { $0.status == .alive }.map(\.id)
+        } ?? []
+    }
+
+    /// Returns a function that relays the files of partitions from other nodes to a node of release 0.5.0,
+    /// which expects a job's replica nodes to have all of its files.
+    func relay(through peers: any PeerFiles) -> @Sendable (Range<Int>, Digest, NodeID) -> [UInt8]? {
+        { [self] range, file, asker in
+            guard let view = readStateBlocking({ $0.jobs?.view }) ?? nil,
+                view[asker]?.supportsPartitions == false
+            else { return nil }
+            let others = view.others.map(\.id)
+            // The asker is told that the file is absent, and tries the other replica node.
+            return others.isEmpty ? nil : try? peers.bytes(range, of: .output(file), from: others)
+        }
+    }
+
+    /// Returns the offline members that may come back, or nil on a timeout.
+    func missingMembers() -> OfflineProviders? { readStateBlocking { OfflineProviders($0) } }
+
+    /// Blocks to read the protocol's state between two of its steps. Returns nil on a timeout.
+    func readStateBlocking<T: Sendable>(
+        within span: Duration = .seconds(1), _ reader: @escaping @Sendable (Node) -> T
+    ) -> T? {
+        let answer = BlockingFuture<T>()
+        ask { answer.resolve(.success(reader($0))) }
+        guard let value = try? answer.wait(atMost: span) else { return nil }
+        return value
     }
 }
