@@ -1,16 +1,16 @@
 import Cluster
-import Engine
 import Foundation
-import Mosaic
+import Requests
 import Scenes
 import Threads
+import Transfers
 import Wire
 
-/// Asks the other nodes of this engine for help with a plan. A node that does not answer only costs time.
+/// Distributes batches of planning work to compatible nodes. An unresponsive node only causes a delay.
 struct PeerPlanning: PlanningPeers {
     /// A batch that makes no progress for this long is done elsewhere.
-    private static let standstill = Duration.seconds(30)
-    /// Nodes that take longer to say which files they have look for them when they get the plan.
+    private static let stallTimeout = Duration.seconds(30)
+    /// The timeout for asking which files nodes have. Slower nodes check when they receive the plan.
     private static let surveyTime = Duration.milliseconds(1500)
 
     private let scenes: SceneLocator
@@ -26,23 +26,25 @@ struct PeerPlanning: PlanningPeers {
         .Answer?
     {
         let ticket = UInt64.random(in: 0 ... .max)
-        var (answer, moved) = (ask(.start(ticket: ticket, batch), node), ContinuousClock.now)
-        while answer.isRunning == true, shouldContinue(answer.progress), .now - moved < Self.standstill {
+        var (answer, lastProgress) = (ask(.start(ticket: ticket, batch), node), ContinuousClock.now)
+        while answer.isRunning == true, shouldContinue(answer.progress),
+            .now - lastProgress < Self.stallTimeout
+        {
             Thread.sleep(forTimeInterval: 0.05)
             let before = exchange(&answer, with: ask(.poll(ticket: ticket), node))
-            if answer.progress != before.progress { moved = .now }
+            if answer.progress != before.progress { lastProgress = .now }
         }
         return answer.batch
     }
 
     func stamp(of paths: [String], on node: String?) -> DiskStamp? {
-        guard let node else { return DiskStamp(of: paths, within: scenes.fence) }
+        guard let node else { return DiskStamp(of: paths, within: scenes.allowedPaths) }
         return ask(.stamp(paths: paths), node).stamp
     }
 
     /// Returns, for each file, the nodes that would read it from their own disks.
     func readers(of files: [SourceFile]) -> [Set<UInt64>] {
-        let answers = Monitor(["\(scenes.own)": files.map(scenes.readsLocally)])
+        let answers = Monitor(["\(scenes.localID)": files.map(scenes.readsLocally)])
         let threads = TransferQueue(atOnce: min(nodes.count, 32))
         defer { threads.close() }
         for node in nodes {

@@ -1,13 +1,14 @@
 import Cluster
 import Engine
 import Foundation
-import Mosaic
+import Requests
 import Scenes
+import Transfers
 import Wire
 
-/// What a node that plans a job asks of another.
+/// A request from a node that plans a job to a peer that helps with the planning.
 enum PlanningQuestion: Codable {
-    /// Starts a batch, under a random ticket.
+    /// Starts a batch of planning work, which the random ticket identifies.
     case start(ticket: UInt64, PlanningBatch)
     /// Asks again for a batch that was still running.
     case poll(ticket: UInt64)
@@ -18,13 +19,13 @@ enum PlanningQuestion: Codable {
     case reads([SourceFile])
 }
 
-/// Has no field set if the node declines, or runs a release up to 0.5.0.
+/// The peer's response. No field is set if the peer declines, or runs a release up to 0.5.0.
 struct PlanningAnswer: Codable {
     var batch: PlanningBatch.Answer?
     var isRunning: Bool?
     var progress: PlanningProgress?
     var stamp: DiskStamp?
-    /// One for each path or file.
+    /// The result for each requested path or file.
     var found: [Bool]?
 }
 

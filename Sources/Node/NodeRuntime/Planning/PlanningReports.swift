@@ -2,8 +2,7 @@ import Cluster
 import Scenes
 import Synchronization
 
-/// Says when a long planning tells the cluster how far it is: ever more rarely, since each report is
-/// gossiped.
+/// Throttles the progress reports of planning. The interval grows, because each report is gossiped.
 final class PlanningReports: Sendable {
     private static let firstPause = Duration.seconds(2)
     private static let longestPause = Duration.seconds(10)
@@ -12,7 +11,7 @@ final class PlanningReports: Sendable {
 
     private let steps = Mutex<[PlanningProgress.Step: Int]>([:])
 
-    /// How many files and scenes planning has come past.
+    /// The number of files and scenes processed so far.
     var count: Int { steps.withLock { $0.values.reduce(0, +) } }
 
     func advanced(to progress: PlanningProgress) {

@@ -1,21 +1,23 @@
 import Engine
+import Files
 import Foundation
-import Mosaic
-import Raster
+import Platform
+import Products
 import Scenes
 import Threads
 import Transport
 
-/// Answers the nodes that plan jobs. Batches run on threads of their own, and end when nobody asks for them.
+/// Runs batches of planning work for other nodes. Each batch has its own thread, and is cancelled when the
+/// requester stops polling.
 final class PlanningService: Sendable {
     private struct Run {
-        var asked = ContinuousClock.now
+        var lastPolled = ContinuousClock.now
         var answer = PlanningAnswer(isRunning: true)
 
-        var isWanted: Bool { .now - asked < .seconds(20) }
+        var isWanted: Bool { .now - lastPolled < .seconds(20) }
     }
 
-    /// With more batches, the node takes only those about its own files, and keeps no question waiting.
+    /// Beyond this many batches, the node accepts only those for its own files, and answers polls at once.
     private static let maxBatches = 4
 
     let cache: DescriptionCache
@@ -26,14 +28,13 @@ final class PlanningService: Sendable {
     init(_ scenes: SceneLocator, limits: MachineLimits) {
         (self.scenes, threads) = (scenes, limits.threads)
         cache = DescriptionCache(bytes: min(limits.memory / 32, 512 << 20))
-        // Otherwise the first job waits for the profiles to be parsed, on its coordinator and again on the
-        // others.
+        // Parse the product profiles now, or the first job would wait for that on each node in turn.
         DispatchQueue.global().async { _ = Product.builtIn }
     }
 
     /// Blocks for up to a second.
     func answer(_ bytes: [UInt8]) -> PlanningAnswer {
-        // Any question may lead to the disk that hangs, and the asker can do without the answer.
+        // Decline while a read hangs: any request might touch that disk, and the requester needs no answer.
         guard HungReads.now.blocker(of: ["/"]) == nil else { return PlanningAnswer() }
         switch try? JSONDecoder.planning.decode(PlanningQuestion.self, from: Data(bytes)) {
         case .start(let ticket, let batch):
@@ -42,7 +43,7 @@ final class PlanningService: Sendable {
         case .poll(let ticket): return wait(for: ticket)
         case .stamp(let paths):
             return PlanningAnswer(
-                stamp: scenes.fence.isSet ? DiskStamp(of: paths, within: scenes.fence) : nil)
+                stamp: scenes.allowedPaths.isSet ? DiskStamp(of: paths, within: scenes.allowedPaths) : nil)
         case .shares(let paths):
             return PlanningAnswer(
                 found: paths.map { path in Waits.reading(path) { (try? scenes.roots.status(path)) != nil } })
@@ -54,7 +55,7 @@ final class PlanningService: Sendable {
     func shutDown() { runs.change { $0 = [:] } }
 
     private func start(_ batch: PlanningBatch, _ ticket: UInt64) {
-        let isTaken = runs.withLock { runs in
+        let isAccepted = runs.withLock { runs in
             runs = runs.filter(\.value.isWanted)
             let isBusy = runs.values.count { $0.answer.isRunning == true } >= Self.maxBatches
             guard runs[ticket] == nil,
@@ -63,7 +64,7 @@ final class PlanningService: Sendable {
             runs[ticket] = Run()
             return true
         }
-        guard isTaken else { return }
+        guard isAccepted else { return }
         let thread = Thread { [self] in
             var work = PlanningWork(threads: threads) { [runs] progress in
                 let isWanted = runs.withLock {
@@ -73,11 +74,11 @@ final class PlanningService: Sendable {
                 if !isWanted { throw JobCancelled() }
             }
             work.cache = cache
-            // Gossip gets a processor first (setpriority(2)).
+            // Lower the priority in favour of gossip (setpriority(2)).
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
             // After a failure, the planning node does the batch itself and reports what it finds.
             let answer = try? MemoryAccount.run(.preparation, isStopped: { true }) {
-                try batch.answer(within: scenes.fence, signer: scenes.services, by: work)
+                try batch.answer(within: scenes.allowedPaths, signer: scenes.services, by: work)
             }
             runs.change { $0[ticket]?.answer = PlanningAnswer(batch: answer) }
         }
@@ -87,7 +88,7 @@ final class PlanningService: Sendable {
 
     private func wait(for ticket: UInt64) -> PlanningAnswer {
         let count = runs.withLock { runs in
-            runs[ticket]?.asked = .now
+            runs[ticket]?.lastPolled = .now
             return runs.values.count { $0.answer.isRunning == true }
         }
         _ = runs.wait(atMost: .seconds(count > Self.maxBatches ? 0 : 1)) {

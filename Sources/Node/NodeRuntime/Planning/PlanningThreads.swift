@@ -2,14 +2,14 @@ import Cluster
 import Foundation
 import Threads
 
-/// Plans the jobs of a node, each on a thread of its own, so that none waits for another's thousand scenes.
+/// Plans each job on its own thread, so that a job with thousands of scenes does not block others.
 ///
-/// Most plans take a moment, and a hundred that come together are made sooner a few at a time. So a plan
-/// waits for its turn, but only for those that are young: one that has taken long holds nobody up.
+/// Most plans are quick, and a burst of them finishes sooner with little concurrency. A new plan therefore
+/// waits briefly for recently started ones, but not for long-running ones.
 final class PlanningThreads: Sendable {
     private struct State {
         var waiting: [(job: JobID, plan: @Sendable () -> Void)] = []
-        /// Since when each job is planned. Its next attempt waits for that one.
+        /// The start time of each job's current attempt. A job has only one attempt at a time.
         var running: [JobID: ContinuousClock.Instant] = [:]
         var isClosed = false
     }
@@ -19,7 +19,7 @@ final class PlanningThreads: Sendable {
     /// - Parameter turn: how long a plan keeps the next one waiting.
     init(turn: Duration = .milliseconds(250)) {
         let thread = Thread { [state] in
-            // Gossip gets a processor first (setpriority(2)); the threads that this one starts inherit that.
+            // Lower the priority in favour of gossip (setpriority(2)). Child threads inherit it.
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
             while let (job, plan) = Self.next(state, turn) {
                 let thread = Thread {
@@ -34,7 +34,7 @@ final class PlanningThreads: Sendable {
         thread.start()
     }
 
-    /// nil when it is shut down.
+    /// Waits for the next plan to start, or returns nil after shutdown.
     private static func next(
         _ state: Monitor<State>, _ turn: Duration
     ) -> (job: JobID, plan: @Sendable () -> Void)? {
@@ -43,11 +43,11 @@ final class PlanningThreads: Sendable {
         }
         return state.wait { state -> (job: JobID, plan: @Sendable () -> Void)?? in
             guard !state.isClosed else { return .some(nil) }
-            guard let place = state.waiting.firstIndex(where: { state.running[$0.job] == nil }) else {
+            guard let index = state.waiting.firstIndex(where: { state.running[$0.job] == nil }) else {
                 return nil
             }
-            state.running[state.waiting[place].job] = .now
-            return state.waiting.remove(at: place)
+            state.running[state.waiting[index].job] = .now
+            return state.waiting.remove(at: index)
         }
     }
 
@@ -56,7 +56,7 @@ final class PlanningThreads: Sendable {
         state.change { if !$0.isClosed { $0.waiting.append((job, plan)) } }
     }
 
-    /// Drops what waits and returns when the running plans have ended, unless a read hangs.
+    /// Drops the queued plans, and waits for the running ones to end unless a read hangs.
     func shutDown() {
         state.change { ($0.isClosed, $0.waiting) = (true, []) }
         while state.wait(atMost: .seconds(3), for: { $0.running.isEmpty ? true : nil }) == nil,

@@ -1,30 +1,28 @@
+import Basics
 import Cluster
-import Engine
 import Foundation
-import Raster
-import Scenes
 import Threads
 
-/// How long the attempts at one plan wait for what they cannot read. A wait counts from its fault, and begins
-/// anew when planning has come further since.
+/// Tracks how long planning keeps retrying when its inputs are unavailable. A timeout starts at the first
+/// failure, and is reset whenever an attempt gets further than before.
 struct PlanningWaits {
-    /// For scenes: as long as tasks wait for them.
+    /// The timeout for scenes, which is the same as for tasks.
     static let forScenes = Duration.nanoseconds(BackOff.timeout.nanoseconds)
-    /// For catalogues, credentials and requests.
+    /// The timeout for catalogues, credentials and requests.
     static let forRest = Duration.seconds(60)
 
-    /// The first of the faults that are waited for, by the length of their wait; and the end for people.
+    /// The deadline of each running timeout, with its text for messages.
     private var limits: [Duration: (end: ContinuousClock.Instant, text: String)] = [:]
     private var furthest = 0
 
-    /// The wait after `error`; nil: it is over.
+    /// Returns the reason to keep waiting after `error`, or nil if the timeout has expired.
     ///
     /// - Parameter reached: how far the attempt came, as a number that grows.
     mutating func wait(after error: any Error, reached: Int, now: ContinuousClock.Instant = .now)
         -> JobReason?
     {
         if let shortage = error as? MemoryShortage {
-            // The jobs whose plans take the memory will end, however long that takes.
+            // Wait without a timeout, because the jobs that hold the memory will end eventually.
             return JobReason(
                 "waiting for memory that other jobs use, for \(shortage.purpose)", code: .waitingForMemory)
         }
@@ -51,11 +49,11 @@ struct PlanningWaits {
     }
 }
 
-/// A search of the nodes would miss scenes now, and may find all of them later.
+/// A transient error: a search of the nodes' disks would miss scenes, because some lists are incomplete.
 struct ScenesUnlisted: Error, CustomStringConvertible {
     let description: String
-    /// The nodes whose lists are not whole.
+    /// The nodes whose lists are incomplete.
     let nodes: [NodeID]
-    /// Scenes that are listed so far.
+    /// The number of scenes listed so far.
     let listed: Int
 }

@@ -1,190 +1,205 @@
+import Basics
 import Cluster
 import Engine
+import Files
+import Formats
 import Foundation
 import Logging
-import Mosaic
-import Raster
+import NodeScenes
+import NodeState
+import Plans
+import Requests
 import Scenes
 import Threads
+import Transfers
 import Transport
 import Vectors
 import Wire
 
-/// Finds out on whose disk a job's scene files lie, and how this node reads them: from its own disk where it
-/// has the same file, over the sealed link where it has not (LinksAndKeys.md, Bulk links).
+/// Finds the nodes that provide a job's scene files. This node reads a file from its own disk if it has an
+/// identical one, and otherwise over an encrypted link (LinksAndKeys.md, Bulk links).
 struct SceneLocator: Sendable {
-    let own: NodeID
+    let localID: NodeID
     let roots: SceneRoots
     /// Whether this node looks for a path on its own disk.
     let sees: @Sendable (String) -> Bool
     let peers: any PeerFiles
     /// The members that are alive.
     let members: @Sendable () -> [NodeID]
-    /// Members that are away and may come back; nil when that cannot be told.
-    let missing: @Sendable () -> SceneAbsentees?
-    /// Where files of other nodes are read.
+    /// Returns the offline members that may come back, or nil if they are unknown.
+    let missing: @Sendable () -> OfflineProviders?
+    /// Reads files from other nodes.
     let files: PeerScenes
-    /// The number under which GDAL knows `files`.
+    /// The handle under which `files` is registered with GDAL.
     let source: UInt64
     /// Looks for scenes in catalogues, and signs their files.
     let services: ClusterServices
     /// The scenes that the nodes list.
     var lists: @Sendable () -> NodesScenes = { NodesScenes() }
-    /// Returns nil when the node does not answer, as at its end.
+    /// Returns a summary of the members, or nil if the protocol does not respond, as during shutdown.
     var cluster: @Sendable () -> ClusterOutline? = { nil }
 
-    /// What jobs may read on this node's own disk.
-    var fence: SceneFence { SceneFence(roots.roots) }
+    /// Restricts which local paths jobs may read.
+    var allowedPaths: SceneFence { SceneFence(roots.roots) }
 
-    /// For a request whose paths are all this node's.
-    var ownDisk: SceneOwners {
-        var owners = SceneOwners()
-        (owners.fence, owners.fieldLimit) = (fence, .ofNodes)
-        return owners
+    /// The file providers for a request whose paths are all local.
+    var localProviders: SceneProviders {
+        var providers = SceneProviders()
+        (providers.fence, providers.fieldLimit) = (allowedPaths, .nodeLimit)
+        return providers
     }
 
     // MARK: Planning
 
     /// The request with the scenes of its search. May wait for the network.
     ///
-    /// - Throws: a sentence when its clip or fields cannot be read, or nothing is found.
-    func settled(_ request: MosaicRequest) throws -> SettledRequest {
-        guard request.wantsSearch else { return SettledRequest(request) }
-        return try request.settled(by: services.find, in: searchedArea(of: request))
+    /// - Throws: an error when its clip or fields cannot be read, or nothing is found.
+    func resolveSearch(_ request: MosaicRequest) throws -> SearchedRequest {
+        guard request.hasPendingSearch else { return SearchedRequest(request) }
+        return try request.searched(by: services.find, in: searchedArea(of: request))
     }
 
     /// - Throws: `RequestError` when the request's clip or fields cannot be read.
     private func searchedArea(of request: MosaicRequest) throws -> SearchedArea {
         var shapes = MosaicRequest()
         (shapes.clip, shapes.fields) = (request.clip, request.fields)
-        do { return try request.searchedArea(try owners(of: shapes)) } catch {
+        do { return try request.searchedArea(try fileProviders(of: shapes)) } catch {
             throw RequestError("\(error)")
         }
     }
 
-    /// The nodes that have what a request names and this node has not. May wait for the network.
+    /// Finds a provider for each file of a request that is not local. May wait for the network.
     ///
     /// - Parameter since: when this node heard of the request's job.
-    /// - Throws: a sentence when no node has a file, or an address is none.
-    func owners(of request: MosaicRequest, since: Instant? = nil) throws -> SceneOwners {
-        var owners = ownDisk
-        try request.crs.map(fence.check(system:))
+    /// - Throws: an error when no node has a file, or an address is invalid.
+    func fileProviders(of request: MosaicRequest, since: Instant? = nil) throws -> SceneProviders {
+        var providers = localProviders
+        try request.crs.map(allowedPaths.check(system:))
         let listed = Dictionary(
             (request.found ?? []).compactMap { scene in scene.address.map { ($0, scene.nodes ?? []) } }
         ) { first, _ in first }
         var candidates: [NodeID]?
-        // Asked before the others are: who is away may be back when they have answered.
-        var away: SceneAbsentees?
-        let (paths, shared) = (try SceneOwners.paths(of: request), SharedPaths(peers))
+        // Offline nodes are noted before the queries, because they may return in the meantime.
+        var offline: OfflineProviders?
+        let (paths, shared) = (try SceneProviders.paths(of: request), SharedPaths(peers))
         shared.upcoming = paths.map(\.file)[...]
         for (address, file) in paths {
             defer { shared.upcoming = shared.upcoming.dropFirst() }
-            var facts = stat()
-            // What another node lists may be another file here.
-            let holders = listed[address] ?? []
-            let isOwn = holders.isEmpty || holders.contains("\(own)")
-            if isOwn, sees(file), fence.allows(file), Waits.reading(file, { stat(file, &facts) }) == 0 {
+            var info = stat()
+            // A path that another node lists may be a different file on this node.
+            let listingNodes = listed[address] ?? []
+            let mayBeLocal = listingNodes.isEmpty || listingNodes.contains("\(localID)")
+            if mayBeLocal, sees(file), allowedPaths.allows(file),
+                Waits.reading(file, { stat(file, &info) }) == 0
+            {
                 continue
             }
-            if candidates == nil { away = missing() }
+            if candidates == nil { offline = missing() }
             let asked = candidates ?? members().sorted()
-            let first = holders.compactMap { NodeID($0) }.filter(asked.contains)
-            let owner = try owner(
-                of: file, among: first + asked.filter { !first.contains($0) }, away, shared,
-                listedBy: holders.compactMap { NodeID($0) }, since: since)
-            owners.nodes[address] = PeerDisk(node: "\(owner)", source: source)
-            // Scenes of one job mostly lie on one disk: its node is asked first for the next.
-            candidates = [owner] + asked.filter { $0 != owner }
+            let first = listingNodes.compactMap { NodeID($0) }.filter(asked.contains)
+            let provider = try provider(
+                of: file, among: first + asked.filter { !first.contains($0) }, offline, shared,
+                listedBy: listingNodes.compactMap { NodeID($0) }, since: since)
+            providers.nodes[address] = PeerDisk(node: "\(provider)", source: source)
+            // A job's scenes are usually on one disk, so this provider is asked first for the next file.
+            candidates = [provider] + asked.filter { $0 != provider }
         }
-        return owners
+        return providers
     }
 
-    /// - Parameter holders: nodes that listed the file. Where one of them is away, no other is waited for.
-    private func owner(
-        of file: String, among members: [NodeID], _ away: SceneAbsentees?, _ shared: SharedPaths,
-        listedBy holders: [NodeID] = [],
+    /// Returns the first member that has the file.
+    ///
+    /// - Parameter providers: the nodes that listed it. If one is offline, the job waits only for that node.
+    private func provider(
+        of file: String, among members: [NodeID], _ offline: OfflineProviders?, _ shared: SharedPaths,
+        listedBy providers: [NodeID] = [],
         since: Instant? = nil
     ) throws -> NodeID {
         if !members.isEmpty, let flaw = WireBulk.flaw(ofPath: file) {
             throw RuntimeError(
-                "cannot read \(file.prefix(1000)): it is not on node \(own), and other nodes cannot be "
+                "cannot read \(file.prefix(1000)): it is not on node \(localID), and other nodes cannot be "
                     + "asked for it because \(flaw); give the file's real path")
         }
-        var silent: [NodeID] = []
+        var unreachable: [NodeID] = []
         for member in members {
             do {
                 if try shared.has(file, member) { return member }
             } catch is BulkFailure {
-                silent.append(member)
+                unreachable.append(member)
             }
         }
-        let sharing = away.flatMap { before in
-            missing().map { [before, $0].map { $0.sharing(file, listedBy: holders, since: since) } }
+        let sharing = offline.flatMap { before in
+            missing().map { [before, $0].map { $0.sharing(file, listedBy: providers, since: since) } }
         }
-        let absent = sharing.map { Set($0.flatMap(\.awaited) + silent).sorted() }
-        let awaited = absent?.filter(holders.contains) ?? []
+        let absent = sharing.map { Set($0.flatMap(\.awaited) + unreachable).sorted() }
+        let awaited = absent?.filter(providers.contains) ?? []
         throw SceneAbsent(
-            file: file, own: own, isOutside: !fence.allows(file), others: members.count,
-            mayCome: absent?.isEmpty != true, awaited: awaited.isEmpty ? absent ?? silent : awaited,
+            file: file, localID: localID, isOutside: !allowedPaths.allows(file), others: members.count,
+            mayBecomeAvailable: absent?.isEmpty != true,
+            awaited: awaited.isEmpty ? absent ?? unreachable : awaited,
             dead: sharing?.last?.all ?? [])
     }
 
-    /// Makes sure that nodes share a file: it lies below `scene_roots` of this node or of another one.
+    /// Makes sure that nodes share a file: it is below `scene_roots` of this node or of another one.
     ///
     /// - Throws: `UnsharedScene`, which does not tell whether there is such a file.
     func checkShared(_ file: String) throws(UnsharedScene) {
         if Waits.reading(file, { try? roots.status(file) }) != nil { return }
-        let away = missing()
-        do { _ = try owner(of: file, among: members().sorted(), away, SharedPaths(peers)) } catch {
-            throw UnsharedScene(path: file, mayCome: (error as? SceneAbsent)?.mayCome ?? false)
+        let offline = missing()
+        do { _ = try provider(of: file, among: members().sorted(), offline, SharedPaths(peers)) } catch {
+            throw UnsharedScene(
+                path: file, mayBecomeAvailable: (error as? SceneAbsent)?.mayBecomeAvailable ?? false)
         }
     }
 
-    /// Whether planning can succeed later: a node, server or disk with scenes, or the request, is away.
-    func mayPass(_ error: any Error, asking owners: SceneOwners, since began: ContinuousClock.Instant) -> Bool
-    {
+    /// Returns whether a planning error is transient, as when a node, server or disk with the scenes or the
+    /// request is unreachable.
+    func isTransient(
+        _ error: any Error, asking providers: SceneProviders, since began: ContinuousClock.Instant
+    ) -> Bool {
         switch error {
-        case let absent as SceneAbsent: absent.mayCome
-        case is ContentAbsent, is SearchDelay, is ScenesUnlisted: true
-        case let error as RasterError where error.failure?.passes == true: true
+        case let absent as SceneAbsent: absent.mayBecomeAvailable
+        case is ContentAbsent, is TransientSearchError, is ScenesUnlisted: true
+        case let error as RasterError where error.failure?.isTransient == true: true
         default:
             services.lackedCredentials(since: began)
-                || files.trouble(
-                    with: Set(owners.nodes.values.compactMap { NodeID($0.node) }), since: began
-                )?.passes ?? false
+                || files.recentFailure(
+                    with: Set(providers.nodes.values.compactMap { NodeID($0.node) }), since: began
+                )?.isTransient ?? false
         }
     }
 
-    /// Makes sure that a search of the nodes sees the scenes of all that are there, or were when the job
-    /// came.
+    /// Verifies that a search covers all nodes that are online, or were when the job arrived.
     ///
-    /// - Returns: nodes with scenes that have been away for longer, or whose folders others have too.
+    /// - Returns: the offline nodes that the search skips, because they were offline before the job arrived
+    ///   or because other nodes have the same folders.
     /// - Throws: `ScenesUnlisted`.
     func checkLists(since: Instant?) throws -> [NodeID] {
         let known = lists()
         guard let missing = missing() else {
-            throw ScenesUnlisted(description: "node \(own) is busy", nodes: [], listed: known.scenes.count)
+            throw ScenesUnlisted(
+                description: "node \(localID) is busy", nodes: [], listed: known.scenes.count)
         }
-        let away = missing.absentees.filter { $0.engine?.sceneRoots?.isEmpty != true }
+        let offline = missing.absentees.filter { $0.engine?.sceneRoots?.isEmpty != true }
         let listed = known.scenes.map { ($0.address ?? "", $0.nodes ?? []) }
-        let awaited = away.filter { node in
+        let awaited = offline.filter { node in
             let isRecent = since.flatMap { since in node.silentSince.map { $0 >= since } } == true
             return (node.isSuspect || isRecent) && !missing.isMirrored(node, listed: listed)
         }
-        let notes = known.notes + awaited.map { "node \($0.id) has scenes, and is away; start it" }
+        let notes = known.notes + awaited.map { "node \($0.id) has scenes, but is offline; start it" }
         let nodes = known.pending.compactMap { NodeID($0) } + awaited.map(\.id)
         guard nodes.isEmpty else {
             throw ScenesUnlisted(
                 description: notes.joined(separator: "; "), nodes: nodes, listed: known.scenes.count)
         }
-        return away.map(\.id).sorted()
+        return offline.map(\.id).sorted()
     }
 
-    /// Says in the log if other nodes can read some of our scenes neither from us nor from their own disks.
-    func warnOfUnshared(_ inputs: InputPlaces, logger: Logger) {
+    /// Logs a warning if other nodes can read some local scenes neither from this node nor from their disks.
+    func warnOfUnshared(_ inputs: InputLocality, logger: Logger) {
         let others = members().count
-        let ours = inputs.places.filter { $0.provider == own.short && $0.readers.count < others }
-        let paths = ours.flatMap(\.samples).compactMap { PeerAddress.file($0.address) }
+        let ours = inputs.places.filter { $0.provider == localID.short && $0.readers.count < others }
+        let paths = ours.flatMap(\.samples).compactMap { Location(fileOf: $0.address).localFile }
         guard let first = paths.first(where: { (try? roots.status($0)) == nil }) else { return }
         logger.warning(
             """
@@ -197,12 +212,12 @@ struct SceneLocator: Sendable {
 
     /// Returns whether this node has a planned file on its own disk.
     func readsLocally(_ file: SourceFile) -> Bool {
-        PeerAddress.file(file.address).map { path in
-            sees(path) && fence.allows(path) && Waits.reading(path) { file.isHere }
+        Location(fileOf: file.address).localFile.map { path in
+            sees(path) && allowedPaths.allows(path) && Waits.reading(path) { file.isAvailableLocally }
         } ?? false
     }
 
-    /// Returns whether it has all of some files, and false if its disk takes long to tell.
+    /// Returns whether all the files are local, or false if the disk is slow to respond.
     func findsQuickly(_ files: [SourceFile]) -> Bool {
         guard HungReads.now.blocker(of: files.map(\.address)) == nil else { return false }
         let answer = Monitor<Bool?>(nil)
@@ -215,74 +230,76 @@ struct SceneLocator: Sendable {
 
     /// Opens the files of a plan as this node reaches them.
     ///
-    /// - Throws: `SceneError` when the plan's request has an address that is none.
-    func opener(of known: JobContents.Known) throws -> any SourceOpener {
+    /// - Throws: `SceneError` when the plan's request has an invalid path or URL.
+    func opener(of known: JobContents.LoadedPlan) throws -> any SourceOpener {
         guard known.content.plan.hasScenes else {
             throw RuntimeError("the scenes of this result were not read")
         }
         files.forgetStatuses()
         return NodeSources(
-            finder: self, content: known.content,
+            locator: self, content: known.content,
             found: try FoundFiles(of: known.content.request, signedBy: services),
-            others: known.engine.sources)
+            others: known.renderPlan.sources)
     }
 }
 
-/// A plan's files as one node reads them: from its own disk where it has the same file, else from the
-/// owner's; from servers with a signature of now where they want one.
+/// Opens a plan's files: locally if this node has an identical file, otherwise from the provider, or from a
+/// server with a fresh signature if one is required.
 private struct NodeSources: SourceOpener {
-    let finder: SceneLocator
+    let locator: SceneLocator
     let content: JobContent
     let found: FoundFiles
-    /// As planning found the others.
+    /// Opens the remaining files in the way that planning did.
     let others: any SourceOpener
 
     func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
-        guard let owner = content.owner(of: file.address).map(NodeID.init(short:)), owner != finder.own,
-            PeerAddress.file(file.address) != nil, !finder.readsLocally(file)
+        guard let provider = content.provider(of: file.address).map(NodeID.init(short:)),
+            provider != locator.localID,
+            Location(fileOf: file.address).localFile != nil, !locator.readsLocally(file)
         else {
-            guard finder.fence.allows(file.address) else {
+            guard locator.allowedPaths.allows(file.address) else {
                 throw SceneAbsent(
-                    file: file.address, own: finder.own, isOutside: true, others: 0, mayCome: false,
+                    file: file.address, localID: locator.localID, isOutside: true, others: 0,
+                    mayBecomeAvailable: false,
                     awaited: [])
             }
-            return try finder.fence.admit(
+            return try locator.allowedPaths.admit(
                 try found.access(to: file, insteadOf: former) ?? others.access(to: file, insteadOf: former))
         }
-        return try finder.fence.admit(
-            SourceAccess(file.address, by: .peer(PeerDisk(node: "\(owner)", source: finder.source))))
+        return try locator.allowedPaths.admit(
+            SourceAccess(file.address, by: .peer(PeerDisk(node: "\(provider)", source: locator.source))))
     }
 }
 
-/// No live node shares a file that somebody wants read who does not operate the nodes.
+/// An error which says that no live node shares a file requested by a user who is not an operator.
 public struct UnsharedScene: Error, Equatable, Sendable, CustomStringConvertible {
     public let path: String
-    /// A node that does not answer may have it.
-    public let mayCome: Bool
+    /// Whether an unresponsive node may have the file.
+    public let mayBecomeAvailable: Bool
 
     public var description: String {
-        "\(path) is not below scene_roots of any node that answers; check the path, or ask the "
-            + "operator to add its folder to work.scene_roots"
+        "\(path) is not below the scene_roots of any reachable node; check the path, or ask the operator "
+            + "to add its folder to work.scene_roots"
     }
 }
 
 /// No live node has a scene's file.
 struct SceneAbsent: Error, CustomStringConvertible {
     let file: String
-    /// Who looked for it.
-    let own: NodeID
-    /// It lies outside the roots of that node, which therefore does not tell whether there is such a file.
+    /// The node that looked for the file.
+    let localID: NodeID
+    /// Whether the path is outside that node's scene roots, so that its existence is not disclosed.
     let isOutside: Bool
     /// How many others were asked.
     let others: Int
     /// Whether a node that does not answer may have it.
-    let mayCome: Bool
-    /// These nodes.
+    let mayBecomeAvailable: Bool
+    /// The unresponsive nodes that may have the file.
     let awaited: [NodeID]
     /// Nodes that are away and share a folder above the file, whether they are waited for or not.
     var dead: [NodeID] = []
 
-    /// For people: `node 1f…`, or `one of the nodes 1f…, 2e…`; nil when it is not known who is away.
+    /// The awaited nodes, if any, for messages: `node 1f…` or `one of the nodes 1f…, 2e…`.
     var awaitedName: String? {
         guard awaited.count > 1 else { return awaited.first.map { "node \($0)" } }
         let rest = awaited.count > 4 ? " and \(awaited.count - 4) more" : ""
@@ -291,16 +308,18 @@ struct SceneAbsent: Error, CustomStringConvertible {
 
     var description: String {
         if let name = awaitedName {
-            return "cannot read \(file): no node that answers has it; start \(name), or check the path "
-                + "and work.scene_roots"
+            return
+                "cannot read \(file): no reachable node has it; start \(name), or check the path and "
+                + "work.scene_roots"
         }
         let rest =
             others == 0
             ? "and no other node is reachable"
             : "and none of the \(others) other nodes has it below its scene_roots"
         let place = isOutside ? "it is outside the scene_roots of" : "it is not on"
-        return "cannot read \(file): \(place) node \(own), \(rest); check the path, or add its folder to "
+        return "cannot read \(file): \(place) node \(localID), \(rest); check the path, or add its folder to "
             + "work.scene_roots of the node that has it"
-            + (dead.first.map { ". If that is node \($0), which is away, start it and resume the job" } ?? "")
+            + (dead.first.map { ". If that is node \($0), which is offline, start it and resume the job" }
+                ?? "")
     }
 }
