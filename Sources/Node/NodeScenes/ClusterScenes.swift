@@ -1,64 +1,66 @@
-import Cluster
-import Engine
+import Basics
+import Catalogues
+package import Cluster
+package import Engine
 import Foundation
-import Mosaic
+import Requests
 import Scenes
 import Synchronization
+package import Transfers
 import Wire
 
-/// The scenes on the disks of all nodes: this node's own, and copies of the others' lists, which are asked
-/// for again when somebody wants them.
-final class ClusterScenes: Sendable {
+/// Merges the lists of the scenes on all nodes' disks. Peers' lists are cached, and refreshed on demand.
+package final class ClusterScenes: Sendable {
     /// A peer's list, or why there is none.
-    private struct Copy {
+    private struct CachedList {
         var list: SceneList?
         var note: String?
-        /// It may give its list later.
+        /// Whether the peer did not respond, and may send its list later.
         var isSilent = false
-        var asked: ContinuousClock.Instant
+        var fetched: ContinuousClock.Instant
     }
 
     private struct State {
-        var copies: [NodeID: Copy] = [:]
-        /// What was made of the lists with these numbers.
-        var known: (numbers: [NodeID: UInt64], scenes: [FoundScene])?
+        var cachedLists: [NodeID: CachedList] = [:]
+        /// The merged list, with the versions of the lists that it was built from.
+        var known: (versions: [NodeID: UInt64], scenes: [FoundScene])?
     }
 
-    /// The pages of one answer come of one list.
-    private static let memory = Duration.seconds(2)
-    /// Bytes of a list at most: some 300,000 scenes.
+    /// Lists are cached this long, so that the pages of one search result are consistent.
+    private static let cacheLifetime = Duration.seconds(2)
+    /// The size limit of a list in bytes, which allows about 300,000 scenes.
     private static let listLimit = 128 << 20
 
-    private let own: NodeID
-    let disk: DiskScenes
+    private let localID: NodeID
+    package let disk: DiskScenes
     private let peers: any PeerFiles
     /// The other members that are alive.
     private let members: @Sendable () -> [NodeID]
     private let state = Mutex(State())
 
-    init(
-        own: NodeID, disk: DiskScenes, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID]
+    package init(
+        localID: NodeID, disk: DiskScenes, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID]
     ) {
-        (self.own, self.disk, self.peers, self.members) = (own, disk, peers, members)
+        (self.localID, self.disk, self.peers, self.members) = (localID, disk, peers, members)
     }
 
-    /// This node's list for another one, without the scenes if that has them.
-    func own(after number: UInt64?) -> SceneList {
+    /// Returns this node's list for a peer, omitting the scenes if the peer already has this version.
+    package func localList(after number: UInt64?) -> SceneList {
         var list = disk.current
         if list.number == number { (list.scenes, list.problems) = (nil, nil) }
         return list
     }
 
-    /// What all nodes that answer have. May wait for the network.
-    func all(now: ContinuousClock.Instant = .now) -> NodesScenes {
-        let others = members().filter { $0 != own }.sorted()
+    /// Returns the scenes of all reachable nodes. It may wait for the network.
+    package func all(now: ContinuousClock.Instant = .now) -> NodesScenes {
+        let others = members().filter { $0 != localID }.sorted()
         refresh(others, now: now)
-        let copies = state.withLock { state in
-            state.copies = state.copies.filter { others.contains($0.key) }
-            return state.copies
+        let cachedLists = state.withLock { state in
+            state.cachedLists = state.cachedLists.filter { others.contains($0.key) }
+            return state.cachedLists
         }
-        var lists: [(node: NodeID, list: SceneList)] = [(own, disk.current)]
-        for node in others { if let list = copies[node]?.list { lists.append((node, list)) } }
+        var lists: [(node: NodeID, list: SceneList)] = [(localID, disk.current)]
+        for node in others { if let list = cachedLists[node]?.list { lists.append((node, list)) } }
         var all = NodesScenes()
         for (node, list) in lists {
             all.names["\(node)"] = list.name
@@ -72,8 +74,8 @@ final class ClusterScenes: Sendable {
                     "node \(list.name ?? "\(node)") is still reading its folders; more scenes may follow")
             }
         }
-        all.notes += others.compactMap { copies[$0]?.note }
-        all.pending += others.filter { copies[$0]?.isSilent == true }.map { "\($0)" }
+        all.notes += others.compactMap { cachedLists[$0]?.note }
+        all.pending += others.filter { cachedLists[$0]?.isSilent == true }.map { "\($0)" }
         all.scenes = merged(lists)
         return all
     }
@@ -81,67 +83,67 @@ final class ClusterScenes: Sendable {
     // MARK: Other nodes
 
     private func refresh(_ others: [NodeID], now: ContinuousClock.Instant) {
-        let copies = state.withLock { $0.copies }
-        let due = others.filter { copies[$0].map { now - $0.asked > Self.memory } ?? true }
+        let cachedLists = state.withLock { $0.cachedLists }
+        let due = others.filter { cachedLists[$0].map { now - $0.fetched > Self.cacheLifetime } ?? true }
         guard !due.isEmpty else { return }
         DispatchQueue.concurrentPerform(iterations: due.count) { place in
-            let copy = ask(due[place], before: copies[due[place]]?.list)
-            state.withLock { $0.copies[due[place]] = copy }
+            let copy = ask(due[place], before: cachedLists[due[place]]?.list)
+            state.withLock { $0.cachedLists[due[place]] = copy }
         }
     }
 
-    private func ask(_ node: NodeID, before: SceneList?) -> Copy {
+    private func ask(_ node: NodeID, before: SceneList?) -> CachedList {
         do {
             let question = BulkRequest.question(.scenes(after: before?.number))
             let bytes = try peers.bytes(question, from: node, limit: Self.listLimit)
-            guard
-                var list = try? JSONDecoder().decode(SceneList.self, from: Data(bytes))
+            guard var list = try? JSONDecoder().decode(SceneList.self, from: Data(bytes))
             else {
-                return Copy(
-                    note: "node \(node) is too old to list its scenes; upgrade it",
-                    asked: .now)
+                return CachedList(
+                    note: "node \(node) runs an older release, which cannot list its scenes; upgrade it",
+                    fetched: .now)
             }
             if list.scenes == nil { (list.scenes, list.problems) = (before?.scenes, before?.problems) }
-            return Copy(list: list, asked: .now)
+            return CachedList(list: list, fetched: .now)
         } catch {
-            return Copy(note: "the scenes of node \(node) are missing: \(error)", isSilent: true, asked: .now)
+            return CachedList(
+                note: "the scenes of node \(node) are missing: \(error)", isSilent: true, fetched: .now)
         }
     }
 
-    // MARK: One list of all
+    // MARK: Merging
 
     private func merged(_ lists: [(node: NodeID, list: SceneList)]) -> [FoundScene] {
-        let numbers = Dictionary(uniqueKeysWithValues: lists.map { ($0.node, $0.list.number) })
-        if let known = state.withLock({ $0.known }), known.numbers == numbers { return known.scenes }
+        let versions = Dictionary(uniqueKeysWithValues: lists.map { ($0.node, $0.list.number) })
+        if let known = state.withLock({ $0.known }), known.versions == versions { return known.scenes }
         var scenes: [FoundScene] = []
-        var places: [String: [Int]] = [:]
+        var indicesByID: [String: [Int]] = [:]
         for (node, list) in lists {
             for var scene in list.scenes ?? [] {
-                if let twin = places[scene.id]?.first(where: { scenes[$0].isCopy(of: scene) }) {
-                    if scenes[twin].nodes?.contains("\(node)") == false {
-                        scenes[twin].nodes?.append("\(node)")
+                if let duplicate = indicesByID[scene.id]?.first(where: { scenes[$0].isCopy(of: scene) }) {
+                    if scenes[duplicate].nodes?.contains("\(node)") == false {
+                        scenes[duplicate].nodes?.append("\(node)")
                     }
                     continue
                 }
                 scene.nodes = ["\(node)"]
-                places[scene.id, default: []].append(scenes.count)
+                indicesByID[scene.id, default: []].append(scenes.count)
                 scenes.append(scene)
             }
         }
         scenes.sort {
             ($1.acquired ?? 0, $0.id, $0.address ?? "") < ($0.acquired ?? 0, $1.id, $1.address ?? "")
         }
-        state.withLock { $0.known = (numbers, scenes) }
+        state.withLock { $0.known = (versions, scenes) }
         return scenes
     }
 }
 
 extension ClusterScenes {
-    /// Finds scenes for jobs: on the nodes when a request says so, else as `services` does; nil: this node
-    /// searches no catalogues.
-    func searching(_ services: SceneSearching?) -> SceneSearching {
+    /// Returns a search function that uses the nodes' disks if a request asks for that, and otherwise
+    /// `services`, which is nil if this node cannot search catalogues.
+    package func searching(_ services: SceneSearching?) -> SceneSearching {
         { [self] request, area, bands in
-            guard request.search?.asksNodes == true else {
+            guard request.search?.searchesNodes == true else {
                 guard let services else {
                     throw CredentialsMissing(
                         "this node cannot search catalogues; submit the job to another one")
@@ -151,16 +153,16 @@ extension ClusterScenes {
             let known = all()
             do {
                 let outcome = try ListedSearch(known.scenes).find(request, in: area, bands: bands)
-                return SettledRequest(outcome.request, notes: outcome.notes + known.notes)
+                return SearchedRequest(outcome.request, notes: outcome.notes + known.notes)
             } catch let error as RequestError where !known.isWhole {
-                throw SearchDelay("\(error); \(known.notes.joined(separator: "; "))")
+                throw TransientSearchError("\(error); \(known.notes.joined(separator: "; "))")
             }
         }
     }
 }
 
 extension FoundScene {
-    /// Whether both are one product on two disks: one that was changed on one of them is another.
+    /// Returns whether two scenes are identical apart from their location. A modified copy is not.
     fileprivate func isCopy(of other: FoundScene) -> Bool {
         var (one, two) = (self, other)
         (one.address, one.nodes, two.address, two.nodes) = (nil, nil, nil, nil)

@@ -1,13 +1,12 @@
+import Basics
+package import Catalogues
 import Cluster
-import Mosaic
 import Scenes
 
-// What people see of services before a job, also by way of a node that has the credentials.
-
+/// Lists catalogue services and fetches thumbnails, through another node if that has the credentials.
 extension ClusterServices {
-    /// The services that any node knows. One that lacks credentials here is without an obstacle when another
-    /// node has them.
-    func states() throws -> [SceneServiceState] {
+    /// Returns the services that any node knows. A service is usable if any node has its credentials.
+    package func states() throws -> [SceneServiceState] {
         var states = catalogues?.states ?? []
         for node in members().sorted() {
             let others = try answer(of: node, to: ServiceQuestion(asksStates: true))?.states ?? []
@@ -20,11 +19,11 @@ extension ClusterServices {
         return states
     }
 
-    /// The small picture of a scene.
+    /// Returns the thumbnail of a scene.
     ///
-    /// - Throws: a sentence: there is no such scene, or no picture.
-    func quickLook(of scene: SceneName) throws -> QuickLook {
-        guard let catalogues else { throw RequestError("this node has no services; ask another one") }
+    /// - Throws: an error if there is no such scene, or no image.
+    package func quickLook(of scene: SceneName) throws -> QuickLook {
+        guard let catalogues else { throw RequestError("this node has no catalogues; use another node") }
         do { return try catalogues.quickLook(of: scene) } catch let missing
             where missing is CredentialsMissing || lacks(scene.service)
         {

@@ -1,39 +1,41 @@
-import Cluster
-import Engine
+package import Basics
+package import Catalogues
+package import Cluster
+package import Engine
 import Foundation
-import Mosaic
-import Raster
-import Scenes
+package import Requests
+package import Scenes
 import Synchronization
+package import Transfers
 import Wire
 
-/// Catalogues and their files by way of those nodes that have the credentials.
+/// Searches catalogues and signs file URLs, through whichever node has the credentials.
 ///
-/// All nodes have their files signed by the same one, the first that can: a service that is asked for a token
-/// by every node of a cluster refuses them.
-final class ClusterServices: FileSigner {
-    private let own: NodeID
+/// All nodes use the first capable node for signing, because a service would refuse token requests from every
+/// node of a cluster.
+package final class ClusterServices: FileSigner {
+    private let localID: NodeID
     private let peers: any PeerFiles
     /// The other members that are alive.
     let members: @Sendable () -> [NodeID]
     /// Asks catalogues with this node's own services and credentials.
     private let search: SceneSearching
-    /// The same for signatures; nil: this node signs nothing.
+    /// Signs URLs with this node's credentials, or is nil if the node cannot sign.
     private let signer: (any FileSigner)?
-    /// Shows services and their scenes; nil: this node has none to show.
+    /// Lists this node's services and their thumbnails, if it has any.
     let catalogues: (any SceneCatalogues)?
     /// The names of the services in this node's settings.
     private let names: Set<String>
-    private let lastLack = Mutex<ContinuousClock.Instant?>(nil)
+    private let lastCredentialFailure = Mutex<ContinuousClock.Instant?>(nil)
 
-    /// Bytes of an answer at most: ten thousand scenes take a tenth.
+    /// The size limit of a response in bytes. Ten thousand scenes take a tenth of it.
     private static let answerLimit = 64 << 20
 
-    init(
-        own: NodeID, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID],
+    package init(
+        localID: NodeID, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID],
         search: SceneSearching?, signer: (any FileSigner)?, catalogues: (any SceneCatalogues)? = nil
     ) {
-        (self.own, self.peers, self.members) = (own, peers, members)
+        (self.localID, self.peers, self.members) = (localID, peers, members)
         (self.signer, self.catalogues) = (signer, catalogues)
         names = Set(catalogues?.states.map(\.name) ?? [])
         self.search =
@@ -42,12 +44,13 @@ final class ClusterServices: FileSigner {
             }
     }
 
-    /// Whether no living node had the credentials for something since `began`: one that has them may come.
-    func lackedCredentials(since began: ContinuousClock.Instant) -> Bool {
-        lastLack.withLock { $0.map { $0 >= began } ?? false }
+    /// Returns whether a request has failed since `began` because no live node had the credentials. A node
+    /// with them may still join.
+    package func lackedCredentials(since began: ContinuousClock.Instant) -> Bool {
+        lastCredentialFailure.withLock { $0.map { $0 >= began } ?? false }
     }
 
-    /// Returns whether a service is named that only the settings of another node could have.
+    /// Returns whether a service name is unknown here, so that only another node's settings could define it.
     func lacks(_ service: String) -> Bool {
         !names.isEmpty && !names.contains(service) && !names.contains(service.lowercased())
             && service != SceneQuery.nodes && !service.contains("://")
@@ -55,16 +58,16 @@ final class ClusterServices: FileSigner {
 
     // MARK: Searching
 
-    /// The request with its scenes, by this node or by one that has the settings and credentials for it.
+    /// Runs a request's search on this node, or on one that has the settings and credentials for it.
     ///
-    /// - Throws: a sentence; `SearchDelay` when it may be another one later.
-    func find(_ request: MosaicRequest, in area: Area, bands: Set<String>) throws -> SettledRequest {
-        func askOthers() throws -> SettledRequest? {
+    /// - Throws: an error; `TransientSearchError` when a later attempt may succeed.
+    package func find(_ request: MosaicRequest, in area: Area, bands: Set<String>) throws -> SearchedRequest {
+        func askOthers() throws -> SearchedRequest? {
             let question = ServiceQuestion(search: .init(request: request, area: area, bands: bands.sorted()))
             for node in members().sorted() {
                 let answer = try answer(of: node, to: question)
                 if let failure = answer?.failure {
-                    throw answer?.passes == true ? SearchDelay(failure) : RequestError(failure)
+                    throw answer?.passes == true ? TransientSearchError(failure) : RequestError(failure)
                 }
                 if let found = answer?.settled { return found }
             }
@@ -76,23 +79,24 @@ final class ClusterServices: FileSigner {
             return try search(request, area, bands)
         } catch let missing as CredentialsMissing {
             if let found = try askOthers() { return found }
-            throw SearchDelay(lack(missing))
+            throw TransientSearchError(noteMissingCredentials(missing))
         } catch let error as RequestError where isUnknown && !members().isEmpty {
-            throw RequestError("\(error); no other reachable node has it with its credentials either")
+            throw RequestError(
+                "\(error); no other reachable node has this service and its credentials either")
         }
     }
 
     // MARK: Signing
 
-    func isOpen(_ stac: String) -> Bool { signer?.isOpen(stac) ?? false }
+    package func isOpen(_ stac: String) -> Bool { signer?.isOpen(stac) ?? false }
 
-    func sign(_ file: FoundFile, isRefused: Bool) throws -> SignedAddress {
+    package func sign(_ file: FoundFile, isRefused: Bool) throws -> SignedAddress {
         var missing = CredentialsMissing(
             lacks(file.stac)
                 ? "this node lacks the settings of the service \(file.stac.quoted)"
-                : "this node cannot sign file addresses")
-        for node in (members() + [own]).sorted() {
-            if node == own {
+                : "this node cannot sign file URLs")
+        for node in (members() + [localID]).sorted() {
+            if node == localID {
                 guard let signer, !lacks(file.stac) else { continue }
                 do {
                     return try signer.sign(file, isRefused: isRefused)
@@ -108,24 +112,24 @@ final class ClusterServices: FileSigner {
             }
             if let signed = answer?.signed { return signed }
         }
-        throw RasterError("cannot read \(file.href): \(lack(missing))", .unreachable)
+        throw RasterError("cannot read \(file.href): \(noteMissingCredentials(missing))", .unreachable)
     }
 
-    private func lack(_ missing: CredentialsMissing) -> String {
-        lastLack.withLock { $0 = .now }
+    private func noteMissingCredentials(_ missing: CredentialsMissing) -> String {
+        lastCredentialFailure.withLock { $0 = .now }
         return "\(missing) (no other reachable node has them either)"
     }
 
     // MARK: Questions between nodes
 
-    /// What another node says; nil when it cannot be reached, lacks the credentials or is of an older
-    /// version, which tells of itself instead.
+    /// Queries another node. The answer is nil or empty if the node is unreachable, lacks the credentials, or
+    /// runs an older release, which sends its status instead.
     func answer(of node: NodeID, to question: ServiceQuestion) throws -> ServiceAnswer? {
         let asked = BulkRequest.question(.service(Array(try JSONEncoder().encode(question))))
         do {
             let bytes = try peers.bytes(asked, from: node, limit: Self.answerLimit)
             let answer = try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
-            // Releases up to 0.5.0 fail in these words, where later ones leave the question to the next node.
+            // Releases up to 0.5.0 send this error where later ones send an empty answer. Try the next node.
             return answer.failure?.hasPrefix("unknown service") == true ? nil : answer
         } catch is BulkFailure {
             return nil
@@ -135,7 +139,7 @@ final class ClusterServices: FileSigner {
     /// Answers another node, with this node's own credentials alone.
     ///
     /// - Throws: `DecodingError` when it asks in a way that this version does not know.
-    func answer(_ bytes: [UInt8]) throws -> ServiceAnswer {
+    package func answer(_ bytes: [UInt8]) throws -> ServiceAnswer {
         let question = try JSONDecoder().decode(ServiceQuestion.self, from: Data(bytes))
         var answer = ServiceAnswer()
         let named =
@@ -153,17 +157,18 @@ final class ClusterServices: FileSigner {
                 answer.states = catalogues?.states
             }
         } catch is CredentialsMissing {
-            // An answer that is empty: the other node asks the next one.
+            // An empty answer makes the requester try the next node.
             return ServiceAnswer()
         } catch {
             answer.failure = "\(error)"
-            answer.passes = error is SearchDelay || (error as? RasterError)?.failure?.passes == true
+            answer.passes =
+                error is TransientSearchError || (error as? RasterError)?.failure?.isTransient == true
         }
         return answer
     }
 }
 
-/// What a node that lacks credentials asks of another: one of these.
+/// A request from a node that lacks credentials. Exactly one field is set.
 struct ServiceQuestion: Codable {
     struct Search: Codable {
         let request: MosaicRequest
@@ -178,20 +183,21 @@ struct ServiceQuestion: Codable {
 
     var search: Search?
     var sign: Signature?
-    /// Whose small picture is wanted.
+    /// The scene whose thumbnail is requested.
     var look: SceneName?
     var asksStates: Bool?
 }
 
-/// The answer; without any of these the node has no credentials either.
-struct ServiceAnswer: Codable {
-    var settled: SettledRequest?
+/// The response, in which no field is set if this node lacks the credentials too.
+package struct ServiceAnswer: Codable {
+    /// The request with the scenes that the search found.
+    var settled: SearchedRequest?
     var signed: SignedAddress?
-    /// The bytes of a picture.
+    /// The bytes of an image.
     var look: Data?
     var states: [SceneServiceState]?
-    /// Why the service gives nothing, as a sentence.
+    /// The service's error message.
     var failure: String?
-    /// Whether it may give it later.
+    /// Whether the failure is transient.
     var passes: Bool?
 }

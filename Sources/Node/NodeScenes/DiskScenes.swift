@@ -1,50 +1,48 @@
+import Catalogues
 import Foundation
-import Logging
-import Mosaic
-import Scenes
+package import Logging
+import Requests
 import Synchronization
 import Threads
 
-/// Keeps the list of the scenes below a node's scene roots. One thread walks through the folders again and
-/// again, behind everybody else who wants a processor.
-final class DiskScenes: Sendable {
-    /// Seconds between two walks: a new scene is known within a minute.
+/// Maintains the list of the scenes in a node's shared folders (scene roots). A low-priority thread rescans
+/// the folders periodically.
+package final class DiskScenes: Sendable {
+    /// The pause between scans, which lets a new scene appear within a minute.
     private static let pause = Duration.seconds(15)
-    /// Looking for changes may take so much of a processor; where there are very many folders, new scenes
-    /// wait longer.
-    private static let share = 0.05
-    /// Seconds between two lists of one walk.
-    private static let publishing = 2.0
-    /// Beside running tasks the thread rests so many times as long as it used a processor.
-    private static let restBesideTasks = 9.0
+    /// The fraction of a core that checking for changes may use. With very many folders, scans are rarer.
+    private static let cpuFraction = 0.05
+    /// The interval in seconds at which a running scan publishes its results.
+    private static let publishInterval = 2.0
+    /// While tasks run, the thread sleeps for this multiple of the CPU time that it used.
+    private static let busySleepFactor = 9.0
 
     private let name: String?
-    /// The thread has it for as long as it runs.
-    private let walk: Mutex<SceneWalk>
+    /// The scanning thread holds this lock for its whole lifetime.
+    private let scanner: Mutex<SceneScanner>
     private let logger: Logger
     private let list: Mutex<SceneList>
-    private let isOver = Monitor(false)
+    private let isStopped = Monitor(false)
     private let ended = DispatchGroup()
 
-    /// - Parameter name: of the node, for people.
-    init(_ walk: consuming sending SceneWalk, name: String?, logger: Logger) {
-        self.walk = Mutex(walk)
+    /// - Parameter name: the node's display name.
+    package init(_ scanner: consuming sending SceneScanner, name: String?, logger: Logger) {
+        self.scanner = Mutex(scanner)
         (self.name, self.logger) = (name, logger)
         list = Mutex(SceneList(number: 2, name: name, scenes: [], problems: [], isWhole: false))
     }
 
-    /// The list now.
     var current: SceneList { list.withLock { $0 } }
 
-    /// Begins to read.
+    /// Starts the scanning thread.
     ///
     /// - Parameter isBusy: whether the node runs tasks.
-    func start(isBusy: @escaping @Sendable () -> Bool) {
+    package func start(isBusy: @escaping @Sendable () -> Bool) {
         ended.enter()
         let thread = Thread { [self] in
-            // On Linux 0 is the calling thread. Workers have 5; with 19 it would stand still beside them.
+            // On Linux, 0 is the calling thread. Workers have niceness 5, and would starve it at 19.
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
-            walk.withLock { work($0, isBusy) }
+            scanner.withLock { scanRepeatedly($0, isBusy) }
             ended.leave()
         }
         thread.name = "arbutus scenes"
@@ -52,51 +50,52 @@ final class DiskScenes: Sendable {
         thread.start()
     }
 
-    /// Returns when the thread has ended, or hangs on a disk that does not answer.
-    func shutDown() {
-        isOver.change { $0 = true }
+    /// Stops the scanning thread and waits for it, but gives up if it hangs on a disk.
+    package func shutDown() {
+        isStopped.change { $0 = true }
         guard ended.wait(timeout: .now() + 5) == .success else {
             return logger.warning("a disk with scenes does not answer; keeping the last list of scenes")
         }
-        do { try walk.withLock { try $0.close() } } catch { logger.warning("\(error)") }
+        do { try scanner.withLock { try $0.close() } } catch { logger.warning("\(error)") }
     }
 
     // MARK: The thread
 
-    private func work(_ walk: SceneWalk, _ isBusy: () -> Bool) {
-        do { try walk.recall() } catch { logger.warning("\(error); reading all scenes again") }
-        publish(walk, isWhole: false)
+    private func scanRepeatedly(_ scanner: SceneScanner, _ isBusy: () -> Bool) {
+        do { try scanner.loadIndex() } catch { logger.warning("\(error); reading all scenes again") }
+        publish(scanner, isWhole: false)
         while true {
             var published = ContinuousClock.now
-            var (last, looked) = (SceneWalk.processorSeconds, 0.0)
-            let isDone = walk.round { seconds in
-                if seconds == nil { looked += SceneWalk.processorSeconds - last }
-                defer { last = SceneWalk.processorSeconds }
-                if ContinuousClock.now - published > .seconds(Self.publishing) {
-                    if walk.hasNews { publish(walk, isWhole: current.isWhole) }
+            var (last, checkingSeconds) = (SceneScanner.processorSeconds, 0.0)
+            let isDone = scanner.round { seconds in
+                if seconds == nil { checkingSeconds += SceneScanner.processorSeconds - last }
+                defer { last = SceneScanner.processorSeconds }
+                if ContinuousClock.now - published > .seconds(Self.publishInterval) {
+                    if scanner.hasChanges { publish(scanner, isWhole: current.isWhole) }
                     published = .now
                 }
-                let rest = isBusy() ? (seconds ?? 0) * Self.restBesideTasks : 0
-                return goesOn(after: .seconds(min(rest, 5)))
+                let sleepSeconds = isBusy() ? (seconds ?? 0) * Self.busySleepFactor : 0
+                return shouldContinue(after: .seconds(min(sleepSeconds, 5)))
             }
-            if walk.hasNews || isDone != current.isWhole {
-                publish(walk, isWhole: isDone || current.isWhole)
+            if scanner.hasChanges || isDone != current.isWhole {
+                publish(scanner, isWhole: isDone || current.isWhole)
             }
-            guard isDone, goesOn(after: max(Self.pause, .seconds(looked / Self.share))) else { return }
+            guard isDone, shouldContinue(after: max(Self.pause, .seconds(checkingSeconds / Self.cpuFraction)))
+            else { return }
         }
     }
 
-    /// Waits; false when the node ends meanwhile.
-    private func goesOn(after span: Duration) -> Bool {
-        guard span > .zero else { return !isOver.withLock { $0 } }
-        return isOver.wait(atMost: span) { $0 ? true : nil } == nil
+    /// Sleeps for `span`, and returns false if the node shuts down meanwhile.
+    private func shouldContinue(after span: Duration) -> Bool {
+        guard span > .zero else { return !isStopped.withLock { $0 } }
+        return isStopped.wait(atMost: span) { $0 ? true : nil } == nil
     }
 
-    /// Makes the list of what is known, and keeps that on the disk.
-    private func publish(_ walk: SceneWalk, isWhole: Bool) {
+    /// Publishes the scenes found so far as a new version of the list, and saves the index.
+    private func publish(_ scanner: SceneScanner, isWhole: Bool) {
         var scenes: [FoundScene] = []
         var problems: [SceneProblem] = []
-        for (path, place) in walk.places.sorted(by: { $0.key < $1.key }) {
+        for (path, place) in scanner.places.sorted(by: { $0.key < $1.key }) {
             scenes += place.scenes
             if let reason = place.problem { problems.append(SceneProblem(path: path, reason: reason)) }
         }
@@ -119,6 +118,6 @@ final class DiskScenes: Sendable {
             logger.notice(
                 "not a scene: \(first.path): \(first.reason)", metadata: ["others": "\(fresh.count - 1)"])
         }
-        do { try walk.keep() } catch { logger.warning("\(error)") }
+        do { try scanner.keep() } catch { logger.warning("\(error)") }
     }
 }

@@ -1,15 +1,15 @@
 import Foundation
+import NodeState
 
-/// The path that is being read, written on the disk: a file that ends the process whenever it is read is
-/// passed over from the third time on.
+/// Records on disk which path is being read, so that a file that has crashed the process twice is skipped.
 ///
-/// Nothing is synced: a process that dies loses no page of a file.
-final class ReadingMark {
-    /// The path with which the last process died, and how many did.
-    private let former: (path: String, deaths: Int)?
+/// The record is not synced, because the page cache survives a crash of the process.
+final class ScanCrashMarker {
+    /// The path that the previous process was reading when it crashed, and the number of such crashes.
+    private let former: (path: String, crashes: Int)?
     private let file: Int32
 
-    private static let maxDeaths = 2
+    private static let maxCrashes = 2
 
     /// - Throws: `RuntimeError` when the file cannot be made.
     init(_ path: String) throws {
@@ -26,17 +26,17 @@ final class ReadingMark {
 
     deinit { close(file) }
 
-    /// The path that ended several processes in turn.
-    var deadly: String? { former.flatMap { $0.deaths >= Self.maxDeaths ? $0.path : nil } }
+    /// The path that has caused repeated crashes, if any.
+    var crashingPath: String? { former.flatMap { $0.crashes >= Self.maxCrashes ? $0.path : nil } }
 
-    /// The path is read from now on.
+    /// Records that the path is about to be read.
     func begin(_ path: String) {
-        let deaths = former?.path == path ? (former?.deaths ?? 0) + 1 : 1
-        let bytes = Array("\(deaths) \(path)".utf8)
+        let crashes = former?.path == path ? (former?.crashes ?? 0) + 1 : 1
+        let bytes = Array("\(crashes) \(path)".utf8)
         ftruncate(file, 0)
         pwrite(file, bytes, bytes.count, 0)
     }
 
-    /// Nothing is being read.
+    /// Clears the record after a read.
     func end() { ftruncate(file, 0) }
 }

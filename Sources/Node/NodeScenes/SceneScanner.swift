@@ -1,83 +1,79 @@
+import Catalogues
 import Foundation
 import Journals
-import Mosaic
-import Scenes
 
-/// What is known of the folders below a node's scene roots, and a walk through them that reads what changed.
-/// Used by one thread.
-final class SceneWalk {
+/// Scans a node's shared folders (scene roots) for scenes, and keeps an index on disk so that only changed
+/// paths are read again. It is not thread-safe.
+package final class SceneScanner {
     private(set) var places: [String: ListedPath] = [:]
     private let roots: [String]
-    /// The node's own folders.
-    private let passedOver: Set<String>
-    private let shelf: SceneIndex
-    private let mark: ReadingMark
+    /// The node's own folders and the system folders, which are skipped.
+    private let skipped: Set<String>
+    private let index: SceneIndex
+    private let crashMarker: ScanCrashMarker
     private let reader: ListingReader
-    /// Read, and not yet on the shelf.
-    private var fresh: Set<String> = []
-    private var gone: [String] = []
+    /// The paths that were read but are not yet saved in the index.
+    private var unsaved: Set<String> = []
+    private var removedPaths: [String] = []
 
-    /// Of what is kept on the disk; counts up when scenes are read otherwise.
-    private static let form = 1
-    /// Folders in which the system shows itself, below the root `/`.
+    /// The version of the index format. Increase it when the way of reading scenes changes.
+    private static let formatVersion = 1
+    /// The virtual file systems, which matter if `/` is a scene root.
     private static let system: Set<String> = ["/dev", "/proc", "/run", "/sys"]
 
     /// - Parameters:
     ///   - roots: absolute paths.
-    ///   - data: the node's data folder, which keeps what was read.
-    ///   - clock: seconds since 1970.
-    /// - Throws: a sentence when nothing can be kept there.
-    init(
+    ///   - data: the node's data folder, in which the index is stored.
+    ///   - clock: returns the time in seconds since 1970.
+    /// - Throws: an error if the index cannot be created.
+    package init(
         roots: [String], data: String, passingOver folders: [String],
         clock: @escaping () -> Double = { Date().timeIntervalSince1970 }
     ) throws {
         reader = ListingReader(clock: clock)
-        let plain = Set(roots.filter { $0.hasPrefix("/") }.map(Self.plain))
-        self.roots = plain.filter { root in
-            !plain.contains { $0 != root && root.hasPrefix($0 == "/" ? "/" : $0 + "/") }
+        let trimmed = Set(roots.filter { $0.hasPrefix("/") }.map(Self.trimmed))
+        self.roots = trimmed.filter { root in
+            !trimmed.contains { $0 != root && root.hasPrefix($0 == "/" ? "/" : $0 + "/") }
         }.sorted()
-        passedOver = Self.system.union(folders.map(Self.plain))
-        shelf = try SceneIndex(path: "\(data)/scenes.sqlite", form: Self.form)
-        mark = try ReadingMark("\(data)/scenes.reading")
+        skipped = Self.system.union(folders.map(Self.trimmed))
+        index = try SceneIndex(path: "\(data)/scenes.sqlite", form: Self.formatVersion)
+        crashMarker = try ScanCrashMarker("\(data)/scenes.reading")
     }
 
-    /// Without slashes at the end.
-    private static func plain(_ path: String) -> String {
+    /// Removes trailing slashes.
+    private static func trimmed(_ path: String) -> String {
         var path = path
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
         return path
     }
 
-    /// Takes what earlier processes have read, and passes over what they died of.
+    /// Loads the saved index, and marks a path that crashed earlier processes as skipped.
     ///
     /// - Throws: `JournalError` when the disk fails.
-    func recall() throws {
+    func loadIndex() throws {
         let decoder = JSONDecoder()
-        try shelf.load { path, bytes in
-            guard
-                let place = try? decoder.decode(ListedPath.self, from: bytes)
-            else { return }
+        try index.load { path, bytes in
+            guard let place = try? decoder.decode(ListedPath.self, from: bytes) else { return }
             places[path] = place
         }
-        guard let deadly = mark.deadly else { return }
-        places[deadly] = reader.passedOver(
-            deadly,
+        guard let crashingPath = crashMarker.crashingPath else { return }
+        places[crashingPath] = reader.skipped(
+            crashingPath,
             because:
-                "this node crashed each time it read \(deadly); replace the file, or move it elsewhere")
-        fresh.insert(deadly)
+                "this node crashed each time it read \(crashingPath); replace the file, or move it elsewhere")
+        unsaved.insert(crashingPath)
         try keep()
     }
 
-    /// Looks at every folder once, and reads those that changed.
+    /// Visits every folder once, reads those that changed, and returns whether the scan finished.
     ///
-    /// - Parameter goesOn: asked after each place; told whether it was read, and for how many seconds of a
-    ///   processor.
-    /// - Returns: whether it came to the end.
-    func round(goesOn: (_ seconds: Double?) -> Bool) -> Bool {
+    /// - Parameter shouldContinue: decides after each path whether to continue. It gets the CPU seconds spent
+    ///   on reading the path, or nil if it was unchanged.
+    func round(shouldContinue: (_ seconds: Double?) -> Bool) -> Bool {
         var seen: Set<String> = []
         var waiting = roots
         while let path = waiting.popLast() {
-            guard !passedOver.contains(path), seen.insert(path).inserted else { continue }
+            guard !skipped.contains(path), seen.insert(path).inserted else { continue }
             let known = places[path]
             var place = known.flatMap { ListingReader.isCurrent($0, at: path) ? $0 : nil }
             var seconds: Double?
@@ -85,34 +81,34 @@ final class SceneWalk {
                 let began = Self.processorSeconds
                 let new = read(path)
                 seconds = Self.processorSeconds - began
-                if new != known { fresh.insert(path) }
+                if new != known { unsaved.insert(path) }
                 (places[path], place) = (new, new)
             }
             for name in place?.inner ?? [] { waiting.append(path == "/" ? "/\(name)" : "\(path)/\(name)") }
-            guard goesOn(seconds) else { return false }
+            guard shouldContinue(seconds) else { return false }
         }
         for path in places.keys.filter({ !seen.contains($0) }) {
             places[path] = nil
-            gone.append(path)
+            removedPaths.append(path)
         }
         return true
     }
 
-    /// Whether something changed since `keep`.
-    var hasNews: Bool { !fresh.isEmpty || !gone.isEmpty }
+    /// Whether the index has changes that `keep()` has not saved yet.
+    var hasChanges: Bool { !unsaved.isEmpty || !removedPaths.isEmpty }
 
-    /// Writes what changed on the disk.
+    /// Saves the changes to the index on disk.
     ///
     /// - Throws: `JournalError` when the disk fails; what changed is then read again after the next start.
     func keep() throws {
         let encoder = JSONEncoder()
         var changed: [String: Data] = [:]
-        for path in fresh { if let place = places[path] { changed[path] = try encoder.encode(place) } }
-        defer { (fresh, gone) = ([], []) }
-        try shelf.write(changed, removing: gone)
+        for path in unsaved { if let place = places[path] { changed[path] = try encoder.encode(place) } }
+        defer { (unsaved, removedPaths) = ([], []) }
+        try index.write(changed, removing: removedPaths)
     }
 
-    /// What this thread has used of a processor so far.
+    /// The CPU time of the calling thread.
     static var processorSeconds: Double {
         var time = timespec()
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
@@ -120,11 +116,10 @@ final class SceneWalk {
     }
 
     private func read(_ path: String) -> ListedPath {
-        mark.begin(path)
-        defer { mark.end() }
+        crashMarker.begin(path)
+        defer { crashMarker.end() }
         return reader.read(path)
     }
 
-    /// Closes the file on the disk.
-    func close() throws { try shelf.close() }
+    func close() throws { try index.close() }
 }
