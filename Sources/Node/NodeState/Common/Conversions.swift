@@ -1,47 +1,53 @@
 package import Blobs
-package import Cluster
-import Engine
-import Mosaic
+public import Cluster
+package import Engine
+import Foundation
+import Plans
+import Requests
+import Sodium
 
-// Only this module knows both the protocol's digests and the store's hashes: the same 32 bytes.
-
+/// These extensions convert digests, ids and plans between the types of the cluster protocol and those of the
+/// blob store and the engine. `Digest` and `ContentHash` hold the same 32 bytes.
 extension Digest {
-    /// Reads what `hash` writes; nil for anything else.
-    init?(hexadecimal text: String) {
+    /// Parses a hexadecimal digest, or returns nil if it is invalid.
+    package init?(hexadecimal text: String) {
         guard let hash = ContentHash(hexadecimal: text) else { return nil }
         self.init(hash)
     }
 
-    package init(_ hash: ContentHash) {
+    package init(_ hash: ContentHash) { self.init(bytes: hash.bytes) }
+
+    /// Creates a digest from exactly 32 bytes.
+    package init(bytes: [UInt8]) {
         func word(_ number: Int) -> UInt64 {
-            hash.bytes[number * 8..<number * 8 + 8].reduce(0) { $0 << 8 | UInt64($1) }
+            bytes[number * 8..<number * 8 + 8].reduce(0) { $0 << 8 | UInt64($1) }
         }
         self.init(word(0), word(1), word(2), word(3))
     }
 
-    /// Hashes bytes.
-    init(of bytes: [UInt8]) { self.init(ContentHash(of: bytes)) }
+    package init(of bytes: [UInt8]) { self.init(ContentHash(of: bytes)) }
 
-    /// The 32 bytes.
-    var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         [words.0, words.1, words.2, words.3].flatMap { word in
             (0..<8).map { UInt8(truncatingIfNeeded: word >> (56 - 8 * UInt64($0))) }
         }
     }
 
-    /// As the store names content.
-    var hash: ContentHash { ContentHash(bytes: bytes) }
+    /// The digest as the blob store's type.
+    package var hash: ContentHash { ContentHash(bytes: bytes) }
 }
 
 extension JobPlan {
-    /// The plan as the protocol sees it.
+    /// Reduces a full plan to what the cluster protocol needs for scheduling.
     ///
     /// - Parameters:
-    ///   - digest: of the content's bytes.
-    ///   - size: their number.
-    ///   - places: those of the content, as this node sees them.
-    init(_ content: JobContent, _ job: RenderPlan, digest: Digest, size: Int = 0, places: [InputPlaces.Place])
-    {
+    ///   - digest: the digest of the encoded plan.
+    ///   - size: the size of the encoded plan in bytes.
+    ///   - places: the groups of input files, with the nodes that can read them.
+    package init(
+        _ content: JobContent, _ job: RenderPlan, digest: Digest, size: Int = 0,
+        places: [InputLocality.SceneGroup]
+    ) {
         let estimates = content.estimates(of: job)
         let shared = job.memoryNeed.minimum - job.memoryNeed.worker + JobContent.decodingMemory(bytes: size)
         let groups = places.enumerated().map { number, place in
@@ -57,7 +63,7 @@ extension JobPlan {
         self.init(
             digest: digest, fingerprint: Digest(of: Array(content.fingerprint.utf8)), tasks: tasks,
             inputs: groups,
-            allowsHoles: content.request.onError == .partial,
+            allowsHoles: content.request.allowsGaps,
             sheets: (content.cut?.sheets ?? []).compactMap { sheet in
                 let readers =
                     sheet.place.flatMap { groups.indices.contains($0) ? groups[$0].readers : nil } ?? []
@@ -66,11 +72,54 @@ extension JobPlan {
                 }
             })
         (sharedMemory, assemblyMemory) = (shared, shared + job.memoryNeed.worker)
+        if let function = job.plan.function, function.overview == nil { python = function.environment }
         partitions = OutputPartition.all(of: job).map {
             PlannedPartition(tasks: TaskSet($0.tasks(in: job.plan).map(TaskID.init)), bytes: $0.bytes)
         }
         if let need = content.cut?.need {
             sheetNeed = AssemblyNeed(memory: need.memory, diskBytes: need.diskBytes)
         }
+    }
+}
+
+extension NodeID {
+    /// Parses sixteen hexadecimal digits, or returns nil.
+    public init?(hexadecimal text: String) {
+        guard text.utf8.count == 16, text.allSatisfy({ $0.isASCII && $0.isHexDigit }),
+            let short = UInt64(text, radix: 16)
+        else { return nil }
+        self.init(short: short)
+    }
+}
+
+extension JobID {
+    package var bytes: [UInt8] {
+        [high, low].flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> (56 - 8 * UInt64($0))) }
+        }
+    }
+
+    /// Returns the number that marks the results of a run (`TaskCounters.runTag`).
+    package func tag(of run: RunID) -> UInt32 {
+        (UInt32(truncatingIfNeeded: Digest(of: bytes).words.0) &+ run.number) % TaskCounters.maxRunTag + 1
+    }
+
+    /// Returns a random job id. It ends in four zeros, or release 0.3.0 would not split the job into sheets.
+    package static func new() -> JobID {
+        JobID(high: RandomBytes.number(), low: RandomBytes.number() & ~0xFFFF)
+    }
+
+    /// Reads 32 hexadecimal digits; nil for anything else.
+    public init?(_ text: String) {
+        guard text.utf8.count == 32, text.utf8.allSatisfy({ isxdigit(Int32($0)) != 0 }),
+            let high = UInt64(text.prefix(16), radix: 16), let low = UInt64(text.suffix(16), radix: 16)
+        else { return nil }
+        self.init(high: high, low: low)
+    }
+
+    /// Creates an id from exactly sixteen bytes, or returns nil.
+    package init?(bytes: [UInt8]) {
+        guard bytes.count == 16 else { return nil }
+        func word(_ part: ArraySlice<UInt8>) -> UInt64 { part.reduce(0) { $0 << 8 | UInt64($1) } }
+        self.init(high: word(bytes[..<8]), low: word(bytes[8...]))
     }
 }

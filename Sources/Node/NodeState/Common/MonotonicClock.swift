@@ -1,12 +1,12 @@
 public import Cluster
 import Foundation
 
-/// The clock that the protocol runs by: nanoseconds since the machine booted, time asleep included, so that a
-/// suspended machine notices (Members.md, Stalls). The wall clock decides nothing.
+/// The clock of the cluster protocol, which never uses wall-clock time. It counts nanoseconds since boot,
+/// including sleep, so that a node notices having been suspended (Members.md, Stalls).
 public struct MonotonicClock: Sendable {
     public init() {}
 
-    /// Now.
+    /// The current time.
     public var now: Instant {
         var time = timespec()
         clock_gettime(CLOCK_BOOTTIME, &time)

@@ -1,4 +1,4 @@
-/// What a node could not do, as a sentence: what failed, which one, why, what to do.
+/// An error of a node, with a message that says what failed, why, and how to fix it.
 public struct RuntimeError: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
 

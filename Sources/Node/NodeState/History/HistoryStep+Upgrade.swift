@@ -1,7 +1,8 @@
 import Cluster
 
+/// Upgrades the job history events that older releases stored.
 extension HistoryStep {
-    /// With the code that releases up to 0.3.0 did not write. Their texts are stored, and change no more.
+    /// The event with its reason code, derived from the fixed texts that releases up to 0.3.0 stored.
     var upgraded: HistoryStep {
         guard code == nil, let text else { return self }
         var step = self

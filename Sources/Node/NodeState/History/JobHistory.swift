@@ -1,49 +1,76 @@
 import Cluster
 
-/// What is remembered of a job: who asked for what, and what each of its coordinators saw. Each writes a
-/// chapter of its own, so that what nodes know can be united in any order (Jobs.md, History).
+/// The stored history of a job: the users' requests and the events that its coordinators saw. Each
+/// coordinator writes a separate chapter, so replicas can be merged in any order (Jobs.md, History).
 public struct JobHistory: Codable, Equatable, Sendable {
-    /// Somebody asked for something, and it was done.
+    /// A user's accepted request to start, cancel or resume the job.
     public struct Request: Codable, Hashable, Sendable {
-        /// What was asked for.
-        public enum Wish: String, Codable, Sendable { case start, cancel, resume }
+        /// The requested action.
+        public enum RequestedAction: String, Codable, Sendable { case start, cancel, resume }
 
-        public let wish: Wish
+        /// What the user asked for. The property's name is a key of the stored JSON.
+        public let wish: RequestedAction
         /// Seconds since 1970.
         public let time: Double
-        /// The node that took the request, and what its operator calls it.
+        /// The id and the name of the node that received the request.
         public let node: String
         public let name: String?
-        /// Who asked: an address, and with what.
+        /// The client's address and program.
         public let client: String?
         /// The run that was asked for or cancelled.
         public let run: UInt32
+
+        package init(
+            wish: RequestedAction, time: Double, node: String, name: String?, client: String?, run: UInt32
+        ) {
+            self.wish = wish
+            self.time = time
+            self.node = node
+            self.name = name
+            self.client = client
+            self.run = run
+        }
     }
 
     public private(set) var requests: [Request] = []
+    /// One chapter for each term of a coordinator, in the order of the terms.
     public private(set) var chapters: [HistoryChapter] = []
 
     static let maxRequests = 200
     static let maxChapters = 40
-    /// Bytes as JSON, roughly: a control frame carries a megabyte.
+    /// The approximate size limit as JSON, since a control frame carries at most a megabyte.
     static let maxBytes = 650_000
 
-    /// Takes over what another node, or the writer of a chapter, knows.
-    mutating func unite(_ other: JobHistory) {
+    /// Merges another history of the same job into this one.
+    package mutating func merge(_ other: JobHistory) {
         let all = Set(requests).union(other.requests).sorted {
             ($0.time, $0.node, $0.wish.rawValue) < ($1.time, $1.node, $1.wish.rawValue)
         }
-        // The first one says who began the job.
+        // The first request is always kept, because it says who submitted the job.
         requests = Array(all.prefix(1) + all.dropFirst().suffix(Self.maxRequests - 1))
         for chapter in other.chapters { add(chapter) }
-        bound()
+        enforceLimits()
     }
 
-    mutating func unite(_ chapter: HistoryChapter) { unite(JobHistory(chapters: [chapter])) }
+    package mutating func merge(_ chapter: HistoryChapter) { merge(JobHistory(chapters: [chapter])) }
 
-    /// Whether somebody saw the end of the run.
-    func tellsEnd(of run: UInt32) -> Bool {
+    /// Returns whether the history records the end of a run.
+    package func recordsEnd(of run: UInt32) -> Bool {
         chapters.contains { $0.steps.contains { $0.kind == .end && $0.run == run } }
+    }
+
+    /// The history without the steps that a replaced coordinator recorded after a successor had ended the
+    /// run. A restarted coordinator records such steps until it learns of the takeover.
+    var withoutStaleSteps: JobHistory {
+        var history = self
+        for successor in chapters {
+            for end in successor.steps where end.kind == .end {
+                for index in chapters.indices where chapters[index].term < successor.term {
+                    history.chapters[index].steps.removeAll { $0.run == end.run && $0.time > end.time }
+                }
+            }
+        }
+        return history
     }
 
     private mutating func add(_ chapter: HistoryChapter) {
@@ -55,8 +82,8 @@ public struct JobHistory: Codable, Equatable, Sendable {
         }
     }
 
-    /// Keeps the first and the latest chapters, and of long ones less detail.
-    private mutating func bound() {
+    /// Enforces the size limits by keeping the first and the latest chapters, and thinning out long ones.
+    private mutating func enforceLimits() {
         if chapters.count > Self.maxChapters {
             chapters = Array(chapters.prefix(1) + chapters.suffix(Self.maxChapters - 1))
         }
@@ -66,23 +93,23 @@ public struct JobHistory: Codable, Equatable, Sendable {
             let before = chapters[longest].bytes
             chapters[longest].halve()
             guard chapters[longest].bytes > before * 9 / 10 else { continue }
-            // There is nothing left that it could do without.
+            // The chapter cannot shrink any further.
             if chapters.count == 1 { break }
             chapters.remove(at: longest)
         }
     }
 
-    init(requests: [Request] = [], chapters: [HistoryChapter] = []) {
+    package init(requests: [Request] = [], chapters: [HistoryChapter] = []) {
         (self.requests, self.chapters) = (requests, chapters)
     }
 }
 
-/// What one coordinator saw of a job.
+/// The part of a job's history that one coordinator recorded during its term.
 public struct HistoryChapter: Codable, Equatable, Sendable {
     /// A node that had a part in the job.
-    public struct Place: Codable, Equatable, Sendable {
+    public struct Participant: Codable, Equatable, Sendable {
         public let node: String
-        /// Tasks that it runs at a time.
+        /// The number of tasks that the node runs at a time.
         public var slots: Int
     }
 
@@ -91,6 +118,11 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
         public let id: String
         /// When it was acquired: seconds since 1970.
         public let time: Double?
+
+        package init(id: String, time: Double?) {
+            self.id = id
+            self.time = time
+        }
     }
 
     /// The counter of the coordinator's term.
@@ -98,17 +130,18 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
     public let node: String
     /// Seconds since 1970, by the coordinator's clock.
     public let begin: Double
-    /// Counts changes: of two versions of a chapter the later one is whole.
-    public internal(set) var revision: UInt64 = 0
+    /// The version of the chapter. A higher revision replaces a lower one entirely.
+    public package(set) var revision: UInt64 = 0
     public internal(set) var steps: [HistoryStep] = []
-    public internal(set) var places: [Place] = []
-    /// What operators call the nodes that the chapter tells of, as far as it is known.
+    /// The nodes that worked on the job. `HistoryWork.place` is an index into this list.
+    public internal(set) var places: [Participant] = []
+    /// The known names of the nodes that the chapter mentions, by id.
     public internal(set) var names: [String: String] = [:]
     public internal(set) var work: [HistoryWork] = []
-    /// The first ones, and how many there are.
+    /// The job's first scenes. `sceneCount` has the total.
     public internal(set) var scenes: [SceneName] = []
     public internal(set) var sceneCount = 0
-    /// Tasks of the plan.
+    /// The number of tasks in the plan.
     public internal(set) var tasks = 0
 
     static let maxScenes = 300
@@ -117,8 +150,8 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
 
     var id: String { "\(term) \(node)" }
 
-    /// As JSON, roughly.
-    var bytes: Int {
+    /// The approximate size as JSON.
+    package var bytes: Int {
         200 + steps.reduce(0) { $0 + 150 + ($1.text?.utf8.count ?? 0) } + work.count * 32 + scenes.count * 90
             + (places.count + names.count) * 80
     }
@@ -127,7 +160,7 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
         (self.term, self.node, self.begin) = (term, node, begin)
     }
 
-    /// Adds a step. The same thing said again a minute later at most counts on.
+    /// Adds a step. A repetition within a minute only increases the count of the earlier step.
     mutating func add(_ step: HistoryStep) {
         let same = steps.indices.suffix(20).last { steps[$0].isContinued(by: step) }
         if let same, step.time - steps[same].last < 60 {
@@ -144,21 +177,21 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
         if self.work.count > Self.maxWork { coarsenWork() }
     }
 
-    /// Less of everything.
+    /// Roughly halves the size of the chapter by dropping detail.
     mutating func halve() {
         coarsenWork()
         if steps.count >= 8 { thinSteps() }
         scenes = Array(scenes.prefix(scenes.count / 2))
     }
 
-    /// Takes steps out of the middle, where nothing turns.
+    /// Drops steps from the middle of the chapter, except milestones.
     private mutating func thinSteps() {
         let part = steps.count / 4
-        let middle = steps[part..<(steps.count - part)].filter(\.isTurn).prefix(part)
+        let middle = steps[part..<(steps.count - part)].filter(\.isMilestone).prefix(part)
         steps = Array(steps.prefix(part) + middle + steps.suffix(part))
     }
 
-    /// Makes one of two neighbours on the same slot.
+    /// Merges pairs of consecutive work intervals on each slot.
     private mutating func coarsenWork() {
         let lanes = Dictionary(grouping: work) { [$0.place, $0.lane, $0.kind.rawValue] }
         let joined = lanes.values.flatMap { lane -> [HistoryWork] in
@@ -175,9 +208,9 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
 
 /// Something that happened to a job.
 public struct HistoryStep: Codable, Equatable, Sendable {
-    /// What it was. Kinds of a later version are read as `other`.
+    /// The type of event. Kinds of a later version are read as `other`.
     public enum Kind: String, Codable, Sendable {
-        /// A coordinator began; after the first one: it took over.
+        /// A coordinator started the job or took it over.
         case begin
         /// A run after the first one began.
         case run
@@ -185,7 +218,7 @@ public struct HistoryStep: Codable, Equatable, Sendable {
         case phase
         /// The phase waits for what the text says.
         case wait
-        /// The run ended; the text is the state, with the reason behind it.
+        /// The run ended. The text is the final state, followed by the reason.
         case end
         /// A node failed at a task.
         case attempt
@@ -212,27 +245,26 @@ public struct HistoryStep: Codable, Equatable, Sendable {
     public var other: String?
     public var task: Int?
     public var text: String?
-    /// That of the text's `JobReason`; of an end, the state. Nil in what releases up to 0.3.0 wrote.
+    /// The `JobReason` code, or the final state for an end. Releases up to 0.3.0 wrote none.
     public var code: String?
-    /// How often, or how many tasks.
+    /// The number of repetitions or of tasks.
     public var count = 1
-    /// When it happened for the last time; nil: once, or nobody remembers.
+    /// The time of the last repetition, or nil if there was none or it is unknown.
     public var until: Double?
 
     var last: Double { until ?? time }
 
-    /// The step with why it happened.
     func with(_ reason: JobReason) -> HistoryStep {
         var step = self
         (step.text, step.code) = (reason.text, reason.code.rawValue)
         return step
     }
 
-    /// What has to be kept longest.
-    var isTurn: Bool { [.begin, .run, .end, .failed].contains(kind) }
+    /// Whether the step is a milestone, which is dropped last.
+    var isMilestone: Bool { [.begin, .run, .end, .failed].contains(kind) }
 
     /// Whether a member in this state is gone.
-    static func tellsLoss(_ state: String?) -> Bool { ["dead", "left"].contains(state) }
+    package static func isLoss(_ state: String?) -> Bool { ["dead", "left"].contains(state) }
 
     func isContinued(by step: HistoryStep) -> Bool {
         kind == step.kind && [.attempt, .input, .steal].contains(kind) && run == step.run && node == step.node
@@ -240,32 +272,32 @@ public struct HistoryStep: Codable, Equatable, Sendable {
     }
 }
 
-/// What a node did for a job in a stretch of time, as seven whole numbers.
+/// An interval of a node's work on a job, encoded as seven integers.
 public struct HistoryWork: Codable, Equatable, Sendable {
-    /// What came of it.
+    /// The outcome of the work.
     public enum Kind: Int, Sendable {
         case rendered
-        /// The result lay in a store.
+        /// The result was cached.
         case reused
         case failed
         /// Another node was faster with the same task.
         case copy
-        /// Stopped, or lost with its node.
+        /// The task was stopped, or lost with its node.
         case unfinished
-        /// Not work of the node: its result went to the coordinator.
+        /// The result was being transferred to the coordinator, which does not count as work.
         case transfer
-        /// It goes on.
+        /// The task is still running.
         case running
     }
 
     public let kind: Kind
-    /// In the chapter's places.
+    /// The index of the node in the chapter's `places`.
     public let place: Int
-    /// Which of the node's slots, from 0.
+    /// The zero-based slot of the node.
     public let lane: Int
-    /// The first one.
+    /// The first task of the interval.
     public let task: Int
-    /// How many tasks, one after the other.
+    /// The number of tasks that ran in sequence.
     public let count: Int
     /// Milliseconds since the chapter's begin.
     public let begin: Int
@@ -285,7 +317,7 @@ public struct HistoryWork: Codable, Equatable, Sendable {
     public init(from decoder: any Decoder) throws {
         var numbers = try decoder.unkeyedContainer()
         let kind = try numbers.decode(Int.self)
-        // A later version's kind of work is work that gave nothing, as far as this one knows.
+        // An unknown kind from a later release counts as work without a result.
         self.kind = Kind(rawValue: kind) ?? .unfinished
         place = try numbers.decode(Int.self)
         lane = try numbers.decode(Int.self)

@@ -1,8 +1,8 @@
 import Cluster
 
-/// A job's history as people read it: sentences, and where the time of its last run went.
-public struct JobStory: Codable, Equatable, Sendable {
-    /// Something that happened.
+/// A job's history prepared for display: its events as sentences, and the timeline of its last run.
+public struct JobHistoryReport: Codable, Equatable, Sendable {
+    /// One line of the job's event log.
     public struct Event: Codable, Equatable, Sendable {
         /// Seconds since 1970.
         public let time: Double
@@ -24,18 +24,18 @@ public struct JobStory: Codable, Equatable, Sendable {
     public let job: String
     public let title: String
     public let state: JobState
-    /// The last one, of which `timeline` tells.
+    /// The number of the last run, which `timeline` describes.
     public let run: UInt32
-    /// The first event of the job, in seconds since 1970; nil when nobody remembers any.
+    /// The time of the first recorded event, in seconds since 1970.
     public let begin: Double?
-    /// The end of the last run; nil while it goes on, or when nobody saw it.
+    /// The end of the last run, or nil if it is still running or its end was not recorded.
     public let end: Double?
-    /// The earliest first.
+    /// The events in chronological order.
     public let events: [Event]
-    /// The first ones, and how many there are.
+    /// The job's first scenes. `sceneCount` has the total.
     public let scenes: [SceneName]
     public let sceneCount: Int
-    /// Nil when nobody remembers the run.
+    /// The timeline of the last run, or nil if it was not recorded.
     public let timeline: JobTimeline?
 
     /// - Parameter now: seconds since 1970.
@@ -47,22 +47,23 @@ public struct JobStory: Codable, Equatable, Sendable {
         _ history: JobHistory, id: JobID, title: String, state: JobState, run: UInt32, now: Double
     ) {
         (job, self.title, self.state, self.run) = ("\(id)", title, state, run)
-        let words = HistoryWords(history)
-        events = words.events
+        let history = history.withoutStaleSteps
+        let formatter = HistoryFormatter(history)
+        events = formatter.events
         begin = events.first?.time
         let last = history.chapters.last { $0.sceneCount > 0 }
         scenes = (last?.scenes ?? []).map { SceneName(id: $0.id, time: $0.time) }
         sceneCount = last?.sceneCount ?? 0
-        timeline = JobTimeline(history, run: run, isLive: state == .running, names: words.names, now: now)
+        timeline = JobTimeline(history, run: run, isLive: state == .running, names: formatter.names, now: now)
         end = state == .running ? nil : timeline.map { $0.begin + $0.seconds }
     }
 }
 
-/// The sentences of a history.
-struct HistoryWords {
-    /// What people call nodes.
+/// Turns the events of a history into sentences.
+struct HistoryFormatter {
+    /// The names of the nodes, by id.
     let names: [String: String]
-    private(set) var events: [JobStory.Event] = []
+    private(set) var events: [JobHistoryReport.Event] = []
 
     init(_ history: JobHistory) {
         var names: [String: String] = [:]
@@ -71,14 +72,15 @@ struct HistoryWords {
         self.names = names
         for request in history.requests {
             let client = request.client.map { " by \($0)" } ?? ""
-            let text = "The job was \(request.wish.done) on node \(name(request.node))\(client)"
-            events.append(JobStory.Event(time: request.time, kind: "request", text: text, isBad: false))
+            let text = "The job was \(request.wish.pastParticiple) on node \(name(request.node))\(client)"
+            events.append(
+                JobHistoryReport.Event(time: request.time, kind: "request", text: text, isBad: false))
         }
         for (number, chapter) in history.chapters.enumerated() {
-            for step in Self.folded(chapter.steps.map(\.upgraded)) {
-                guard let (text, isBad) = words(step, of: chapter, isFirst: number == 0) else { continue }
+            for step in Self.collapsingRepeats(chapter.steps.map(\.upgraded)) {
+                guard let (text, isBad) = sentence(step, of: chapter, isFirst: number == 0) else { continue }
                 events.append(
-                    JobStory.Event(
+                    JobHistoryReport.Event(
                         time: step.time, kind: step.kind.rawValue, text: named(text), isBad: isBad,
                         task: step.task))
             }
@@ -89,38 +91,39 @@ struct HistoryWords {
 
     func name(_ node: String?) -> String { node.map { names[$0] ?? String($0.prefix(6)) } ?? "unknown" }
 
-    /// With the names of nodes in the place of their ids.
+    /// Replaces the node ids in a text with names.
     private func named(_ text: String) -> String {
         names.reduce(text) { $0.replacing($1.key, with: $1.value) }
     }
 
-    /// What happened more than twice is told once, with its count and its span. Reasons of one code are the
-    /// same.
-    private static func folded(_ steps: [HistoryStep]) -> [HistoryStep] {
-        func gist(_ step: HistoryStep) -> [String?] {
+    /// Collapses steps that occur more than twice into one, with a count and a time span. Reasons with the
+    /// same code count as equal.
+    private static func collapsingRepeats(_ steps: [HistoryStep]) -> [HistoryStep] {
+        func groupKey(_ step: HistoryStep) -> [String?] {
             let reason = step.reasonCode == .other ? step.text : step.code
             return [step.kind.rawValue, "\(step.run)", step.node, step.other, reason]
         }
-        let gists = steps.map(gist)
-        let groups = Dictionary(grouping: steps.indices) { gists[$0] }
-        return steps.indices.compactMap { place in
-            guard let same = groups[gists[place]], same.count > 2 else { return steps[place] }
-            guard place == same[0] else { return nil }
-            var step = steps[place]
+        let keys = steps.map(groupKey)
+        let groups = Dictionary(grouping: steps.indices) { keys[$0] }
+        return steps.indices.compactMap { index in
+            guard let same = groups[keys[index]], same.count > 2 else { return steps[index] }
+            guard index == same[0] else { return nil }
+            var step = steps[index]
             step.count = same.reduce(0) { $0 + steps[$1].count }
             step.until = steps[same[same.count - 1]].last
             return step
         }
     }
 
-    private func words(
+    private func sentence(
         _ step: HistoryStep, of chapter: HistoryChapter, isFirst: Bool
-    ) -> (String, Bool)? {
+    ) -> (text: String, isBad: Bool)? {
         let node = name(step.node)
         let (task, count) = (step.task ?? 0, step.count)
         let reason = step.text.map { ": \($0)" } ?? ""
-        let span = step.last - step.time < 1 ? "" : " within \(JobTimeline.words(step.last - step.time))"
-        let often = count > 1 ? ", \(count) times\(span)" : ""
+        let span =
+            step.last - step.time < 1 ? "" : " within \(JobTimeline.durationText(step.last - step.time))"
+        let repetitions = count > 1 ? ", \(count) times\(span)" : ""
         switch step.kind {
         case .begin:
             return isFirst
@@ -129,12 +132,12 @@ struct HistoryWords {
         case .run: return ("Run \(step.run) began", false)
         case .phase:
             let phase = step.text ?? ""
-            return ["accepted", "ended"].contains(phase) ? nil : (Self.phase(phase) + often, false)
+            return ["accepted", "ended"].contains(phase) ? nil : (Self.phase(phase) + repetitions, false)
         case .wait:
             guard step.reasonCode.isWait, let text = step.text else {
-                return step.reasonCode.isProgress ? nil : ("Waiting\(often)\(reason)", true)
+                return step.reasonCode.isProgress ? nil : ("Waiting\(repetitions)\(reason)", true)
             }
-            return (text.prefix(1).uppercased() + text.dropFirst() + often, true)
+            return (text.prefix(1).uppercased() + text.dropFirst() + repetitions, true)
         case .end:
             let state = step.code.flatMap(JobState.init)
             return ("The job is \(step.text ?? "")", state == .failed || state == .partial)
@@ -145,34 +148,35 @@ struct HistoryWords {
         case .input:
             return count == 1
                 ? ("Task \(task) waits for its input\(reason)", true)
-                : ("Tasks had to wait for their input\(often), first task \(task)\(reason)", true)
+                : ("Tasks had to wait for their input\(repetitions), first task \(task)\(reason)", true)
         case .failed:
             let others = count > 1 ? " and \(count - 1) more" : ""
-            return ("Task \(task)\(others) failed for good\(reason)", true)
+            return ("Task \(task)\(others) failed permanently\(reason)", true)
         case .steal:
             let tasks = count == 1 ? "1 task" : "\(count) tasks"
             return ("Node \(node) took \(tasks) from node \(name(step.other))\(span)", false)
         case .member:
             switch step.text {
-            case "dead": return ("Node \(node) is down\(often)", true)
-            case "left": return ("Node \(node) left the cluster\(often)", true)
-            default: return ("Node \(node) is back\(often)", false)
+            case "dead": return ("Node \(node) is down\(repetitions)", true)
+            case "left": return ("Node \(node) left the cluster\(repetitions)", true)
+            default: return ("Node \(node) is back\(repetitions)", false)
             }
         case .other: return nil
         }
     }
 
-    /// A phase's name for people.
+    /// Returns the display name of a phase.
     static func phase(_ name: String) -> String {
         let known = [
             "accepted": "Accepted", "planning": "Planning", "running": "Rendering",
             "assembling": "Assembling the mosaic", "waitingForRoom": "Waiting for disk space",
-            "waitingForInput": "Waiting for a scene", "waitingForEngine": "Waiting for a node of its version",
+            "waitingForInput": "Waiting for a scene",
+            "waitingForEngine": "Waiting for a node with a matching version",
             "waitingForPlan": "Waiting for a node that has the plan",
         ]
-        if let words = known[name] { return words }
-        let words = name.reduce(into: "") { $0 += $1.isUppercase ? " " + $1.lowercased() : String($1) }
-        return words.prefix(1).uppercased() + words.dropFirst()
+        if let text = known[name] { return text }
+        let text = name.reduce(into: "") { $0 += $1.isUppercase ? " " + $1.lowercased() : String($1) }
+        return text.prefix(1).uppercased() + text.dropFirst()
     }
 }
 
@@ -180,9 +184,9 @@ extension HistoryStep {
     fileprivate var reasonCode: JobReason.Code { code.flatMap(JobReason.Code.init) ?? .other }
 }
 
-extension JobHistory.Request.Wish {
-    /// What was done.
-    fileprivate var done: String {
+extension JobHistory.Request.RequestedAction {
+    /// The action as a past participle.
+    fileprivate var pastParticiple: String {
         switch self {
         case .start: "submitted"
         case .cancel: "cancelled"

@@ -1,29 +1,29 @@
-/// Where the time of a run went: a row for each node, and the phases above them.
+/// The data for a Gantt chart of one run of a job: its phases, and a row of tasks for each node.
 public struct JobTimeline: Codable, Equatable, Sendable {
-    /// Work on one slot of a node. Times are seconds since the run's begin.
+    /// An interval of work on one task slot of a node, in seconds since the run started.
     public struct Bar: Codable, Equatable, Sendable {
         /// `rendered`, `reused`, `failed`, `copy`, `unfinished`, `transfer` or `running`.
         public let kind: String
-        /// Which of the node's slots, from 0.
+        /// The zero-based slot of the node.
         public let lane: Int
         public let begin: Double
         public let end: Double
-        /// The first one, and how many.
+        /// The first of the `count` tasks that the bar covers.
         public let task: Int
         public let count: Int
     }
 
-    /// One node's part.
+    /// The work of one node.
     public struct Row: Codable, Equatable, Sendable {
         public let node: String
         public let name: String
         public let slots: Int
-        /// Seconds of all slots in which tasks ran.
+        /// The seconds spent running tasks, summed over all slots.
         public let busy: Double
         public let bars: [Bar]
     }
 
-    /// What the coordinator did.
+    /// A phase of the job, such as planning or assembling.
     public struct Phase: Codable, Equatable, Sendable {
         public let name: String
         public let text: String
@@ -36,29 +36,29 @@ public struct JobTimeline: Codable, Equatable, Sendable {
     public let seconds: Double
     public let phases: [Phase]
     public let rows: [Row]
-    /// What held the end up, or that nothing did; nil while the run goes on.
+    /// A sentence on what delayed the run, if anything. It is nil until the run ends.
     public let reason: String?
 
-    /// Bars of one slot at most: a screen shows no more.
+    /// The maximum number of bars per slot, since a screen cannot show more.
     private static let maxBars = 400
 
-    /// - Returns: nil when nobody remembers the run.
-    init?(_ history: JobHistory, run: UInt32, isLive: Bool, names: [String: String], now: Double) {
+    /// Returns nil if the history does not record the run.
+    package init?(_ history: JobHistory, run: UInt32, isLive: Bool, names: [String: String], now: Double) {
         let steps = history.chapters.flatMap(\.steps).filter { $0.run == run }.sorted { $0.time < $1.time }
-        let asked = history.requests.last { $0.run == run && $0.wish != .cancel }?.time
+        let requestTime = history.requests.last { $0.run == run && $0.wish != .cancel }?.time
         guard let first = steps.first?.time else { return nil }
-        let begin = min(asked ?? first, first)
+        let begin = min(requestTime ?? first, first)
         let ended = steps.last { $0.kind == .end }?.time
         let end = max(begin, isLive ? now : ended ?? steps.last?.time ?? now)
-        let whole = Self.rounded(end - begin)
-        (self.begin, seconds) = (begin, whole)
-        let turns = steps.filter { $0.kind == .phase }
-        phases = turns.enumerated().compactMap { place, step in
+        let duration = Self.rounded(end - begin)
+        (self.begin, seconds) = (begin, duration)
+        let phaseChanges = steps.filter { $0.kind == .phase }
+        phases = phaseChanges.enumerated().compactMap { place, step in
             let name = step.text ?? ""
-            let next = place + 1 < turns.count ? turns[place + 1].time : end
+            let next = place + 1 < phaseChanges.count ? phaseChanges[place + 1].time : end
             guard name != "ended", next > step.time, step.time < end else { return nil }
             return Phase(
-                name: name, text: HistoryWords.phase(name), begin: Self.rounded(step.time - begin),
+                name: name, text: HistoryFormatter.phase(name), begin: Self.rounded(step.time - begin),
                 end: Self.rounded(min(next, end) - begin))
         }
         var all: [String: (slots: Int, work: [Bar])] = [:]
@@ -81,32 +81,32 @@ public struct JobTimeline: Codable, Equatable, Sendable {
             return Row(
                 node: node, name: names[node] ?? String(node.prefix(6)), slots: part.slots,
                 busy: Self.rounded(busy.reduce(0) { $0 + $1.end - $1.begin }),
-                bars: Self.joined(part.work, within: whole))
+                bars: Self.joined(part.work, within: duration))
         }.sorted { ($0.name, $0.node) < ($1.name, $1.node) }
-        let slow = SlowEnd(
-            seconds: whole, phases: phases, rows: rows, missing: Self.absences(steps, names, since: begin))
-        reason = isLive ? nil : slow.sentence
+        let delays = DelayAnalysis(
+            seconds: duration, phases: phases, rows: rows, missing: Self.absences(steps, names, since: begin))
+        reason = isLive ? nil : delays.sentence
     }
 
-    /// When nodes were missing. Several coordinators may tell the same.
+    /// Returns the intervals in which nodes were down, merging the reports of several coordinators.
     private static func absences(
         _ steps: [HistoryStep], _ names: [String: String], since begin: Double
-    ) -> [SlowEnd.Absence] {
-        var all: [SlowEnd.Absence] = []
+    ) -> [DelayAnalysis.Absence] {
+        var all: [DelayAnalysis.Absence] = []
         for step in steps where step.kind == .member {
             let node = step.node ?? ""
             let name = names[node] ?? String(node.prefix(6))
             let open = all.lastIndex { $0.name == name && $0.end == nil }
-            if !HistoryStep.tellsLoss(step.text) {
+            if !HistoryStep.isLoss(step.text) {
                 if let open { all[open].end = step.time - begin }
             } else if open == nil {
-                all.append(SlowEnd.Absence(name: name, begin: step.time - begin))
+                all.append(DelayAnalysis.Absence(name: name, begin: step.time - begin))
             }
         }
         return all
     }
 
-    /// Bars that a screen would not tell apart become one.
+    /// Merges bars that are too small to tell apart on a screen.
     private static func joined(_ bars: [Bar], within seconds: Double) -> [Bar] {
         let gap = seconds / Double(maxBars)
         var lanes: [String: [Bar]] = [:]

@@ -1,34 +1,40 @@
 public import Cluster
 import Foundation
 
-/// Something that is wrong with the cluster as a whole, as one node sees it.
+/// A warning about the health or configuration of the cluster, from one node's point of view.
 public struct ClusterWarning: Equatable, Sendable {
-    /// What it is about; metrics name it so.
+    /// The category of a warning, which is also its label in metrics.
     public enum Kind: String, CaseIterable, Sendable {
-        /// This node has no other to work with, if it should.
+        /// This node expects peers but reaches none.
         case alone
-        /// The network may be cut.
+        /// The network may be partitioned.
         case partition
-        /// Two nodes are told to be at one address.
+        /// Two nodes advertise the same address.
         case address
         /// A TLS certificate expires within 30 days.
         case certificate
     }
 
     public let kind: Kind
-    /// What is wrong, and the remedy: a sentence or two.
+    /// A message that describes the problem and its remedy.
     public let text: String
+
+    package init(kind: Kind, text: String) {
+        self.kind = kind
+        self.text = text
+    }
 }
 
 extension ClusterWarning {
-    /// The network may be cut.
+    /// Creates a warning about a suspected network partition.
     public init(_ partition: SuspectedPartition) {
         self.init(
             kind: .partition,
             text:
-                "The network may be cut (a partition): \(partition.silent) of \(partition.expected) nodes "
-                + "and their machines do not answer. They may still be at work. Look at another node's "
-                + "page before you restart anything.")
+                "The network may be partitioned: \(partition.silent) of \(partition.expected) nodes and "
+                + "their machines do not answer. They may still be working. Look at another node's page "
+                + "before you restart anything."
+        )
     }
 
     /// Warns of a certificate that expires within 30 days, or has expired.
@@ -44,20 +50,19 @@ extension ClusterWarning {
                 + "no restart is needed.")
     }
 
-    /// The members that are told to be where others are; mostly settings were copied with
-    /// `cluster.advertise`.
-    static func addresses(_ membership: Membership) -> [ClusterWarning] {
+    /// Returns warnings about conflicting addresses, which usually come from a copied `cluster.advertise`.
+    package static func addresses(_ membership: Membership) -> [ClusterWarning] {
         func name(_ id: NodeID) -> String {
             let record = id == membership.record?.id ? membership.record : membership.table[id]?.record
             return (record?.claim.name).flatMap { $0.isEmpty ? nil : "\($0) (\(id))" } ?? "\(id)"
         }
         var texts: [String] = []
-        if let mistake = membership.mistake {
+        if let mistake = membership.addressConflict {
             let way = mistake.instead.map { "Others reach this node at \($0) instead" }
             let other = name(mistake.other)
             let place =
                 mistake.isAnswered
-                ? "where node \(other) answers" : "as node \(other) is, and no node is there"
+                ? "where node \(other) answers" : "as is node \(other), but no node answers there"
             texts.append(
                 "This node is set to advertise \(mistake.address), \(place). "
                     + "\(way ?? "Others cannot reach this node there"). Correct cluster.advertise, and "

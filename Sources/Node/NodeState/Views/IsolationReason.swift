@@ -1,25 +1,25 @@
-import Cluster
+package import Cluster
 import Synchronization
-import Transport
+package import Transport
 
-/// Why a node works with no other one, although it was told where some are.
+/// Explains why a node has no peers, although it knows the addresses of some.
 public struct IsolationReason: Equatable, Sendable {
-    /// What is wrong, and the remedy: sentences for the node's operator.
+    /// A message for the operator that describes the problem and its remedy.
     public let reason: String
-    /// Other nodes answer and refuse this one's cluster key, and not just for a moment: the cluster exists
-    /// without it, so users should be sent to the others.
+    /// Whether other nodes persistently reject this node's cluster key. The cluster then runs without this
+    /// node, and users should be sent to the others.
     public let isShutOut: Bool
 
-    /// All that it worked with are gone.
-    static let silence = IsolationReason(
-        reason: "This node is alone: none of the others answers. Start them again.", isShutOut: false)
+    /// The reason to give when all former peers have stopped responding.
+    package static let silence = IsolationReason(
+        reason: "This node is alone: no other node answers. Start them again.", isShutOut: false)
 }
 
-/// How dials ended that led to no other node.
-final class MissedDials: Sendable {
+/// Records failed connection attempts by address, to explain why a node is isolated.
+package final class MissedDials: Sendable {
     private struct Miss {
         var failure: FailedDial
-        /// When the first of these failures in a row came.
+        /// The time of the first of these consecutive failures.
         var since: ContinuousClock.Instant
     }
 
@@ -28,11 +28,12 @@ final class MissedDials: Sendable {
     /// While keys are changed, a node may be refused for a moment.
     static let timeout = Duration.seconds(10)
     private static let maxNamed = 3
-    /// With more, the old ones go: guests have ever new addresses.
+    /// Old entries are evicted beyond this count, because short-lived nodes keep bringing new addresses.
     private static let maxKept = 4096
 
-    /// A dial ended without a link.
-    func failed(_ address: Address, _ failure: FailedDial, at now: ContinuousClock.Instant = .now) {
+    package init() {}
+
+    package func failed(_ address: Address, _ failure: FailedDial, at now: ContinuousClock.Instant = .now) {
         misses.withLock { misses in
             if misses.count >= Self.maxKept {
                 misses = misses.filter { now - $0.value.since < .seconds(600) }
@@ -47,19 +48,19 @@ final class MissedDials: Sendable {
         }
     }
 
-    /// A dial led to a node.
-    func reached(_ address: Address) { misses.withLock { $0[address] = nil } }
+    package func reached(_ address: Address) { misses.withLock { $0[address] = nil } }
 
-    /// What the failures mean for a node that has no other; nil without any.
-    ///
-    /// - Parameter sought: whom the node dials now.
-    func solitude(seeking sought: [DialTarget], at now: ContinuousClock.Instant = .now) -> IsolationReason? {
+    /// Explains the failures to reach `sought`, the current dial targets, or returns nil if there are none.
+    package func isolationReason(seeking sought: [DialTarget], at now: ContinuousClock.Instant = .now)
+        -> IsolationReason?
+    {
         let addresses = Set(sought.map(\.address))
         let missed = misses.withLock { $0 }.filter { addresses.contains($0.key) }
             .sorted { $0.key.text < $1.key.text }
         guard !missed.isEmpty else { return nil }
         for refusal in [FailedDial.rejected, .handshake(.noCommonKey)] {
-            // Where a dead member was, anybody may run a node of another cluster now.
+            // A key mismatch counts only for seeds, because another cluster may reuse a dead member's
+            // address.
             let refusals = missed.filter {
                 $0.value.failure == refusal && (refusal == .rejected || sought.contains(.seed($0.key)))
             }
@@ -84,10 +85,10 @@ final class MissedDials: Sendable {
     private static func explain(_ refusal: FailedDial, by nodes: String) -> String {
         refusal == .rejected
             ? "it was banned, or its cluster key is out of date (rejected by \(nodes)). Copy the key file "
-                + "of a node there to this machine. If the node was banned, also delete node.key in its "
-                + "data folder. Then restart it."
-            : "its cluster key is not the one of \(nodes). Copy the key file of a node there to this "
-                + "machine, and restart this node."
+                + "from a node of that cluster to this machine. If the node was banned, also delete node.key "
+                + "in its data folder. Then restart it."
+            : "its cluster key differs from that of \(nodes). Copy the key file from a node of that cluster "
+                + "to this machine, and restart this node."
     }
 
     private static func list(_ all: [String]) -> String {

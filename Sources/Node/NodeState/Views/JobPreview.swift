@@ -1,19 +1,19 @@
+import Basics
 import Cluster
-import Engine
 import Foundation
-import Mosaic
-import Raster
-import Scenes
+import Plans
+import Projection
+import Requests
 
-/// What a job would be: told before it starts.
+/// An estimate of a job's size, scenes and duration, made before it is submitted.
 public struct JobPreview: Codable, Sendable {
     /// A scene that the job would read.
     public struct Footprint: Codable, Sendable {
         public let id: String
         public let date: String?
-        /// Percent.
+        /// The cloud cover in percent.
         public let cloudCover: Double?
-        /// Corners: longitude, latitude, …
+        /// The vertices, as alternating longitudes and latitudes.
         public let outline: [Double]
     }
 
@@ -22,24 +22,39 @@ public struct JobPreview: Codable, Sendable {
     public let tasks: Int
     public let inputBytes: Int
     public let scenes: [Footprint]
-    /// West, south, east, north.
+    /// The bounding box as west, south, east and north.
     public let bbox: [Double]?
-    /// From and to, on the slots of the living nodes.
+    /// The lower and upper estimates of the duration on the nodes that are alive.
     public let seconds: [Double]
     public let slots: Int
     public let warnings: [String]
+
+    package init(
+        crs: String, pixels: Int, tasks: Int, inputBytes: Int, scenes: [Footprint], bbox: [Double]?,
+        seconds: [Double], slots: Int, warnings: [String]
+    ) {
+        self.crs = crs
+        self.pixels = pixels
+        self.tasks = tasks
+        self.inputBytes = inputBytes
+        self.scenes = scenes
+        self.bbox = bbox
+        self.seconds = seconds
+        self.slots = slots
+        self.warnings = warnings
+    }
 }
 
 extension JobPreview.Footprint {
     /// The scenes of a plan, in its order.
     ///
-    /// - Throws: `RasterError` when PROJ knows no way from the grid's system to degrees.
+    /// - Throws: `RasterError` when PROJ cannot transform the grid's CRS to degrees.
     static func all(of plan: MosaicPlan) throws -> [JobPreview.Footprint] {
-        let back = try CoordinateTransform(from: plan.grid.crs, to: .wgs84)
+        let toDegrees = try CoordinateTransform(from: plan.grid.crs, to: .wgs84)
         return zip(plan.scenes, plan.extents).map { scene, extent in
             var x = [extent.left, extent.right, extent.right, extent.left]
             var y = [extent.top, extent.top, extent.bottom, extent.bottom]
-            back.transform(x: &x, y: &y)
+            toDegrees.transform(x: &x, y: &y)
             let corners = zip(x, y).flatMap { [$0, $1] }
             let date = scene.acquired.map {
                 Date(timeIntervalSince1970: $0.rounded()).formatted(.iso8601)
