@@ -1,39 +1,44 @@
-import Cluster
+package import Cluster
 import Foundation
 
-/// Which jobs a list shows.
+/// A filter for listing jobs.
 public struct JobQuery: Sendable {
-    /// Any of these; empty: all.
+    /// The states to include. An empty set includes all.
     public var states: Set<JobState> = []
-    /// The title contains it, in any case.
+    /// A text that the title must contain, ignoring case.
     public var title: String?
-    /// Each is in the title, the owner, the id or the state.
+    /// Search terms, each of which must occur in the title, the owner, the id or the state.
     public var words: [String] = []
-    /// The id begins so.
+    /// A prefix that the job id must have.
     public var idPrefix: String?
-    /// Submitted then or later, in seconds since 1970.
+    /// The earliest submission time, in seconds since 1970.
     public var since: Double?
-    /// So many at most, the newest.
+    /// The maximum number of jobs to return. The newest are kept.
     public var limit: Int?
 
-    /// All jobs.
+    /// Creates a query that matches all jobs.
     public init() {}
 
-    /// The jobs that are wanted, by id, and how many there are without the limit.
-    func select(from book: JobTable, now: Instant, clock: Double) -> (jobs: [JobHeader], matched: Int) {
-        var found: [(place: Int, id: JobID, begin: Double)] = []
-        for (place, header) in book.headers.enumerated() where admits(header) && book.whole(of: header) == nil
-        {
-            // Where nobody remembers the beginning, the end stands for it.
+    /// Returns the matching jobs sorted by id, and their count before the limit is applied. Sheets are not
+    /// listed separately.
+    ///
+    /// - Parameter clock: the same moment as the monotonic `now`, in seconds since 1970.
+    package func select(from jobTable: JobTable, now: Instant, clock: Double) -> (
+        jobs: [JobHeader], matched: Int
+    ) {
+        var found: [(index: Int, id: JobID, begin: Double)] = []
+        for (index, header) in jobTable.headers.enumerated()
+        where admits(header) && jobTable.whole(of: header) == nil {
+            // The end time substitutes for an unknown submission time.
             let known = header.dates.flatMap { $0.created ?? $0.finished }.map(Double.init)
-            let begin = known ?? clock - (book.age(ofEnded: header.id, now: now)?.seconds ?? 0)
-            if begin >= since ?? -.infinity { found.append((place, header.id, begin)) }
+            let begin = known ?? clock - (jobTable.age(ofEnded: header.id, now: now)?.seconds ?? 0)
+            if begin >= since ?? -.infinity { found.append((index, header.id, begin)) }
         }
         let matched = found.count
         if let limit, limit < matched {
             found = Array(found.sorted { ($0.begin, $0.id) > ($1.begin, $1.id) }.prefix(limit))
         }
-        return (found.sorted { $0.id < $1.id }.map { book.headers[$0.place] }, matched)
+        return (found.sorted { $0.id < $1.id }.map { jobTable.headers[$0.index] }, matched)
     }
 
     private func admits(_ header: JobHeader) -> Bool {

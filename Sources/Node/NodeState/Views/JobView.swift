@@ -1,57 +1,58 @@
 public import API
 public import Cluster
 
-/// How a job stands.
+/// The state of a job as users see it.
 public enum JobState: String, Codable, Sendable {
     case running
     case complete
-    /// It ended, and its outputs lack some tasks.
+    /// The job ended, and its outputs lack some tasks.
     case partial
-    /// It ended without outputs.
+    /// The job ended without outputs.
     case failed
     case cancelled
 }
 
-/// A job as the asked node sees it.
+/// A read-only view of a job, as known to the queried node.
 public struct JobView: Equatable, Sendable {
-    /// The protocol's word, for this module alone.
-    let header: JobHeader
+    /// The cluster protocol's record of the job.
+    package let header: JobHeader
 
-    init(_ header: JobHeader) { self.header = header }
+    package init(_ header: JobHeader) { self.header = header }
 
     public var id: JobID { header.id }
-    /// For people.
+    /// The title that is shown to users.
     public var title: String { header.title }
     /// The name of the token that submitted it; nil without one.
     public var owner: String? { header.owner.isEmpty ? nil : header.owner }
-    /// How it stands.
+    /// Whether the job is running, or how it ended.
     public var state: JobState { header.jobState }
-    /// What happens now.
-    public var phase: JobPhase { header.reign.phase }
-    /// Why the job stands so, or what it waits for, as a sentence; empty when all is well.
+    /// The current phase, such as planning or assembling.
+    public var phase: JobPhase { header.termState.phase }
+    /// A message that explains the job's state or what it waits for. It is empty if all is well.
     public var reason: String { header.reason.text }
-    /// The code and the values of that.
+    /// The machine-readable form of `reason`.
     public var cause: CauseReport? { CauseReport(header.reason) }
-    /// From 1; each resume begins the next.
+    /// The number of the run, which starts at 1 and increases with each resume.
     public var run: UInt32 { header.state.run.number }
     /// The node that coordinates it.
     public var coordinator: NodeID { header.term.node }
     /// Nodes that have the job's record besides the coordinator.
-    public var keepers: [NodeID] { header.reign.keepers }
+    public var recordReplicas: [NodeID] { header.termState.recordReplicas }
     /// Nodes that hold the outputs.
-    public var holders: [NodeID] { outputs == nil ? [] : header.outputHolders }
+    public var outputReplicas: [NodeID] { outputs == nil ? [] : header.outputReplicas }
     /// Nodes that may have the plan, the likeliest first.
-    var planHolders: [NodeID] {
-        header.outputHolders + ([coordinator] + keepers).filter { !header.outputHolders.contains($0) }
+    package var planProviders: [NodeID] {
+        header.outputReplicas
+            + ([coordinator] + recordReplicas).filter { !header.outputReplicas.contains($0) }
     }
-    /// The share of its sheets that have ended, while it waits for them; nil for other jobs.
-    public var sheetShare: Double? {
-        header.waitsForSheets ? header.reign.sheets.map { Double($0.ended) / Double($0.count) } : nil
+    /// The fraction of the job's sheets that have ended, or nil unless the job is waiting for sheets.
+    public var sheetFraction: Double? {
+        header.waitsForSheets ? header.termState.sheets.map { Double($0.ended) / Double($0.count) } : nil
     }
-    /// Names the outputs by their content; nil while there are none.
-    public var outputs: Digest? { header.state.manifest.outputs }
+    /// The digest that identifies the outputs, or nil while there are none.
+    public var outputs: Digest? { header.state.outcome.outputs }
 
-    /// Why there are no outputs, and what to do; for a job that has none.
+    /// The error message for a job without outputs, which says why there are none and what to do.
     public var lackOfOutputs: String {
         state == .running
             ? "job \(id) has no outputs yet; wait for it to complete"
@@ -60,11 +61,11 @@ public struct JobView: Equatable, Sendable {
 }
 
 extension JobHeader {
-    /// The header in a user's words.
-    var jobState: JobState {
-        // A partial result of an earlier term does not end the run.
+    /// The state of the job as users see it.
+    package var jobState: JobState {
+        // A partial result from an earlier coordinator does not end the run.
         if isLive { return .running }
-        return switch state.manifest {
+        return switch state.outcome {
         case .running: .running
         case .cancelled: .cancelled
         case .complete: .complete
@@ -74,7 +75,7 @@ extension JobHeader {
 }
 
 extension CauseReport {
-    /// Nil when all is well.
+    /// Returns nil for an empty reason.
     init?(_ reason: JobReason) {
         guard !reason.isEmpty else { return nil }
         self.init(

@@ -2,17 +2,17 @@ public import API
 import Cluster
 import Foundation
 
-/// Which event of a job: its number under a coordinator's term. Every node gives an event the same id, so a
-/// client may go on at another node where it left off.
+/// Identifies a job's event by the coordinator's term and a sequence number. The id is the same on every
+/// node, so a client can resume an event stream at another node.
 public struct LiveEventID: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
     /// The counter of the term.
     public let term: UInt64
-    /// From 1.
+    /// The sequence number within the term, starting at 1.
     public let number: UInt64
 
     public init(term: UInt64, number: UInt64) { (self.term, self.number) = (term, number) }
 
-    /// Before every event.
+    /// An id that precedes every event.
     public static let none = LiveEventID(term: 0, number: 0)
 
     /// Reads `term.number`; nil for anything else.
@@ -29,20 +29,20 @@ public struct LiveEventID: Hashable, Comparable, Codable, Sendable, CustomString
     public var description: String { "\(term).\(number)" }
 }
 
-/// Something that happened to a job, as a browser's event stream tells it.
+/// A progress event of a job, as it is streamed to browsers.
 public struct LiveEvent: Equatable, Sendable {
     public let id: LiveEventID
     /// Seconds since 1970, by the clock of the coordinator's machine.
     public let time: Double
-    public let what: Happening
+    public let what: LiveEventPayload
 
-    public init(id: LiveEventID, time: Double, what: Happening) {
+    public init(id: LiveEventID, time: Double, what: LiveEventPayload) {
         (self.id, self.time, self.what) = (id, time, what)
     }
 }
 
 extension LiveEvent: Codable {
-    /// Between nodes, what happened is a text of JSON beside its name.
+    /// Between nodes, the payload is sent as a JSON string beside the event's name.
     private enum CodingKeys: String, CodingKey { case id, name, time, data }
 
     /// Reads an event of another node, also of a newer version.
@@ -50,7 +50,7 @@ extension LiveEvent: Codable {
         let keys = try decoder.container(keyedBy: CodingKeys.self)
         id = try keys.decode(LiveEventID.self, forKey: .id)
         time = try keys.decode(Double.self, forKey: .time)
-        what = try Happening(
+        what = try LiveEventPayload(
             keys.decode(String.self, forKey: .name), Data(keys.decode(String.self, forKey: .data).utf8))
     }
 
@@ -65,16 +65,22 @@ extension LiveEvent: Codable {
     }
 }
 
-/// What happened to a job after some event.
+/// The events of a job that follow a given event.
 public struct LiveEvents: Codable, Sendable {
     public let events: [LiveEvent]
-    /// The last event that there is.
+    /// The id of the job's latest event.
     public let last: LiveEventID
-    /// Earlier ones are not kept any more (or belong to another term): read the whole state again.
+    /// Whether events were dropped or belong to another term, so that the client must reload the state.
     public let hasGap: Bool
+
+    package init(events: [LiveEvent], last: LiveEventID, hasGap: Bool) {
+        self.events = events
+        self.last = last
+        self.hasGap = hasGap
+    }
 }
 
-/// The job changed its state, or got on: sent at most once a second.
+/// A report of a job's state and progress, which is sent at most once a second.
 public struct JobProgress: Codable, Equatable, Sendable {
     /// `running`, `complete`, `partial`, `failed` or `cancelled`.
     public var state: String
@@ -84,20 +90,20 @@ public struct JobProgress: Codable, Equatable, Sendable {
     public var coordinator: String
     /// The code and the values of `note`.
     public var cause: CauseReport?
-    /// Tasks of the plan.
+    /// The number of tasks in the plan.
     public var count = 0
     public var done = 0
     public var running = 0
-    /// On a node, not begun.
+    /// The number of tasks that a node has claimed but not started.
     public var queued = 0
-    /// Their input is waited for.
+    /// The number of tasks that wait for their input.
     public var waiting = 0
     public var givenUp = 0
-    /// Of the last seconds.
+    /// The recent rate of output pixels.
     public var pixelsPerSecond = 0.0
-    /// Bytes of scenes.
+    /// The recent rate of reading scenes.
     public var bytesPerSecond = 0.0
-    /// How long the rest will take, from and to; nil while nobody knows.
+    /// The lower and upper estimates of the remaining time, if known.
     public var secondsLeft: [Double]?
     public var nodes: [NodeShare] = []
     /// The tasks that took longest, at most five.
@@ -121,8 +127,8 @@ public struct JobProgress: Codable, Equatable, Sendable {
     }
 }
 
-/// A task began, was done, or did not work out.
-public struct TaskNews: Codable, Equatable, Sendable {
+/// An event which says that a task started, finished, is waiting or failed.
+public struct TaskUpdate: Codable, Equatable, Sendable {
     public let task: Int
     /// `running`, `done`, `waiting` or `failed`.
     public let state: String
@@ -133,29 +139,35 @@ public struct TaskNews: Codable, Equatable, Sendable {
     public var cause: CauseReport?
 }
 
-/// Tasks went from one node to another.
-public struct StealNews: Codable, Equatable, Sendable {
+/// An event which says that one node stole tasks from another.
+public struct StealUpdate: Codable, Equatable, Sendable {
     public let victim: String
     public let thief: String
-    /// Ranges of tasks: first and one past the last.
+    /// The stolen tasks as half-open ranges, each written as `[start, end]`.
     public let tasks: [[Int]]
     public let count: Int
 }
 
 /// A member's state changed.
-public struct MemberNews: Codable, Equatable, Sendable {
+public struct MemberUpdate: Codable, Equatable, Sendable {
     public let node: String
     public let state: String
     public let epoch: UInt32
+
+    package init(node: String, state: String, epoch: UInt32) {
+        self.node = node
+        self.state = state
+        self.epoch = epoch
+    }
 }
 
-/// What a trace tells.
-public enum Happening: Equatable, Sendable {
+/// The payload of a progress event.
+public enum LiveEventPayload: Equatable, Sendable {
     case state(JobProgress)
-    case task(TaskNews)
-    case steal(StealNews)
-    case member(MemberNews)
-    /// Something that only a newer version knows.
+    case task(TaskUpdate)
+    case steal(StealUpdate)
+    case member(MemberUpdate)
+    /// An event type of a later release, which this one does not know.
     case other(name: String)
 
     /// `state`, `task`, `steal` or `node`.
@@ -169,21 +181,21 @@ public enum Happening: Equatable, Sendable {
         }
     }
 
-    /// Reads the fields of what has this name.
+    /// Decodes the payload of an event with the given name.
     fileprivate init(_ name: String, _ fields: Data) throws {
         let decoder = JSONDecoder()
         switch name {
         case "state": self = .state(try decoder.decode(JobProgress.self, from: fields))
-        case "task": self = .task(try decoder.decode(TaskNews.self, from: fields))
-        case "steal": self = .steal(try decoder.decode(StealNews.self, from: fields))
-        case "node": self = .member(try decoder.decode(MemberNews.self, from: fields))
+        case "task": self = .task(try decoder.decode(TaskUpdate.self, from: fields))
+        case "steal": self = .steal(try decoder.decode(StealUpdate.self, from: fields))
+        case "node": self = .member(try decoder.decode(MemberUpdate.self, from: fields))
         default: self = .other(name: name)
         }
     }
 }
 
-extension Happening: Encodable {
-    /// Writes the fields alone.
+extension LiveEventPayload: Encodable {
+    /// Encodes only the payload's fields, without the event's name.
     public func encode(to encoder: any Encoder) throws {
         switch self {
         case .state(let progress): try progress.encode(to: encoder)

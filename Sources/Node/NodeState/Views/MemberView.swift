@@ -1,39 +1,39 @@
 public import Cluster
 
-/// A member as the asked node sees it.
+/// A read-only view of a cluster member, as known to the queried node.
 public struct MemberView: Sendable {
     public let id: NodeID
-    /// What people call it; empty from a node of an older version.
+    /// The display name, which is empty for a node of an older release.
     public let name: String
-    public let standing: Standing
+    public let status: MemberStatus
     public let version: Version
     public let address: Address
     public let engine: EngineState?
-    /// How long it has been in its state, in seconds.
+    /// The seconds since the member entered its current state.
     public let seconds: Double
-    /// For how long nobody has heard of it, in seconds; 0 for one that is alive.
+    /// The seconds since any node heard from the member, or 0 if it is alive.
     public var silence = 0.0
-    /// It is dead, and said itself that it shuts down.
+    /// Whether the member is dead and announced its shutdown.
     public var hasShutDown = false
-    /// Its machine answers, and no process listens at its address.
+    /// Whether the member's machine responds, but no process listens at its address.
     public var isRefused = false
-    /// It was shut out of the cluster.
+    /// Whether the member was banned from the cluster.
     public var isDenied = false
-    /// It is the node that was asked.
+    /// Whether the member is the queried node.
     public let isSelf: Bool
 
-    /// The node that was asked.
-    init(own record: AliveRecord) {
-        (id, name, standing, version) = (record.id, record.claim.name, .alive, record.version)
+    /// Creates the view of the queried node itself.
+    package init(local record: AliveRecord) {
+        (id, name, status, version) = (record.id, record.claim.name, .alive, record.version)
         (address, engine, seconds, isSelf) = (record.address, record.claim.engine, 0, true)
     }
 
-    init(_ member: Member, isDenied: Bool, at now: Instant) {
+    package init(_ member: Member, isDenied: Bool, at now: Instant) {
         let record = member.record
-        (id, name, standing, version) = (member.id, record.claim.name, member.standing, member.version)
+        (id, name, status, version) = (member.id, record.claim.name, member.status, member.version)
         (address, engine, isSelf) = (record.address, record.claim.engine, false)
         seconds = max(0, (now - member.since).seconds)
-        silence = member.standing == .alive ? 0 : max(0, (now - member.silentSince).seconds)
+        silence = member.status == .alive ? 0 : max(0, (now - member.silentSince).seconds)
         (hasShutDown, isRefused) = (member.hasShutDown, member.dialFailure == .refused)
         self.isDenied = isDenied
     }
@@ -41,8 +41,13 @@ public struct MemberView: Sendable {
 
 /// The cluster as the asked node sees it.
 public struct ClusterView: Sendable {
-    /// The asked node among them; without dead ones that came back as new nodes.
+    /// The members, including the queried node, but not dead ones that rejoined as new nodes.
     public let members: [MemberView]
-    /// What is wrong with it as a whole.
+    /// The cluster-wide warnings.
     public let warnings: [ClusterWarning]
+
+    package init(members: [MemberView], warnings: [ClusterWarning]) {
+        self.members = members
+        self.warnings = warnings
+    }
 }

@@ -2,9 +2,10 @@ package import API
 import Foundation
 import Threads
 
+/// Measures the machine's load and the hung reads for a node's status report.
 extension NodeFacts {
-    /// Averages over one minute; 0 where the system does not tell.
-    static var machineLoad: Double {
+    /// The one-minute load average, or 0 if it is unavailable.
+    package static var machineLoad: Double {
         var loads = [0.0]
         return getloadavg(&loads, 1) == 1 ? (loads[0] * 100).rounded() / 100 : 0
     }

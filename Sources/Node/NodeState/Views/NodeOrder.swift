@@ -1,6 +1,6 @@
 import Foundation
 
-/// The order in which people read nodes: by name, `vm2` before `vm10`, and those without one last.
+/// A sort key that lists nodes in natural order of name (`vm2` before `vm10`), with unnamed nodes last.
 public struct NodeOrder: Comparable, Sendable {
     private let name: String?
     private let id: String

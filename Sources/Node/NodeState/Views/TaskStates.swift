@@ -1,8 +1,8 @@
 import Cluster
 
-/// How each task of a job stands.
+/// A snapshot of the state of every task of a job, for progress displays.
 public struct TaskStates: Codable, Equatable, Sendable {
-    /// One task: its state, the place of its node in `nodes` (-1: none), attempts, seconds (-1: unknown).
+    /// The state of one task. `node` is an index into `nodes`, and it or `seconds` is -1 if unknown.
     public struct State: Codable, Equatable, Sendable {
         public let state: String
         public let node: Int
@@ -10,30 +10,30 @@ public struct TaskStates: Codable, Equatable, Sendable {
         public let seconds: Double
     }
 
-    /// The last event that is contained.
+    /// The id of the latest event that the snapshot reflects.
     public let last: LiveEventID
     public let progress: JobProgress
     public let nodes: [String]
-    /// In the order of the plan.
+    /// The tasks in the order of the plan.
     public let tasks: [State]
 
-    init(_ trace: JobTrace, _ last: LiveEventID) {
+    package init(_ trace: JobTrace, _ last: LiveEventID) {
         self.last = last
         progress = trace.progress()
-        let sight = trace.sight
-        let running = Set(sight.shares.flatMap { $0.running.map(\.task) })
-        let owned = sight.shares.reduce(TaskSet()) { $0.union($1.owned) }
+        let snapshot = trace.snapshot
+        let running = Set(snapshot.shares.flatMap { $0.running.map(\.task) })
+        let claimed = snapshot.shares.reduce(TaskSet()) { $0.union($1.claimedTasks) }
         let ids = Set(trace.tasks.compactMap(\.node)).sorted()
         nodes = ids.map { "\($0)" }
         let places = Dictionary(uniqueKeysWithValues: ids.enumerated().map { ($1, $0) })
         tasks = trace.tasks.enumerated().map { index, task in
             let id = TaskID(index)
             let state =
-                if sight.done.contains(id) { "done" } else if sight.givenUp.contains(id) {
+                if snapshot.done.contains(id) { "done" } else if snapshot.givenUp.contains(id) {
                     "failed"
-                } else if !sight.header.isLive { "waiting" } else if running.contains(id) {
+                } else if !snapshot.header.isLive { "waiting" } else if running.contains(id) {
                     "running"
-                } else if owned.contains(id) {
+                } else if claimed.contains(id) {
                     "queued"
                 } else { "waiting" }
             return State(
