@@ -1,53 +1,47 @@
 import Foundation
 import Synchronization
 
-/// Reads an item piece by piece, and closes its file in the end.
+/// Reads a file or buffer in chunks for sending to another node. It closes the file when it is released.
 final class BulkItemReader: Sendable {
     private let source: LocalItems.Source
-    /// Where the first piece begins.
+    /// The offset of the first chunk.
     let start: Int
     private let end: Int
-    private let place: Mutex<Int>
+    private let position: Mutex<Int>
 
-    /// - Parameters:
-    ///   - offset: where to begin; at the start if the item is shorter.
-    ///   - count: bytes at most.
+    /// Reads up to `count` bytes from `offset`, or from the start if the offset is beyond the end.
     init(_ source: LocalItems.Source, from offset: Int = 0, count: Int = .max) {
         self.source = source
         start = offset <= source.length ? offset : 0
         end = start + min(count, source.length - start)
-        place = Mutex(start)
+        position = Mutex(start)
     }
 
     deinit { if case .file(let descriptor, _, _, _) = source { close(descriptor) } }
 
-    /// Bytes that it gives.
+    /// The total number of bytes to read.
     var length: Int { end - start }
 
-    /// Everything was read.
-    var isAtEnd: Bool { place.withLock { $0 } == end }
+    var isAtEnd: Bool { position.withLock { $0 } == end }
 
-    /// The next piece; nil when the file ended, failed or changed before its length. One call at a time.
-    ///
-    /// - Parameters:
-    ///   - most: its bytes at most.
-    ///   - frames: may have the memory for it.
-    func next(_ most: Int, from frames: SpareFrames = SpareFrames()) -> [UInt8]? {
-        let place = place.withLock { $0 }
-        let wanted = min(most, end - place)
+    /// Returns a chunk of up to `maxBytes` bytes in a buffer from `frames`, or nil if the file is truncated,
+    /// unreadable or modified. Calls must not overlap.
+    func next(_ maxBytes: Int, from frames: FrameBufferPool = FrameBufferPool()) -> [UInt8]? {
+        let position = position.withLock { $0 }
+        let wanted = min(maxBytes, end - position)
         var piece: [UInt8]
         switch source {
-        case .bytes(let bytes): piece = Array(bytes[place..<place + wanted])
+        case .bytes(let bytes): piece = Array(bytes[position..<position + wanted])
         case .file(let descriptor, let offset, _, let isUnchanged):
             piece = frames.take(count: wanted)
             var found = 0
             repeat {
-                found = pread(descriptor, &piece, wanted, off_t(offset + place))
+                found = pread(descriptor, &piece, wanted, off_t(offset + position))
             } while found < 0 && errno == EINTR
             piece.removeLast(wanted - max(0, found))
             guard isUnchanged?() != false else { return nil }
         }
-        self.place.withLock { $0 = place + piece.count }
+        self.position.withLock { $0 = position + piece.count }
         return piece.isEmpty ? nil : piece
     }
 }

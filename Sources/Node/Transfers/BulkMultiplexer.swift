@@ -1,22 +1,21 @@
 import Cluster
-import Engine
 import Threads
 import Transport
 import Wire
 
-/// A link that broke, or a dial that nobody answered: the next one may do better.
+/// A transient error: a connection broke or could not be established, and a retry may succeed.
 struct LostLink: Error {}
 
-/// The questions that go over one bulk link, and the parts of their answers as they come.
-final class BulkConversation: BulkReceiver, Sendable {
-    /// A part of an answer.
+/// Multiplexes requests over one bulk link (a connection for large transfers) and buffers the responses.
+package final class BulkMultiplexer: BulkReceiver, Sendable {
+    /// The header of a response, or a chunk of its body.
     enum Part {
         case reply(BulkReply)
         case data([UInt8])
     }
 
     private let link: BulkLink
-    private let frames: SpareFrames
+    private let frames: FrameBufferPool
     private let state = Monitor(State())
 
     private struct State {
@@ -27,7 +26,7 @@ final class BulkConversation: BulkReceiver, Sendable {
         var waitingBytes = 0
         var isPaused = false
         var hasEnded = false
-        /// When a frame came last, of any stream.
+        /// The arrival time of the latest frame of any stream.
         var lastHeard = ContinuousClock.now
 
         /// Queues a part, and returns whether its reader is to be woken. Waking it for every frame would
@@ -46,25 +45,25 @@ final class BulkConversation: BulkReceiver, Sendable {
             return true
         }
 
-        /// - Returns: whether the peer may go on after a pause.
+        /// Accounts for consumed bytes, and returns whether to resume reading from the peer.
         mutating func took(_ bytes: Int) -> Bool {
             waitingBytes -= bytes
-            guard isPaused, waitingBytes < BulkConversation.maxWaiting / 2 else { return false }
+            guard isPaused, waitingBytes < BulkMultiplexer.maxWaiting / 2 else { return false }
             isPaused = false
             return true
         }
     }
 
-    /// Bytes that wait to be taken before the peer is held back.
+    /// Backpressure starts at this many buffered bytes.
     private static let maxWaiting = 16 << 20
 
-    init(_ link: BulkLink, frames: SpareFrames) { (self.link, self.frames) = (link, frames) }
+    init(_ link: BulkLink, frames: FrameBufferPool) { (self.link, self.frames) = (link, frames) }
 
     var isOver: Bool { state.withLock { $0.hasEnded } }
 
-    /// Opens a stream with a question.
+    /// Sends a request on a new stream.
     ///
-    /// - Throws: `LostLink` when it has ended.
+    /// - Throws: `LostLink` if the link has ended.
     func ask(_ request: BulkRequest) throws -> UInt32 {
         let stream: UInt32? = state.withLock { state in
             guard !state.hasEnded else { return nil }
@@ -73,15 +72,15 @@ final class BulkConversation: BulkReceiver, Sendable {
             return state.lastStream
         }
         guard let stream else { throw LostLink() }
-        // Requests are short: whether the network takes the next is no question. A link that ended says so.
+        // Requests are short and need no flow control. A failure means that the link has ended.
         link.send(.control, stream: stream, WireBulk.encode(request)) { [weak self] in
             if case .failure = $0 { self?.end() }
         }
         return stream
     }
 
-    /// The next part of an answer; nil when the link ended, or brought nothing at all for so long: a
-    /// slow one brings the parts of other answers meanwhile.
+    /// Returns the next part of a response, or nil if the link ended or was idle for `span`. Frames of any
+    /// stream reset the timeout, because a slow link may be busy with other responses.
     func next(of stream: UInt32, within span: Duration) -> Part? {
         let begin = ContinuousClock.now
         while true {
@@ -100,7 +99,7 @@ final class BulkConversation: BulkReceiver, Sendable {
         }
     }
 
-    /// What still comes of a stream is dropped.
+    /// Discards the rest of a stream.
     func forget(_ stream: UInt32) {
         state.withLock { state in
             state.outstanding[stream] = nil
@@ -111,7 +110,7 @@ final class BulkConversation: BulkReceiver, Sendable {
         }
     }
 
-    /// Who waits for an answer gets none any more.
+    /// Closes the link and fails all pending requests.
     func close() {
         end()
         link.close()

@@ -1,38 +1,39 @@
 import Cluster
-import Engine
 import Foundation
-import Logging
+package import Logging
+import Platform
 import Threads
-import Transport
+package import Transport
 import Wire
 
-/// Answers what one peer asks over its bulk link: a reply in a control frame, then the bytes in data frames.
+/// Serves one peer's requests for files and other data over a bulk link (a connection for large transfers). A
+/// response consists of a control frame and subsequent data frames.
 ///
-/// Each request is a stream; several go on at a time, and the network's own pace holds them back.
-final class BulkServer: BulkReceiver, Sendable {
+/// Each request has its own stream. Streams run concurrently, limited by the network's backpressure.
+package final class BulkServer: BulkReceiver, Sendable {
     private let link: BulkLink
     private let items: LocalItems
     private let instructions: PeerInstructions
-    private let tally: NodeTally
+    private let tally: NodeCounters
     private let threads: TransferQueue
     private let uplink: UplinkWatch
     private let logger: Logger
     private let ended = StopSignal()
 
-    /// Bytes of a data frame: the largest that there is costs the fewest seals.
+    /// The payload size of a data frame. The maximum size needs the fewest encryption calls.
     static let pieceBytes = 256 << 10
-    private static let frames = SpareFrames()
+    private static let frames = FrameBufferPool()
 
-    init(
-        _ link: BulkLink, items: LocalItems, instructions: PeerInstructions, tally: NodeTally,
+    package init(
+        _ link: BulkLink, items: LocalItems, instructions: PeerInstructions, tally: NodeCounters,
         threads: TransferQueue, uplink: UplinkWatch, logger: Logger
     ) {
         (self.link, self.items, self.instructions, self.tally) = (link, items, instructions, tally)
         (self.threads, self.uplink, self.logger) = (threads, uplink, logger)
     }
 
-    func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {
-        // A caller sends requests and nothing else.
+    package func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {
+        // The peer may only send requests, which are control frames.
         guard kind == .control else { return link.close() }
         do {
             let request = try WireBulk.request([UInt8](payload))
@@ -43,15 +44,15 @@ final class BulkServer: BulkReceiver, Sendable {
         }
     }
 
-    func writabilityChanged(_ isWritable: Bool) {}
+    package func writabilityChanged(_ isWritable: Bool) {}
 
-    func ended(_ loss: LinkLoss) {
+    package func ended(_ loss: LinkLoss) {
         ended.set()
         uplink.ended(link)
     }
 
-    /// Runs a step of an answer. A request for a scene on a disk that hangs gets no answer, as if it hung
-    /// too, but takes no thread.
+    /// Runs one step of a response. A request for a scene on a hung disk is left unanswered, so that it does
+    /// not block another thread.
     private static func reading(for request: BulkRequest, _ step: () -> Void) {
         switch request {
         case .sceneStatus(let path), .sceneFolder(let path), .sceneRange(let path, _, _, _):
@@ -62,11 +63,11 @@ final class BulkServer: BulkReceiver, Sendable {
 
     private func answer(_ request: BulkRequest, _ stream: UInt32) {
         guard !ended.isSet else { return }
-        if case .instruction(let instruction) = request { return obey(instruction, stream) }
+        if case .instruction(let instruction) = request { return execute(instruction, stream) }
         do {
             switch request {
             case .sceneStatus, .sceneFolder:
-                return say(try LocalItems.answer(request, items.roots), stream)
+                return sendReply(try LocalItems.answer(request, items.roots), stream)
             default: break
             }
             guard let source = try items.open(request) else { return relay(request, stream) }
@@ -76,7 +77,7 @@ final class BulkServer: BulkReceiver, Sendable {
                 case .part(_, let offset, let count): BulkItemReader(source, from: offset, count: count)
                 default: BulkItemReader(source)
                 }
-            give(reader, request, stream)
+            sendItem(reader, request, stream)
         } catch let refusal as SceneRefusal {
             refuse(refusal, stream)
         } catch {
@@ -89,61 +90,64 @@ final class BulkServer: BulkReceiver, Sendable {
     private func relay(_ request: BulkRequest, _ stream: UInt32) {
         guard case .part(.output(let file), let offset, let count) = request, count <= BulkRequest.rangeLimit,
             offset <= .max - count, let bytes = items.relay(offset..<offset + count, file, link.peer.id)
-        else { return say(.absent, stream) }
-        say(.restFollows(length: bytes.count, from: offset), stream) { [self] in
+        else { return sendReply(.absent, stream) }
+        sendReply(.restFollows(length: bytes.count, from: offset), stream) { [self] in
             sendNext(of: BulkItemReader(.bytes(bytes)), request, stream)
         }
     }
 
-    /// Does what a user of the peer wants; its answer are bytes, or the sentence of a refusal.
-    private func obey(_ instruction: PeerInstruction, _ stream: UInt32) {
+    /// Executes a command that the peer forwards for a user, and sends the result or an error message.
+    private func execute(_ instruction: PeerInstruction, _ stream: UInt32) {
         switch Result(catching: { try instructions.answer(instruction, from: link.peer.id) }) {
-        case .success(let bytes): give(BulkItemReader(.bytes(bytes)), .instruction(instruction), stream)
+        case .success(let bytes): sendItem(BulkItemReader(.bytes(bytes)), .instruction(instruction), stream)
         case .failure(let reason):
-            say(.refused(reason: String("\(reason)".prefix(WireLimit.sentence / 4))), stream)
+            sendReply(.refused(reason: String("\(reason)".prefix(WireLimit.textBytes / 4))), stream)
         }
     }
 
-    /// Says how much follows, and sends it.
-    private func give(_ item: BulkItemReader, _ request: BulkRequest, _ stream: UInt32) {
+    /// Sends the length of an item and then its bytes.
+    private func sendItem(_ item: BulkItemReader, _ request: BulkRequest, _ stream: UInt32) {
         let reply: BulkReply =
             item.start > 0
             ? .restFollows(length: item.length, from: item.start) : .follows(length: item.length)
-        say(reply, stream) { [self] in Self.reading(for: request) { sendNext(of: item, request, stream) } }
-    }
-
-    /// Sends a piece, and the next one when the network takes it. No thread waits for that: peers with slow
-    /// links would keep all of them from the others.
-    private func sendNext(of item: BulkItemReader, _ request: BulkRequest, _ stream: UInt32) {
-        guard !ended.isSet else { return }
-        if item.isAtEnd { return tally.sent(request, bytes: item.length) }
-        // The length was promised: a file that ends early ends the link, and the peer asks elsewhere.
-        guard let piece = item.next(Self.pieceBytes, from: Self.frames) else { return link.close() }
-        tally.moved(out: piece.count)
-        if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
-        send(.data, stream, piece) { [self] in
-            Self.frames.give(piece)
+        sendReply(reply, stream) { [self] in
             Self.reading(for: request) { sendNext(of: item, request, stream) }
         }
     }
 
-    /// Says no, and in the log why: the asker is told less.
+    /// Sends one chunk, and schedules the next for when the link is writable. It does not block, because
+    /// peers with slow links would otherwise occupy all threads.
+    private func sendNext(of item: BulkItemReader, _ request: BulkRequest, _ stream: UInt32) {
+        guard !ended.isSet else { return }
+        if item.isAtEnd { return tally.sent(request, bytes: item.length) }
+        // The length has been announced, so a truncated file closes the link. The peer then tries another
+        // node.
+        guard let piece = item.next(Self.pieceBytes, from: Self.frames) else { return link.close() }
+        tally.moved(out: piece.count)
+        if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
+        send(.data, stream, piece) { [self] in
+            Self.frames.recycle(piece)
+            Self.reading(for: request) { sendNext(of: item, request, stream) }
+        }
+    }
+
+    /// Refuses a request. The log gets more detail than the peer does.
     private func refuse(_ refusal: SceneRefusal, _ stream: UInt32) {
         switch refusal {
         case .absent, .wrongKind: break
-        // Every node is asked for a scene: one that has no such file at all has nothing to warn of.
+        // Every node is asked for each scene, so a file that does not exist deserves no warning.
         case .outside(let path) where access(path, F_OK) != 0: break
         case .outside, .detour, .changed, .unreadable:
             logger.notice("refused to send a file to node \(link.peer.id): \(refusal)")
         }
-        say(LocalItems.reply(refusal), stream)
+        sendReply(LocalItems.reply(refusal), stream)
     }
 
-    private func say(_ reply: BulkReply, _ stream: UInt32, then next: (@Sendable () -> Void)? = nil) {
+    private func sendReply(_ reply: BulkReply, _ stream: UInt32, then next: (@Sendable () -> Void)? = nil) {
         send(.control, stream, WireBulk.encode(reply), then: next)
     }
 
-    /// Sends a frame. `next` runs on a thread when the network takes more.
+    /// Sends a frame, and runs `next` on a pool thread when the link is writable again.
     private func send(
         _ kind: FrameKind, _ stream: UInt32, _ bytes: [UInt8], then next: (@Sendable () -> Void)?
     ) {

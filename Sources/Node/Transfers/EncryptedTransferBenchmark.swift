@@ -1,57 +1,58 @@
+import Basics
 import Cipher
 import Cluster
-import Engine
 import Foundation
+import NodeState
 import Sodium
 import Synchronization
 import Transport
 
-/// What a sealed byte costs on this machine, both ends counted: two transports of this process with a bulk
-/// link over loopback between them, and frames of the size in which blobs go.
-public enum SealedTransferTrial {
-    /// What was measured.
+/// A benchmark of the CPU cost of encrypted transfers, counting both sender and receiver. It connects two
+/// transports of this process over loopback, and sends frames of the size used for task results.
+public enum EncryptedTransferBenchmark {
+    /// The results of the benchmark.
     public struct Figures: Codable, Sendable {
-        /// That went through the link.
+        /// The number of bytes transferred.
         public let bytes: Int
-        /// Of all of this process's threads meanwhile.
+        /// The CPU time of all threads of the process during the transfer.
         public let cpuSeconds: Double
-        /// Wall time.
+        /// The elapsed wall-clock time.
         public let seconds: Double
-        /// CPU time of sealing and opening as many bytes without a network: less is not to be had here.
+        /// The CPU time of encrypting and decrypting the bytes without a network, which is the lower bound.
         public let cipherCPUSeconds: Double
     }
 
     /// - Parameter bytes: how much to send, rounded up to whole frames.
-    /// - Throws: `RuntimeError`, `LinkEnded` or `ListenFailure`, a sentence: loopback is not to be had.
+    /// - Throws: `RuntimeError`, `LinkEnded` or `ListenFailure` if loopback is unavailable.
     public static func run(bytes: Int) async throws -> Figures {
-        let (links, found) = AsyncStream.makeStream(of: BulkLink.self)
-        let taken = Sink()
-        let from = end(1) { link in
-            found.yield(link)
+        let (links, linkContinuation) = AsyncStream.makeStream(of: BulkLink.self)
+        let sink = Sink()
+        let sender = makeTransport(1) { link in
+            linkContinuation.yield(link)
             return Sink()
         }
-        let to = end(2) { _ in taken }
+        let receiver = makeTransport(2) { _ in sink }
         let figures: Result<Figures, any Error>
         do {
-            _ = try await from.open()
-            from.dial(1, Address("127.0.0.1:\(try await to.open())"), purpose: .bulk)
+            _ = try await sender.open()
+            sender.dial(1, Address("127.0.0.1:\(try await receiver.open())"), purpose: .bulk)
             Task {
-                do { try await Task.sleep(for: .seconds(5)) } catch { return found.finish() }
-                found.finish()
+                do { try await Task.sleep(for: .seconds(5)) } catch { return linkContinuation.finish() }
+                linkContinuation.finish()
             }
             guard let link = await links.first(where: { _ in true }) else {
                 throw RuntimeError("no connection over 127.0.0.1 within 5 s; check the firewall")
             }
-            figures = .success(try await send(bytes, over: link, to: taken))
+            figures = .success(try await send(bytes, over: link, to: sink))
         } catch {
             figures = .failure(error)
         }
-        await from.shutDown()
-        await to.shutDown()
+        await sender.shutDown()
+        await receiver.shutDown()
         return try figures.get()
     }
 
-    private static func end(
+    private static func makeTransport(
         _ number: UInt8, _ bulk: @escaping @Sendable (BulkLink) -> any BulkReceiver
     ) -> Transport {
         let secret = [UInt8](repeating: 7, count: 32)
@@ -82,14 +83,12 @@ public enum SealedTransferTrial {
         for number in 0..<UInt64(count) {
             let sealed = ChaChaPoly.seal(piece, header: [], key: key, number: number)
             guard ChaChaPoly.open(sealed[...], header: [], key: key, number: number)?.count == piece.count
-            else {
-                throw RuntimeError("libcrypto cannot decrypt its own data; reinstall it")
-            }
+            else { throw RuntimeError("libcrypto cannot decrypt its own data; reinstall it") }
         }
         return Double(clock() - begin) / Double(CLOCKS_PER_SEC)
     }
 
-    /// Counts what a bulk link brings.
+    /// Counts and discards the received bytes.
     private final class Sink: BulkReceiver {
         private let state = Mutex((bytes: 0, hasEnded: false))
 

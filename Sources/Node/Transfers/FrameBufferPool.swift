@@ -1,13 +1,13 @@
 import Synchronization
 
-/// The memory of data frames that were taken, for the next ones. Frames come in bursts, after which the
-/// allocator would hand it back, and the system would clear it again for the next burst.
-final class SpareFrames: Sendable {
-    /// This many hold the blocks that an assembly has requested ahead.
-    private static let most = 64
+/// A pool of reusable buffers for data frames. Frames arrive in bursts, and without the pool the allocator
+/// would release the memory after each burst, only for the kernel to zero it again.
+final class FrameBufferPool: Sendable {
+    /// This many buffers hold the blocks that are prefetched while outputs are assembled.
+    private static let maxBuffers = 64
     private let spare = Mutex<[[UInt8]]>([])
 
-    /// A copy of `payload`.
+    /// Copies `payload` into a buffer, which comes from the pool unless the payload is small.
     func copy(_ payload: UnsafeRawBufferPointer) -> [UInt8] {
         guard payload.count >= BulkServer.pieceBytes / 4 else { return [UInt8](payload) }
         var frame = spare.withLock { $0.popLast() } ?? []
@@ -17,8 +17,8 @@ final class SpareFrames: Sendable {
         return frame
     }
 
-    /// Returns a frame of this length, with any contents. The last two that were given are passed over,
-    /// because their senders may still refer to them, which would cost a copy.
+    /// Returns a frame of this length, with any contents. The last two in the pool are skipped, because their
+    /// senders may still refer to them, which would cost a copy.
     func take(count: Int) -> [UInt8] {
         guard count >= BulkServer.pieceBytes / 4 else { return [UInt8](repeating: 0, count: count) }
         var frame = spare.withLock { $0.count > 2 ? $0.remove(at: $0.count - 3) : [] }
@@ -31,9 +31,9 @@ final class SpareFrames: Sendable {
         return frame
     }
 
-    /// Takes a frame that nobody needs any more.
-    func give(_ frame: [UInt8]) {
+    /// Returns a buffer to the pool.
+    func recycle(_ frame: [UInt8]) {
         guard frame.capacity >= BulkServer.pieceBytes else { return }
-        spare.withLock { if $0.count < Self.most { $0.append(frame) } }
+        spare.withLock { if $0.count < Self.maxBuffers { $0.append(frame) } }
     }
 }

@@ -1,44 +1,43 @@
-import Cluster
+package import Cluster
+import NodeState
 import Synchronization
 
-/// What transfers to this node get beside each other, as they go: the protocol weighs by it whether a range
-/// is worth its way (Stealing.md, What a victim gives).
-final class LinkMeter: Sendable {
-    /// Transfers of fewer bytes say more of the delay than of the speed.
+/// Estimates the latency and the throughput of each concurrent download from peers. Work stealing uses them
+/// to decide whether tasks are worth transferring their inputs (Stealing.md, What a victim gives).
+package final class LinkMeter: Sendable {
+    /// Smaller transfers reflect latency rather than throughput.
     static let minBytes = 64 << 10
-    /// The newest transfer's share of the average.
-    private static let newShare = 0.2
+    /// The weight of the latest transfer in the moving average.
+    private static let smoothingWeight = 0.2
+    /// A change of the speed by this fraction is reported at once.
     private static let minChange = 0.05
-    /// Without news the protocol takes the link to be idle, so even the same is told so often.
-    private static let longestSilence = Span.milliseconds(400)
+    /// An unchanged estimate is repeated at this interval, or the protocol would consider the link idle.
+    private static let reportInterval = Span.milliseconds(400)
 
     private let state = Mutex(State())
     private let clock = MonotonicClock()
-    private let tell: @Sendable (LinkMeasure) -> Void
+    private let report: @Sendable (LinkMeasure) -> Void
 
-    /// - Parameter tell: takes a measure that differs from the last one told, or that is due; from any
-    ///   thread.
-    init(tell: @escaping @Sendable (LinkMeasure) -> Void) { self.tell = tell }
+    /// - Parameter report: receives each changed or repeated estimate, on any thread.
+    package init(report: @escaping @Sendable (LinkMeasure) -> Void) { self.report = report }
 
-    /// A question was answered.
-    ///
-    /// - Parameters:
-    ///   - firstAfter: from the question to its answer's first word.
-    ///   - bytes: that followed, and how long they took.
+    /// Records a response with its time to the first byte, its size and its total duration.
     func answered(firstAfter: Duration, bytes: Int, in span: Duration) {
         let now = clock.now
-        if let news = state.withLock({ $0.answered(firstAfter / .seconds(1), bytes, span / .seconds(1), now) }
+        if let estimate = state.withLock({
+            $0.answered(firstAfter / .seconds(1), bytes, span / .seconds(1), now)
+        }
         ) {
-            tell(news)
+            report(estimate)
         }
     }
 
     private struct State {
         private var speed = 0.0
         private var delay = 0.0
-        private var told: (link: LinkMeasure, at: Instant)?
+        private var lastReport: (link: LinkMeasure, at: Instant)?
 
-        /// - Returns: what is to be told.
+        /// Updates the averages, and returns an estimate if one is to be reported.
         mutating func answered(
             _ firstAfter: Double, _ bytes: Int, _ seconds: Double, _ now: Instant
         ) -> LinkMeasure? {
@@ -49,17 +48,17 @@ final class LinkMeter: Sendable {
             }
             guard speed > 0 else { return nil }
             let measure = LinkMeasure(roundTrip: .seconds(max(0, min(10, delay))), bytesPerSecond: speed)
-            if let told, now - told.at < LinkMeter.longestSilence,
-                abs(told.link.bytesPerSecond - speed) < LinkMeter.minChange * speed
+            if let lastReport, now - lastReport.at < LinkMeter.reportInterval,
+                abs(lastReport.link.bytesPerSecond - speed) < LinkMeter.minChange * speed
             {
                 return nil
             }
-            told = (measure, now)
+            lastReport = (measure, now)
             return measure
         }
 
         private static func average(_ before: Double, _ new: Double) -> Double {
-            before * (1 - LinkMeter.newShare) + new * LinkMeter.newShare
+            before * (1 - LinkMeter.smoothingWeight) + new * LinkMeter.smoothingWeight
         }
     }
 }

@@ -1,24 +1,45 @@
-import Blobs
-import Cluster
+package import Blobs
+package import Cluster
 import Engine
 import Foundation
-import Journals
-import Transport
-import Wire
+package import Journals
+package import NodeDisk
+import NodeState
+package import Transport
+package import Wire
 
-/// What this node can give others: contents of the journal, blobs of the store, outputs, and scene files
-/// below its roots.
-struct LocalItems: Sendable {
-    let journal: Journal
-    let store: BlobStore
-    let outputs: OutputStore
-    let roots: SceneRoots
-    /// Answers questions; nil: it does not know.
-    let answer: @Sendable (PeerQuestion) throws -> [UInt8]?
-    /// Finds a file of the node's further part, which other nodes ask for as for an output.
-    var partFile: @Sendable (ContentHash) -> String? = { _ in nil }
+/// Opens the data that this node serves to its peers: requests and plans from the journal, task results,
+/// output files, and scene files in its shared folders.
+package struct LocalItems: Sendable {
+    package let journal: Journal
+    package let store: BlobStore
+    package let outputs: OutputStore
+    package let roots: SceneRoots
+    /// Answers a peer's query, or returns nil if the answer is unknown.
+    package let answer: @Sendable (PeerQuestion) throws -> [UInt8]?
+    /// Finds a file of the `NodeExtension`. Peers request such files in the same way as outputs.
+    package var extensionFile: @Sendable (ContentHash) -> String? = { _ in nil }
     /// Fetches a range of an output from other nodes, if the asker cannot do that itself.
-    var relay: @Sendable (Range<Int>, _ output: Digest, _ asker: NodeID) -> [UInt8]? = { _, _, _ in nil }
+    package var relay: @Sendable (Range<Int>, _ output: Digest, _ asker: NodeID) -> [UInt8]? = { _, _, _ in
+        nil
+    }
+
+    package init(
+        journal: Journal, store: BlobStore, outputs: OutputStore, roots: SceneRoots,
+        answer: @escaping @Sendable (PeerQuestion) throws -> [UInt8]?,
+        extensionFile: @escaping @Sendable (ContentHash) -> String? = { _ in nil },
+        relay: @escaping @Sendable (Range<Int>, _ output: Digest, _ asker: NodeID) -> [UInt8]? = { _, _, _ in
+            nil
+        }
+    ) {
+        self.journal = journal
+        self.store = store
+        self.outputs = outputs
+        self.roots = roots
+        self.answer = answer
+        self.extensionFile = extensionFile
+        self.relay = relay
+    }
 
     /// An item's bytes, in memory or as a part of a file, which `BulkItemReader` closes.
     enum Source {
@@ -33,7 +54,7 @@ struct LocalItems: Sendable {
         }
     }
 
-    /// Finds an item; nil when it is not here.
+    /// Finds an item, or nil if it is not here.
     ///
     /// - Throws: `JournalError` when the journal cannot be read; `SceneRefusal`.
     func open(_ request: BulkRequest) throws -> Source? {
@@ -51,15 +72,15 @@ struct LocalItems: Sendable {
             guard let entry = store.find(key.hash), let file = try? store.open(entry) else { return nil }
             return .file(descriptor: file, offset: 0, length: BlobStore.Entry.headBytes + entry.length)
         case .output(let digest):
-            let path = partFile(digest.hash) ?? outputs.path(of: digest.hash)
+            let path = extensionFile(digest.hash) ?? outputs.path(of: digest.hash)
             let file = Foundation.open(path, O_RDONLY | O_CLOEXEC)
             guard file >= 0 else { return nil }
-            var facts = stat()
-            guard fstat(file, &facts) == 0 else {
+            var info = stat()
+            guard fstat(file, &info) == 0 else {
                 close(file)
                 return nil
             }
-            return .file(descriptor: file, offset: 0, length: Int(facts.st_size))
+            return .file(descriptor: file, offset: 0, length: Int(info.st_size))
         case .sceneRange(let path, let version, let offset, let count):
             TaskHold.wait(in: "serving")
             let (file, length) = try roots.open(path, version: version, offset: offset, count: count)
@@ -72,9 +93,9 @@ struct LocalItems: Sendable {
         }
     }
 
-    /// Answers a question about a scene file or folder; other questions have bytes as their answer.
+    /// Answers a metadata request for a scene file or folder.
     ///
-    /// - Throws: `SceneRefusal`, of which the asker is told no more than `LocalItems.reply` says.
+    /// - Throws: `SceneRefusal`, which must pass through `LocalItems.reply` before the peer sees it.
     static func answer(_ request: BulkRequest, _ roots: SceneRoots) throws(SceneRefusal) -> BulkReply {
         switch request {
         case .sceneStatus(let path):
@@ -85,7 +106,7 @@ struct LocalItems: Sendable {
                     version: found.version))
         case .sceneFolder(let path):
             let names = try roots.list(path)
-            // Whether an entry is a folder, the reader asks when it matters.
+            // The peer asks separately whether an entry is a folder, if it needs to know.
             return .folder(
                 names.prefix(BulkReply.entryLimit).map { SceneEntry(name: $0, isFolder: false) },
                 isWhole: names.count <= BulkReply.entryLimit)
@@ -93,7 +114,7 @@ struct LocalItems: Sendable {
         }
     }
 
-    /// What the asker is told of a refusal: of what it may not read, only that there is nothing.
+    /// Converts a refusal to a reply. A path that the peer may not read is reported as absent.
     static func reply(_ refusal: SceneRefusal) -> BulkReply {
         switch refusal {
         case .outside, .detour, .absent, .wrongKind: .absent

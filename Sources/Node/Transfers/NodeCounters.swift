@@ -1,68 +1,69 @@
-import Cluster
+package import Cluster
 import Synchronization
 import Wire
 
-/// Counts what a node does, from its start on; from any thread. Nothing is decided by them.
-final class NodeTally: Sendable {
-    /// Messages and their bytes.
-    struct Traffic: Equatable, Sendable {
-        var messages = 0
-        var bytes = 0
+/// Thread-safe counters of a node's traffic and tasks since its start, for monitoring.
+package final class NodeCounters: Sendable {
+    package struct Traffic: Equatable, Sendable {
+        package var messages = 0
+        package var bytes = 0
     }
 
-    /// All counts.
-    struct Counts: Equatable, Sendable {
-        /// By kind: a frame's or an item's.
-        var sent: [String: Traffic] = [:]
-        var received: [String: Traffic] = [:]
-        /// Ended tasks by how they ended here.
-        var tasks: [String: Int] = [:]
-        /// Ranges that this node gave to thieves of jobs that it does not coordinate.
-        var stealsOut = 0
-        /// Jobs whose outputs were assembled here.
-        var assemblies = 0
+    package struct Counts: Equatable, Sendable {
+        /// The traffic by the kind of frame or requested item.
+        package var sent: [String: Traffic] = [:]
+        package var received: [String: Traffic] = [:]
+        /// The number of ended tasks by outcome.
+        package var tasks: [String: Int] = [:]
+        /// The number of task ranges stolen from this node, in jobs that it does not coordinate.
+        package var stealsOut = 0
+        /// The number of jobs whose outputs this node assembled.
+        package var assemblies = 0
         /// The bytes of bulk transfers, including those that are still under way.
-        var bytesIn = 0
-        var bytesOut = 0
+        package var bytesIn = 0
+        package var bytesOut = 0
     }
 
     private let state = Mutex(Counts())
 
-    /// The counts now.
-    var counts: Counts { state.withLock { $0 } }
+    package init() {}
 
-    /// A frame of the protocol left.
-    func sent(_ frame: Frame, bytes: Int, by own: NodeID) {
+    package var counts: Counts { state.withLock { $0 } }
+
+    /// Counts an outgoing protocol frame.
+    package func sent(_ frame: Frame, bytes: Int, by localID: NodeID) {
         state.withLock { counts in
             counts.sent[frame.kind, default: Traffic()].add(bytes)
-            if case .job(let message) = frame, case .order(.grant) = message.body, message.term.node != own {
+            if case .job(let message) = frame, case .order(.grant) = message.body,
+                message.term.node != localID
+            {
                 counts.stealsOut += 1
             }
         }
     }
 
-    /// A frame of the protocol arrived.
-    func received(_ frame: Frame, bytes: Int) {
+    /// Counts an incoming protocol frame.
+    package func received(_ frame: Frame, bytes: Int) {
         state.withLock { $0.received[frame.kind, default: Traffic()].add(bytes) }
     }
 
-    /// An item's bytes went to a node that asked for it.
+    /// Counts a completed upload to a peer.
     func sent(_ request: BulkRequest, bytes: Int) {
         state.withLock { $0.sent[request.kind, default: Traffic()].add(bytes) }
     }
 
-    /// An item's bytes came.
+    /// Counts a completed download from a peer.
     func received(_ request: BulkRequest, bytes: Int) {
         state.withLock { $0.received[request.kind, default: Traffic()].add(bytes) }
     }
 
-    /// A piece of a bulk transfer arrived or left.
+    /// Counts one chunk of a bulk transfer.
     func moved(in received: Int = 0, out sent: Int = 0) {
         state.withLock { ($0.bytesIn, $0.bytesOut) = ($0.bytesIn + received, $0.bytesOut + sent) }
     }
 
-    /// The shell told the protocol something.
-    func note(_ event: JobEvent) {
+    /// Counts the outcome of a task or an assembly.
+    package func note(_ event: JobEvent) {
         let outcome: String
         switch event {
         case .finished: outcome = "finished"
@@ -77,7 +78,7 @@ final class NodeTally: Sendable {
     }
 }
 
-extension NodeTally.Traffic {
+extension NodeCounters.Traffic {
     fileprivate mutating func add(_ count: Int) {
         messages += 1
         bytes += count
@@ -85,7 +86,7 @@ extension NodeTally.Traffic {
 }
 
 extension Frame {
-    /// For metrics.
+    /// The label of the frame in metrics.
     var kind: String {
         switch self {
         case .hello: "hello"
@@ -93,13 +94,13 @@ extension Frame {
         case .buckets, .entries: "members"
         case .keys: "keys"
         case .job: "job"
-        case .book: "headers"
+        case .jobTable: "headers"
         }
     }
 }
 
 extension BulkRequest {
-    /// For metrics.
+    /// The label of the request in metrics.
     var kind: String {
         switch self {
         case .content: "content"

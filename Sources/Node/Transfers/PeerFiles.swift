@@ -1,15 +1,15 @@
 public import Cluster
 package import Wire
 
-/// Why something could not be copied from a node.
+/// The reason why a download from another node failed.
 public enum BulkFailure: Error, Equatable, CustomStringConvertible {
-    /// The node cannot be reached, or the link ended on the way.
+    /// The node cannot be reached, or the connection broke during the transfer.
     case unreachable(NodeID)
-    /// The node does not have it.
+    /// The node does not have the requested item.
     case absent(NodeID)
-    /// It is larger than it may be.
+    /// The item exceeds the size limit.
     case tooLarge(NodeID)
-    /// The node says why not.
+    /// The node refused the request for the given reason.
     case refused(NodeID, String)
 
     public var description: String {
@@ -22,15 +22,15 @@ public enum BulkFailure: Error, Equatable, CustomStringConvertible {
     }
 }
 
-/// Copies bytes from other nodes. Calls block their thread until all is there.
+/// Downloads data from other nodes. Calls block until the transfer is complete.
 package protocol PeerFiles: Sendable {
     /// Hands the bytes that were asked for to `take`, piece by piece and in order. When a link breaks, the
     /// same node or the next one is asked for the rest.
     ///
     /// - Parameters:
-    ///   - nodes: who may have them, at least one.
-    ///   - limit: the most bytes to take.
-    /// - Returns: the nodes that sent some.
+    ///   - nodes: the nodes to try, at least one.
+    ///   - limit: the maximum size in bytes.
+    /// - Returns: the nodes that sent data.
     /// - Throws: `BulkFailure`, and what `take` throws.
     @discardableResult
     func copy(
@@ -38,7 +38,7 @@ package protocol PeerFiles: Sendable {
         take: (UnsafeRawBufferPointer) throws -> Void
     ) throws -> [NodeID]
 
-    /// The answer to a question that no bytes follow.
+    /// Sends a metadata request, whose response has no body.
     ///
     /// - Throws: `BulkFailure` when the node cannot be reached.
     func reply(_ request: BulkRequest, from node: NodeID) throws -> BulkReply
@@ -46,7 +46,7 @@ package protocol PeerFiles: Sendable {
 
 extension PeerFiles {
     /// Returns a range of an item, or less where the item ends.
-    func bytes(_ range: Range<Int>, of item: BulkRequest, from nodes: [NodeID]) throws -> [UInt8] {
+    package func bytes(_ range: Range<Int>, of item: BulkRequest, from nodes: [NodeID]) throws -> [UInt8] {
         var bytes: [UInt8] = []
         try read(range, of: item, from: nodes, into: &bytes)
         return bytes
@@ -63,7 +63,7 @@ extension PeerFiles {
         ) { buffer.append(contentsOf: $0) }
     }
 
-    /// All bytes of something small.
+    /// Downloads a small item into memory.
     package func bytes(_ request: BulkRequest, from node: NodeID, limit: Int) throws -> [UInt8] {
         var bytes: [UInt8] = []
         try copy(request, from: [node], limit: limit) { bytes.append(contentsOf: $0) }

@@ -1,107 +1,111 @@
+import Basics
 public import Cluster
+package import Files
 import Foundation
-import Raster
+import NodeState
 import Synchronization
-import Transport
+package import Transport
 import Wire
 
-/// Scene files on other nodes' disks, for GDAL: each question goes over the bulk link to the file's owner.
+/// Lets GDAL read scene files on other nodes' disks, by sending requests to each file's provider.
 ///
-/// What a file is, is asked again after some seconds only: GDAL looks for side-car files by name each time
-/// that it opens one. The bytes come with the version that was told, so a file that changed is noticed.
-final class PeerScenes: PeerFileSource {
-    private struct Place: Hashable {
+/// File metadata is cached, because GDAL probes for sidecar files each time it opens a file. Each read names
+/// the expected version of the file, so that modifications are detected.
+package final class PeerScenes: PeerFileSource {
+    private struct RemotePath: Hashable {
         let node: NodeID
         let path: String
     }
 
-    private struct Known {
+    private struct CachedStatus {
         let status: PeerFileStatus?
-        let asked: ContinuousClock.Instant
+        let lastRequested: ContinuousClock.Instant
     }
 
-    /// Why an owner's file could not be read, lately.
-    struct Trouble {
-        let sentence: String
-        /// Worth waiting for: the owner cannot be reached.
-        let passes: Bool
-        /// When the owner was asked last.
-        let asked: ContinuousClock.Instant
-        /// When somebody was told last.
-        var told: ContinuousClock.Instant
+    /// A recent failure to read from a provider.
+    package struct ProviderFailure {
+        let message: String
+        /// Whether the failure is transient, because the provider is unreachable.
+        package let isTransient: Bool
+        /// The time of the last request to the provider.
+        let lastRequested: ContinuousClock.Instant
+        /// The time at which a caller last got this error.
+        var lastReported: ContinuousClock.Instant
     }
 
     private struct State {
-        var known: [Place: Known] = [:]
-        var troubles: [NodeID: Trouble] = [:]
+        var cache: [RemotePath: CachedStatus] = [:]
+        var failures: [NodeID: ProviderFailure] = [:]
     }
 
-    /// What was told of a file is believed for so long.
-    private static let memory = Duration.seconds(5)
-    /// Tasks believe it longer, because each of their reads names the version and fails if that has changed.
-    private static let memoryOfTasks = Duration.seconds(120)
-    /// An owner that could not be reached is not asked again for so long: a task has many blocks, and each
-    /// would wait for it anew.
-    private static let rest = Duration.seconds(2)
+    /// The lifetime of cached file metadata.
+    private static let statusLifetime = Duration.seconds(5)
+    /// Tasks cache metadata longer, because their reads fail anyway if the version has changed.
+    private static let taskStatusLifetime = Duration.seconds(120)
+    /// An unreachable provider is not contacted again for this long. Otherwise each of a task's many blocks
+    /// would wait for a timeout.
+    private static let retryDelay = Duration.seconds(2)
     private static let maxKnown = 8192
 
-    private let own: NodeID
+    private let localID: NodeID
     private let roots: SceneRoots
     private let peers: any PeerFiles
     private let state = Mutex(State())
 
-    /// - Parameter roots: this node's own, for paths that name itself.
-    init(own: NodeID, roots: SceneRoots, peers: any PeerFiles) {
-        (self.own, self.roots, self.peers) = (own, roots, peers)
+    /// - Parameter roots: the local scene roots, for paths whose provider is this node.
+    package init(localID: NodeID, roots: SceneRoots, peers: any PeerFiles) {
+        (self.localID, self.roots, self.peers) = (localID, roots, peers)
     }
 
-    /// What went wrong with one of these nodes since `start`, in its own words rather than in GDAL's.
-    func trouble(with nodes: Set<NodeID>, since start: ContinuousClock.Instant) -> Trouble? {
+    /// Returns a failure of one of the nodes since `start`, with its original message rather than GDAL's.
+    package func recentFailure(with nodes: Set<NodeID>, since start: ContinuousClock.Instant)
+        -> ProviderFailure?
+    {
         state.withLock { state in
-            nodes.sorted().compactMap { state.troubles[$0] }.first { $0.told >= start }
+            nodes.sorted().compactMap { state.failures[$0] }.first { $0.lastReported >= start }
         }
     }
 
-    /// Makes sure that a new job does not take the files for what they were in an earlier one.
-    func forgetStatuses() { state.withLock { $0.known = [:] } }
+    /// Clears the metadata cache, so that a new job sees the current versions of the files.
+    package func forgetStatuses() { state.withLock { $0.cache = [:] } }
 
     // MARK: GDAL's questions
 
-    func status(node: String, path: String) throws -> PeerFileStatus? {
-        let place = Place(node: try owner(node), path: path)
+    package func status(node: String, path: String) throws -> PeerFileStatus? {
+        let remote = RemotePath(node: try provider(node), path: path)
         let now = ContinuousClock.now
-        if let known = state.withLock({ $0.known[place] }),
-            now - known.asked
-                < (known.status?.isFolder == false && ReadWatch.current == nil
-                    ? Self.memoryOfTasks : Self.memory)
+        if let cached = state.withLock({ $0.cache[remote] }),
+            now - cached.lastRequested
+                < (cached.status?.isFolder == false && ReadWatch.current == nil
+                    ? Self.taskStatusLifetime : Self.statusLifetime)
         {
-            return known.status
+            return cached.status
         }
-        let status = try ask(.sceneStatus(path: path), place) { reply in
+        let status = try ask(.sceneStatus(path: path), remote) { reply in
             if case .status(let status) = reply { PeerFileStatus(status) } else { nil }
         }
         state.withLock { state in
-            if state.known.count >= Self.maxKnown {
-                state.known = state.known.filter { now - $0.value.asked < Self.memory }
+            if state.cache.count >= Self.maxKnown {
+                state.cache = state.cache.filter { now - $0.value.lastRequested < Self.statusLifetime }
             }
-            if state.known.count >= Self.maxKnown { state.known = [:] }
-            state.known[place] = Known(status: status, asked: now)
+            if state.cache.count >= Self.maxKnown { state.cache = [:] }
+            state.cache[remote] = CachedStatus(status: status, lastRequested: now)
         }
         return status
     }
 
-    func read(
+    package func read(
         node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
     ) throws -> Int {
         let count = target.count
-        let place = Place(node: try owner(node), path: path)
-        guard place.node != own else {
+        let remote = RemotePath(node: try provider(node), path: path)
+        guard remote.node != localID else {
             return try roots.read(path, version: version, offset: offset, count: count).copyBytes(to: target)
         }
-        return try reaching(place, version: version) {
+        return try trackingFailures(remote, version: version) {
             var filled = 0
             try peers.copy(
-                .sceneRange(path: path, version: version, offset: offset, count: count), from: [place.node],
+                .sceneRange(path: path, version: version, offset: offset, count: count), from: [remote.node],
                 limit: count
             ) {
                 UnsafeMutableRawBufferPointer(rebasing: target[filled...]).copyMemory(from: $0)
@@ -111,16 +115,16 @@ final class PeerScenes: PeerFileSource {
         }
     }
 
-    /// Whether a file is another than the one of that version, as far as its owner tells.
-    private func isReplaced(_ place: Place, _ version: UInt64) -> Bool {
-        let reply = Result { try peers.reply(.sceneStatus(path: place.path), from: place.node) }
+    /// Returns whether the provider reports a different version of the file.
+    private func isReplaced(_ remote: RemotePath, _ version: UInt64) -> Bool {
+        let reply = Result { try peers.reply(.sceneStatus(path: remote.path), from: remote.node) }
         guard case .success(.status(let status)) = reply else { return false }
         return status.version != version
     }
 
-    func list(node: String, path: String) throws -> [String] {
-        let place = Place(node: try owner(node), path: path)
-        let names = try ask(.sceneFolder(path: path), place) { reply in
+    package func list(node: String, path: String) throws -> [String] {
+        let remote = RemotePath(node: try provider(node), path: path)
+        let names = try ask(.sceneFolder(path: path), remote) { reply in
             if case .folder(let entries, _) = reply { entries.map(\.name) } else { nil }
         }
         guard let names else {
@@ -130,7 +134,7 @@ final class PeerScenes: PeerFileSource {
         return names
     }
 
-    private func owner(_ text: String) throws -> NodeID {
+    private func provider(_ text: String) throws -> NodeID {
         guard let id = NodeID(text) else {
             throw RuntimeError(
                 "'\(text)' is not a node id; use one with 16 digits, as listed by arbutus members")
@@ -138,10 +142,10 @@ final class PeerScenes: PeerFileSource {
         return id
     }
 
-    /// - Parameter pick: takes what the answer should be; nil: the owner does not have it.
-    private func ask<T>(_ request: BulkRequest, _ place: Place, pick: (BulkReply) -> T?) throws -> T? {
-        let reply = try reaching(place) {
-            guard place.node == own else { return try peers.reply(request, from: place.node) }
+    /// Sends a metadata request, and unpacks the reply with `pick`. Returns nil if the path is absent.
+    private func ask<T>(_ request: BulkRequest, _ remote: RemotePath, pick: (BulkReply) -> T?) throws -> T? {
+        let reply = try trackingFailures(remote) {
+            guard remote.node == localID else { return try peers.reply(request, from: remote.node) }
             do throws(SceneRefusal) {
                 return try LocalItems.answer(request, roots)
             } catch {
@@ -153,53 +157,53 @@ final class PeerScenes: PeerFileSource {
         case .refused(let reason): throw RasterError(reason, .damaged)
         default:
             guard let picked = pick(reply) else {
-                throw BulkFailure.refused(place.node, "it answered a different question")
+                throw BulkFailure.refused(remote.node, "its reply does not match the request")
             }
             return picked
         }
     }
 
-    /// Runs a question, and remembers when the owner cannot be reached.
-    ///
-    /// - Parameter version: of the file that is read.
-    private func reaching<T>(_ place: Place, version: UInt64? = nil, _ body: () throws -> T) throws -> T {
+    /// Runs a request for the given version of a file, and records any failure of its provider.
+    private func trackingFailures<T>(_ remote: RemotePath, version: UInt64? = nil, _ body: () throws -> T)
+        throws -> T
+    {
         let now = ContinuousClock.now
-        let resting = state.withLock { state in
-            guard let trouble = state.troubles[place.node], trouble.passes,
-                now - trouble.asked < Self.rest
-            else {
-                return String?.none
-            }
-            state.troubles[place.node]?.told = now
-            return trouble.sentence
+        let recentError = state.withLock { state in
+            guard let failure = state.failures[remote.node], failure.isTransient,
+                now - failure.lastRequested < Self.retryDelay
+            else { return String?.none }
+            state.failures[remote.node]?.lastReported = now
+            return failure.message
         }
-        if let resting { throw RasterError(resting, .unreachable) }
-        let what = "cannot read \(place.path) of node \(place.node)"
+        if let recentError { throw RasterError(recentError, .unreachable) }
+        let what = "cannot read \(remote.path) of node \(remote.node)"
         do {
             let result = try body()
-            state.withLock { if $0.troubles[place.node]?.passes == true { $0.troubles[place.node] = nil } }
+            state.withLock {
+                if $0.failures[remote.node]?.isTransient == true { $0.failures[remote.node] = nil }
+            }
             return result
         } catch BulkFailure.unreachable {
-            // Names no file: the sentence is that of all who ask the node in the next seconds.
+            // The message names no file, because it is reused for all requests in the next seconds.
             throw note(
-                "cannot read scenes of node \(place.node): the node cannot be reached; start it again, or "
-                    + "wait for it to return", place, .unreachable)
+                "cannot read scenes of node \(remote.node): the node cannot be reached; start it again, or "
+                    + "wait for it to return", remote, .unreachable)
         } catch BulkFailure.absent {
             throw note(
                 "\(what): it is no longer below its scene_roots; restore the file, or add its "
-                    + "folder to work.scene_roots there", place, .absent)
+                    + "folder to work.scene_roots there", remote, .absent)
         } catch BulkFailure.refused(_, let reason) {
-            let isReplaced = version.map { self.isReplaced(place, $0) } == true
-            throw note("\(what): \(reason)", place, isReplaced ? .changed : .damaged)
+            let isReplaced = version.map { self.isReplaced(remote, $0) } == true
+            throw note("\(what): \(reason)", remote, isReplaced ? .changed : .damaged)
         }
     }
 
-    private func note(_ sentence: String, _ place: Place, _ failure: ReadFailure) -> RasterError {
+    private func note(_ sentence: String, _ remote: RemotePath, _ failure: ReadFailure) -> RasterError {
         state.withLock { state in
             let now = ContinuousClock.now
-            state.troubles[place.node] = Trouble(
-                sentence: sentence, passes: failure.passes, asked: now, told: now)
-            state.known = state.known.filter { $0.key.node != place.node }
+            state.failures[remote.node] = ProviderFailure(
+                message: sentence, isTransient: failure.isTransient, lastRequested: now, lastReported: now)
+            state.cache = state.cache.filter { $0.key.node != remote.node }
         }
         return RasterError(sentence, failure)
     }
@@ -215,10 +219,5 @@ extension PeerFileStatus {
 
 extension NodeID {
     /// Reads sixteen hexadecimal digits; nil for anything else.
-    public init?(_ text: String) {
-        guard text.utf8.count == 16, text.allSatisfy({ $0.isASCII && $0.isHexDigit }),
-            let short = UInt64(text, radix: 16)
-        else { return nil }
-        self.init(short: short)
-    }
+    public init?(_ text: String) { self.init(hexadecimal: text) }
 }

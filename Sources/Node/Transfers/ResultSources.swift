@@ -1,26 +1,30 @@
-import Blobs
-import Cluster
-import Engine
+package import Blobs
+package import Cluster
+package import Engine
+import NodeState
 import Synchronization
 import Wire
 
-/// Reads the results of a partition's tasks from the nodes that hold them, and remembers which nodes failed.
-final class ResultSources: Sendable {
-    private let holders: [(node: NodeID, tasks: TaskSet)]
+/// Fetches task results from other nodes during the assembly of a partition (a group of a job's output
+/// files), and remembers which nodes failed.
+package final class ResultSources: Sendable {
+    private let providers: [(node: NodeID, tasks: TaskSet)]
     private let peers: any PeerFiles
     private let unreachable = Mutex<Set<NodeID>>([])
 
-    init(_ order: PartitionOrder, besides own: NodeID, peers: any PeerFiles) {
-        holders = order.sources.filter { $0.key != own }.sorted { $0.key < $1.key }.map { ($0, $1) }
+    package init(_ order: PartitionOrder, besides localID: NodeID, peers: any PeerFiles) {
+        providers = order.sources.filter { $0.key != localID }.sorted { $0.key < $1.key }.map { ($0, $1) }
         self.peers = peers
     }
 
     /// Returns the position of the first node that holds a task's result.
-    func source(of task: TaskID) -> Int { holders.firstIndex { $0.tasks.contains(task) } ?? 0 }
+    package func source(of task: TaskID) -> Int { providers.firstIndex { $0.tasks.contains(task) } ?? 0 }
 
-    /// - Throws: `MissingBlobs` if no holder sends the range.
-    func read(_ range: Range<Int>, of task: TaskID, key: ContentHash, into buffer: inout [UInt8]) throws {
-        for (node, tasks) in holders
+    /// - Throws: `MissingBlobs` if no replica node sends the range.
+    package func read(_ range: Range<Int>, of task: TaskID, key: ContentHash, into buffer: inout [UInt8])
+        throws
+    {
+        for (node, tasks) in providers
         where tasks.contains(task) && !unreachable.withLock({ $0.contains(node) }) {
             do {
                 return try peers.read(range, of: .result(key: Digest(key)), from: [node], into: &buffer)
@@ -31,11 +35,14 @@ final class ResultSources: Sendable {
         throw MissingBlobs(tasks: [task.index])
     }
 
-    /// Tells the results that are gone from those that only could not be reached.
-    func failure(_ missing: MissingBlobs) -> PartitionFailure {
+    /// Separates lost results from results that are only unreachable.
+    package func failure(_ missing: MissingBlobs) -> PartitionFailure {
         let (nodes, tasks) = (unreachable.withLock { $0 }, TaskSet(missing.tasks.map(TaskID.init)))
-        let distant = holders.filter { nodes.contains($0.node) }.reduce(TaskSet()) { $0.union($1.tasks) }
+        let onUnreachableNodes = providers.filter { nodes.contains($0.node) }.reduce(TaskSet()) {
+            $0.union($1.tasks)
+        }
         return PartitionFailure(
-            reason: "\(missing)", lost: tasks.subtracting(distant), unreachable: tasks.intersection(distant))
+            reason: "\(missing)", lost: tasks.subtracting(onUnreachableNodes),
+            unreachable: tasks.intersection(onUnreachableNodes))
     }
 }

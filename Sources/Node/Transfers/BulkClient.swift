@@ -1,0 +1,241 @@
+import Basics
+package import Cluster
+import Foundation
+import Synchronization
+import Threads
+package import Transport
+package import Wire
+
+/// Downloads data from other nodes. It keeps one bulk link (a connection for large transfers) to each node,
+/// which it dials on demand and again after a failure.
+package final class BulkClient: PeerFiles, Sendable {
+    /// Starts a connection attempt, whose outcome the node reports back to this client.
+    let dial: @Sendable (NodeID) -> Void
+    private let tally: NodeCounters
+    private let connectTimeout: Duration
+    private let frames = FrameBufferPool()
+    private let state = Mutex(State())
+
+    private struct State {
+        var links: [NodeID: BulkMultiplexer] = [:]
+        var dialling: [NodeID: BlockingFuture<BulkMultiplexer>] = [:]
+        /// Records when nodes timed out or were declared dead, so that they do not delay other requests.
+        var unresponsive: [NodeID: ContinuousClock.Instant] = [:]
+        /// The nodes that the failure detector suspects.
+        var suspected: Set<NodeID> = []
+        var isClosed = false
+
+        /// Returns whether a request to the node would be futile.
+        func isGone(_ node: NodeID) -> Bool {
+            isClosed || unresponsive[node].map { .now - $0 < BulkClient.redialDelay } ?? false
+        }
+    }
+
+    /// The timeout for a connected peer that sends nothing. The transport detects a dead peer sooner.
+    private static let timeout = Duration.seconds(60)
+    /// A download fails after this long without progress, regardless of reconnections.
+    private static let stallTimeout = Duration.seconds(30)
+    /// The delay between two connection attempts.
+    private static let pause = Duration.milliseconds(200)
+    /// An unresponsive node is not dialled again for this long.
+    private static let redialDelay = Duration.seconds(5)
+    private let meter: LinkMeter
+
+    /// - Parameter connectTimeout: the timeout for connecting.
+    package init(
+        tally: NodeCounters, meter: LinkMeter, connectTimeout: Duration = .seconds(10),
+        dial: @escaping @Sendable (NodeID) -> Void
+    ) {
+        (self.tally, self.meter, self.connectTimeout, self.dial) = (tally, meter, connectTimeout, dial)
+    }
+
+    package func copy(
+        _ request: BulkRequest, from nodes: [NodeID], limit: Int,
+        take: (UnsafeRawBufferPointer) throws -> Void
+    ) throws -> [NodeID] {
+        precondition(!nodes.isEmpty, "no node is known to have \(request)")
+        var download = ResumableDownload(request, limit: limit)
+        var providers = nodes
+        var lastProgress = ContinuousClock.now
+        while true {
+            let (node, before) = (providers[0], download.position)
+            do {
+                try downloadRest(&download, with: node, isLast: providers.count == 1, take)
+                tally.received(request, bytes: download.position - download.start)
+                return download.senders
+            } catch is LostLink where download.canResume && download.position > before {
+                lastProgress = .now
+            } catch is LostLink
+                where download.canResume && .now - lastProgress < Self.stallTimeout && !isGone(node)
+            {
+                // Try the other nodes first.
+                providers.append(providers.removeFirst())
+                Thread.sleep(forTimeInterval: Self.pause.inSeconds)
+            } catch let failure where failure is LostLink || failure is BulkFailure {
+                providers.removeFirst()
+                if providers.isEmpty { throw failure as? BulkFailure ?? .unreachable(node) }
+            }
+        }
+    }
+
+    /// Downloads the missing bytes from one node, until they are complete or the link breaks.
+    ///
+    /// - Parameter isLast: whether no other node is left to try.
+    private func downloadRest(
+        _ download: inout ResumableDownload, with node: NodeID, isLast: Bool,
+        _ take: (UnsafeRawBufferPointer) throws -> Void
+    ) throws {
+        let multiplexer = try multiplexer(with: node, retries: isLast)
+        let (asked, before) = (ContinuousClock.now, download.position)
+        let request = download.next
+        let stream = try multiplexer.ask(request)
+        defer { multiplexer.forget(stream) }
+        var answered = asked
+        repeat {
+            guard let part = multiplexer.next(of: stream, within: Self.timeout) else {
+                throw multiplexer.isOver ? LostLink() : BulkFailure.unreachable(node)
+            }
+            switch part {
+            case .reply(.follows(let length)):
+                try download.answered(length, from: 0, by: node)
+                answered = .now
+            case .reply(.restFollows(let length, let offset)):
+                try download.answered(length, from: offset, by: node)
+                answered = .now
+            case .reply(.absent): throw BulkFailure.absent(node)
+            case .reply(.refused(let reason)): throw BulkFailure.refused(node, reason)
+            case .reply: throw BulkFailure.refused(node, "its reply does not match the request")
+            case .data(let bytes):
+                try bytes.withUnsafeBytes { bytes in
+                    let new = try download.received(bytes, from: node)
+                    if !new.isEmpty { try take(new) }
+                }
+                tally.moved(in: bytes.count)
+                frames.recycle(bytes)
+            }
+        } while !download.isComplete
+        // The duration of a planning request is computing time, so it must not affect the link estimate.
+        if case .question(.planning) = request { return }
+        meter.answered(
+            firstAfter: answered - asked, bytes: download.position - before,
+            in: ContinuousClock.now - asked)
+    }
+
+    package func reply(_ request: BulkRequest, from node: NodeID) throws -> BulkReply {
+        let begin = ContinuousClock.now
+        while true {
+            do {
+                let multiplexer = try multiplexer(with: node, retries: true)
+                let stream = try multiplexer.ask(request)
+                defer { multiplexer.forget(stream) }
+                if case .reply(let reply)? = multiplexer.next(of: stream, within: Self.timeout) {
+                    return reply
+                }
+                throw multiplexer.isOver ? LostLink() : BulkFailure.unreachable(node)
+            } catch is LostLink {
+                // A metadata request is safe to repeat.
+                guard !isGone(node), .now - begin < Self.stallTimeout else {
+                    throw BulkFailure.unreachable(node)
+                }
+                Thread.sleep(forTimeInterval: Self.pause.inSeconds)
+            }
+        }
+    }
+
+    // MARK: Links
+
+    /// Returns the link to a node, and dials one if necessary.
+    ///
+    /// - Parameter retries: whether to retry an unanswered dial while the node counts as alive.
+    private func multiplexer(with node: NodeID, retries: Bool) throws -> BulkMultiplexer {
+        let end = ContinuousClock.now + connectTimeout
+        while true {
+            do {
+                return try connect(node)
+            } catch let lost as LostLink {
+                let isSuspected = state.withLock { $0.suspected.contains(node) }
+                guard !isSuspected else { throw BulkFailure.unreachable(node) }
+                guard retries, .now < end else { throw lost }
+                Thread.sleep(forTimeInterval: Self.pause.inSeconds)
+            }
+        }
+    }
+
+    private func connect(_ node: NodeID) throws -> BulkMultiplexer {
+        let (existing, pendingDial, isNew) = try state.withLock {
+            state throws -> (BulkMultiplexer?, BlockingFuture<BulkMultiplexer>, Bool) in
+            if let existing = state.links[node], !existing.isOver {
+                return (existing, BlockingFuture(), false)
+            }
+            if state.isGone(node) { throw BulkFailure.unreachable(node) }
+            if let pendingDial = state.dialling[node] { return (nil, pendingDial, false) }
+            let pendingDial = BlockingFuture<BulkMultiplexer>()
+            state.dialling[node] = pendingDial
+            return (nil, pendingDial, true)
+        }
+        if let existing { return existing }
+        if isNew { dial(node) }
+        guard let multiplexer = try pendingDial.wait(atMost: connectTimeout) else {
+            markUnresponsive(of: node)
+            linkFailed(node)
+            throw BulkFailure.unreachable(node)
+        }
+        return multiplexer
+    }
+
+    /// Registers an established outgoing link, and returns the receiver of its frames. A second link to the
+    /// same node is closed, because a node accepts only a few from each peer.
+    package func linkEstablished(_ link: BulkLink) -> BulkMultiplexer {
+        let multiplexer = BulkMultiplexer(link, frames: frames)
+        let (kept, pendingDial) = state.withLock { state in
+            let existing = state.links[link.peer.id]
+            let kept = if let existing, !existing.isOver { existing } else { multiplexer }
+            state.links[link.peer.id] = kept
+            state.unresponsive[link.peer.id] = nil
+            return (kept, state.dialling.removeValue(forKey: link.peer.id))
+        }
+        if kept !== multiplexer { multiplexer.close() }
+        pendingDial?.resolve(.success(kept))
+        return multiplexer
+    }
+
+    /// Reports a failed connection attempt.
+    ///
+    /// - Parameter isLost: whether the attempt was unanswered, as after packet loss, rather than refused.
+    package func linkFailed(_ node: NodeID, isLost: Bool = false) {
+        let pendingDial = state.withLock { $0.dialling.removeValue(forKey: node) }
+        pendingDial?.resolve(.failure(isLost ? LostLink() : BulkFailure.unreachable(node)))
+    }
+
+    /// Applies a change of a member's state. Pending requests to a dead node fail at once, because they would
+    /// otherwise wait until its link times out.
+    package func memberChanged(_ node: NodeID, to standing: MemberStatus) {
+        state.withLock { state in
+            if standing == .alive { state.unresponsive[node] = nil }
+            if standing == .suspect { state.suspected.insert(node) } else { state.suspected.remove(node) }
+        }
+        guard !standing.isPresent else { return }
+        markUnresponsive(of: node)
+        state.withLock { $0.links.removeValue(forKey: node) }?.close()
+        linkFailed(node)
+    }
+
+    private func isGone(_ node: NodeID) -> Bool { state.withLock { $0.isGone(node) } }
+
+    private func markUnresponsive(of node: NodeID) {
+        state.withLock { state in
+            state.unresponsive = state.unresponsive.filter { .now - $0.value < Self.redialDelay }
+            state.unresponsive[node] = .now
+        }
+    }
+
+    /// Closes all links, and fails all pending and future requests.
+    package func shutDown() {
+        let (open, pendingDial) = state.withLock { state in
+            defer { (state.links, state.dialling, state.isClosed) = ([:], [:], true) }
+            return (Array(state.links.values), state.dialling)
+        }
+        for multiplexer in open { multiplexer.close() }
+        for (node, dial) in pendingDial { dial.resolve(.failure(BulkFailure.unreachable(node))) }
+    }
+}
