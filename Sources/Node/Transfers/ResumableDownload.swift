@@ -1,25 +1,25 @@
 import Cluster
 import Wire
 
-/// What came of something that was asked for, and what to ask for next. A link may break under it: the bytes
-/// that came stay, and the same node or another holder is asked for the rest.
-struct PartialCopy {
+/// Tracks the progress of a resumable download from peers. If a connection breaks, the received bytes are
+/// kept, and the rest is requested from the same node or another one.
+struct ResumableDownload {
     private let request: BulkRequest
     private let limit: Int
-    /// Bytes that were here before: of an item whose `rest` is wanted.
+    /// The offset at which the download starts.
     let start: Int
-    /// Where it ends when a part of an item is wanted; nil: at the item's end.
+    /// The end offset of a range request, or nil to read to the end of the item.
     private let end: Int?
-    /// Bytes that are here, from the first on.
-    private(set) var taken: Int
-    /// Bytes in all, once a node has said so.
+    /// The offset up to which bytes have been received.
+    private(set) var position: Int
+    /// The final offset, once a node has announced it.
     private var total: Int?
-    /// Bytes that the node under way sends although they are here: an older version begins at the start.
-    private var repeated = 0
-    /// Who sent some of them. Bytes that do not match their digest are then no single node's fault.
-    private(set) var givers: [NodeID] = []
+    /// The number of duplicate bytes to skip, because an older release always sends from the start.
+    private var bytesToSkip = 0
+    /// The nodes that sent bytes. If there are several, a digest mismatch cannot be blamed on one.
+    private(set) var senders: [NodeID] = []
 
-    /// - Parameter limit: the most bytes that there may be, those included that are here.
+    /// - Parameter limit: the maximum size, including the bytes before the start offset.
     init(_ request: BulkRequest, limit: Int) {
         self.limit = limit
         switch request {
@@ -28,60 +28,57 @@ struct PartialCopy {
             (self.request, start, end) = (item, offset, offset + count)
         default: (self.request, start, end) = (request, 0, nil)
         }
-        taken = start
+        position = start
     }
 
-    /// Everything is here.
-    var isWhole: Bool { taken == total }
+    var isComplete: Bool { position == total }
 
-    /// Whether it may be asked for again after a link broke: an instruction may have been obeyed, and an
-    /// answer to a question may be another one by now.
-    var canGoOn: Bool {
+    /// Whether the request can be retried after a broken link. A command may already have been executed, and
+    /// the answer to a query may have changed.
+    var canResume: Bool {
         switch request {
         case .instruction: false
-        case .question: taken == 0
+        case .question: position == 0
         default: true
         }
     }
 
-    /// What to ask a node for.
+    /// The request for the remaining bytes.
     var next: BulkRequest {
-        if let end { return .part(of: request, from: taken, count: end - taken) }
-        guard taken > 0 else { return request }
+        if let end { return .part(of: request, from: position, count: end - position) }
+        guard position > 0 else { return request }
         guard case .sceneRange(let path, let version, let offset, let count) = request else {
-            return .rest(of: request, from: taken)
+            return .rest(of: request, from: position)
         }
         return .sceneRange(
-            path: path, version: version, offset: offset + taken, count: (total ?? count) - taken)
+            path: path, version: version, offset: offset + position, count: (total ?? count) - position)
     }
 
-    /// A node answers `next`: so many bytes follow, from this offset of the item on.
+    /// Handles a response header, which announces `length` bytes from `offset`.
     mutating func answered(_ length: Int, from offset: Int, by node: NodeID) throws(BulkFailure) {
-        let begin = if case .sceneRange = request { taken } else { offset }
-        // A node of an earlier version sends all that follows.
+        let begin = if case .sceneRange = request { position } else { offset }
+        // An older release ignores the end of the range, and sends the rest of the item.
         let last = min(begin + length, end ?? .max)
-        guard begin <= taken, last <= limit else { throw .tooLarge(node) }
+        guard begin <= position, last <= limit else { throw .tooLarge(node) }
         guard total == nil || total == last else {
-            throw .refused(node, "it has \(last) bytes of it, but others have \(total ?? 0)")
+            throw .refused(node, "its copy has \(last) bytes, but other copies have \(total ?? 0)")
         }
-        (total, repeated) = (last, taken - begin)
+        (total, bytesToSkip) = (last, position - begin)
     }
 
-    /// The next bytes of the answer.
-    ///
-    /// - Returns: those that are new.
+    /// Handles a chunk of the response, and returns the bytes that are new.
     mutating func received(
         _ bytes: UnsafeRawBufferPointer, from node: NodeID
     ) throws(BulkFailure) -> UnsafeRawBufferPointer {
         guard let total else { throw .tooLarge(node) }
-        let room = total - (taken - repeated)
-        guard bytes.count <= room || end != nil else { throw .tooLarge(node) }
-        let bytes = UnsafeRawBufferPointer(rebasing: bytes.prefix(room))
-        let known = min(repeated, bytes.count)
-        repeated -= known
-        guard known < bytes.count else { return UnsafeRawBufferPointer(start: nil, count: 0) }
-        taken += bytes.count - known
-        if !givers.contains(node) { givers.append(node) }
-        return UnsafeRawBufferPointer(rebasing: bytes[known...])
+        let expectedBytes = total - (position - bytesToSkip)
+        guard bytes.count <= expectedBytes || end != nil else { throw .tooLarge(node) }
+        let bytes = UnsafeRawBufferPointer(rebasing: bytes.prefix(expectedBytes))
+        let duplicates = min(bytesToSkip, bytes.count)
+        bytesToSkip -= duplicates
+        guard duplicates < bytes.count else { return UnsafeRawBufferPointer(start: nil, count: 0) }
+        position += bytes.count - duplicates
+        if !senders.contains(node) { senders.append(node) }
+        return UnsafeRawBufferPointer(rebasing: bytes[duplicates...])
     }
 }

@@ -8,8 +8,8 @@ import Threads
 /// Sending the inputs of a task costs less than rendering it, so serving should come first. Thread priorities
 /// achieve that only when threads compete for a core, and not under the CPU quota of a container. The node
 /// therefore tries a pause, and keeps it for as long as its CPU use does not drop.
-final class ServingPriority: Sendable {
-    /// Decides from the totals of the process whether tasks pause.
+package final class ServingPriority: Sendable {
+    /// Decides whether tasks pause, from the CPU time of the process and the bytes that it has served.
     struct Rule {
         private static let window = 0.5
         private static let retrySeconds = 4.0...60
@@ -23,6 +23,8 @@ final class ServingPriority: Sendable {
             guard time - last.time >= Self.window else { return fullRate != nil }
             let before = exchange(&last, with: (time, cpu, served))
             let rate = (cpu - before.cpu) / (time - before.time)
+            // Serving matters if its estimated CPU cost exceeds a quarter of the CPU time used in this
+            // window.
             let servesMuch = Double(served - before.served) * WorkCost.perByte > (cpu - before.cpu) / 4
             if let full = fullRate {
                 if servesMuch, rate > 0.7 * full {
@@ -43,11 +45,11 @@ final class ServingPriority: Sendable {
     private let served: @Sendable () -> Int
 
     /// - Parameter served: returns the bytes of scenes that this node has sent so far.
-    init(served: @escaping @Sendable () -> Int) { self.served = served }
+    package init(served: @escaping @Sendable () -> Int) { self.served = served }
 
-    /// Is called between the steps of a task. It returns after a second at most, so that the task does not
-    /// count as stuck.
-    func giveWay() {
+    /// Pauses a task between two steps, if necessary. It returns after a second at most, so that the task
+    /// does not count as stuck.
+    package func giveWay() {
         for _ in 0..<4 {
             let (time, bytes) = ((.now - start) / .seconds(1), served())
             guard bytes > 0,
