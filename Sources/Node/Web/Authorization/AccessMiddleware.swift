@@ -2,15 +2,16 @@ import Cluster
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import NodeState
 
-/// Holds the rules of access before each route, also before those that come later: what is not known to read
-/// counts as a write.
+/// Enforces `AccessRules` and token roles before every route. A request that is not known to be a read counts
+/// as a write, so new routes are protected by default.
 struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
     let rules: AccessRules
     /// Paths of the web UI's files.
     let pages: Set<String>
     let keys: ClusterKeys
-    let guesses = GuessDelay()
+    let guessDelay = GuessDelay()
 
     func handle(
         _ request: Request, context: Context, next: (Request, Context) async throws -> Response
@@ -18,17 +19,17 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         let purpose = purpose(request.method, request.uri.path)
         guard purpose != .probe else { return try await next(request, context) }
         try rules.checkHost(request.head)
-        // Monitoring runs as a user of its own.
+        // Monitoring runs under another system user, so `/metrics` is exempt from the user check.
         if purpose == .write || request.uri.path != "/metrics" { try rules.checkUser(request.head) }
         if request.method == .options, request.headers[.origin] != nil {
-            // A browser asks ahead: with which method it would come, and for whom (Fetch, section 3.3).
+            // A CORS preflight names the method and origin of the actual request (Fetch, section 3.3).
             let method = request.headers[.accessControlRequestMethod].flatMap { HTTPRequest.Method($0) }
-            try rules.checkPage(request.head, for: self.purpose(method ?? .get, request.uri.path))
+            try rules.checkOrigin(request.head, for: self.purpose(method ?? .get, request.uri.path))
             return Response(status: .noContent)
         }
-        if !Self.isSafe(request.method) { try rules.checkPage(request.head, for: purpose) }
+        if !Self.isSafe(request.method) { try rules.checkOrigin(request.head, for: purpose) }
         let role = Self.role(for: purpose, at: context.endpointPath ?? request.uri.path)
-        // The cookie only reads.
+        // The session cookie grants read access only.
         let takesCookie = purpose == .read && role == .read
         let isSession = request.uri.path == "/session"
         // Signing out needs no token, because it only deletes the browser's cookie.
@@ -41,14 +42,17 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
             return try await SessionReport.$user.withValue(user) { try await next(request, context) }
         }
         let user = try await user(of: request, takesCookie: takesCookie)
-        let token = user?.name == WebToken.owner ? nil : user
+        let token = user?.name == WebToken.adminName ? nil : user
         if let token, token.role < role {
             throw Problem(
-                .forbidden, "this needs the role \(role), and the token of \(token.name) has \(token.role)")
+                .forbidden,
+                "this needs the role \(role), but the token of \(token.name) has the role \(token.role)"
+            )
         }
-        let client = user.map { $0.name + (Asker.client.map { " at " + $0 } ?? "") } ?? Asker.client
-        var response = try await Asker.$token.withValue(token) {
-            try await Asker.$client.withValue(client) {
+        let client =
+            user.map { $0.name + (CurrentClient.client.map { " at " + $0 } ?? "") } ?? CurrentClient.client
+        var response = try await CurrentClient.$token.withValue(token) {
+            try await CurrentClient.$client.withValue(client) {
                 try await SessionReport.$user.withValue(user) { try await next(request, context) }
             }
         }
@@ -56,10 +60,11 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         return response
     }
 
-    /// A write that is not listed here is an admin's.
+    /// Returns the role that a route requires. Writes that are not listed require an admin.
     private static func role(for purpose: AccessRules.Purpose, at route: String) -> NamedToken.Role {
         switch route.split(separator: "/").first {
         case "keys", "tokens", "credential-hosts": .admin
+        case "jobs" where route.hasSuffix("/log"): .submit
         case _ where purpose != .write: .read
         case "session": .read
         case "jobs", "processes", "search", "entries", "uploads": .submit
@@ -67,14 +72,14 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         }
     }
 
-    /// Returns the token that a request shows, or nil if it shows none and needs none.
+    /// Returns the token that authenticates a request, or nil if it has none and needs none.
     ///
     /// - Throws: `Problem` for a token that is missing, wrong or revoked.
     private func user(of request: Request, takesCookie: Bool) async throws -> NamedToken? {
-        let shown =
-            [WebToken(shownIn: request.headers)?.cookie].compactMap(\.self)
+        let credentials =
+            [WebToken(bearerIn: request.headers)?.cookie].compactMap(\.self)
             + (takesCookie ? WebToken.cookies(in: request.headers) : [])
-        let own = Result {
+        let adminCheck = Result {
             try takesCookie
                 ? rules.checkToken(request.head, for: .read)
                 : rules.demandToken(
@@ -82,27 +87,27 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         }
         let admin = rules.token
         let isAdmin =
-            admin?.isShown(in: request.headers) == true
-            || takesCookie && admin?.isRead(with: request.headers) == true
-        if !shown.isEmpty {
-            let hashes = shown.map(WebToken.hash)
-            let known = await keys.tokens().filter { hashes.contains($0.hash) }
-            if let valid = known.first(where: { !$0.isRevoked }) { return valid }
-            if let revoked = known.first(where: { !isAdmin || $0.hash == admin?.asAdmin().hash }) {
+            admin?.matchesBearer(in: request.headers) == true
+            || takesCookie && admin?.matchesCookie(with: request.headers) == true
+        if !credentials.isEmpty {
+            let hashes = credentials.map(WebToken.hash)
+            let matching = await keys.tokens().filter { hashes.contains($0.hash) }
+            if let valid = matching.first(where: { !$0.isRevoked }) { return valid }
+            if let revoked = matching.first(where: { !isAdmin || $0.hash == admin?.asAdmin().hash }) {
                 let remedy =
-                    revoked.name == WebToken.owner
-                    ? "write a new one into web.token_file on each node, and use that"
+                    revoked.name == WebToken.adminName
+                    ? "write a new token into web.token_file on each node, and use it"
                     : "ask an admin for a new one"
                 throw Problem(
                     .unauthorized, "the token of \(revoked.name) was revoked; \(remedy)")
             }
         }
         let delay =
-            shown.isEmpty
+            credentials.isEmpty
             ? .zero
-            : guesses.delay(for: request.headers[.clientAddress] ?? "", isWrong: admin != nil && !isAdmin)
+            : guessDelay.delay(for: request.headers[.clientAddress] ?? "", isWrong: admin != nil && !isAdmin)
         if delay > .zero { try await Task.sleep(for: delay) }
-        try own.get()
+        try adminCheck.get()
         return isAdmin ? admin?.asAdmin() : nil
     }
 
@@ -111,10 +116,10 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
             ?? (rules.token?.asAdmin() == token)
     }
 
-    /// Only the task that writes touches it, and its owner waits for that task.
+    /// Passes a writer to a task. This is safe, as only that task uses it and the caller waits for the task.
     private struct LentWriter: @unchecked Sendable { let writer: any ResponseBodyWriter }
 
-    /// A stream that ends within a second of its token.
+    /// Wraps a stream so that it ends within a second after its token is revoked.
     private func body(_ stream: ResponseBody, while token: NamedToken) -> ResponseBody {
         ResponseBody { writer in
             let lent = LentWriter(writer: writer)
@@ -132,14 +137,14 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         }
     }
 
-    /// RFC 9110, section 9.2.1.
+    /// Returns whether a method is safe, that is, read-only (RFC 9110, section 9.2.1).
     private static func isSafe(_ method: HTTPRequest.Method) -> Bool {
         [.get, .head, .options].contains(method)
     }
 
     private func purpose(_ method: HTTPRequest.Method, _ path: String) -> AccessRules.Purpose {
         guard Self.isSafe(method) else {
-            // A search whose terms do not fit into an address.
+            // A STAC search uses POST when its terms do not fit into a URL, but it only reads.
             return method == .post && path == "/stac/search" ? .read : .write
         }
         if path == "/healthz" || path == "/readyz" { return .probe }

@@ -1,17 +1,16 @@
 import HTTPTypes
 import Transport
 
-/// Who may ask a node for what over HTTP.
+/// Decides which HTTP requests a node accepts, by system user, host name, origin and token.
 ///
-/// A page of any site can have its reader's browser send requests to addresses that only this browser
-/// reaches, also to loopback ones. The browser says for whom it asks, in `Origin` and `Sec-Fetch-Site`, which
-/// pages cannot forge: writes for pages of other sites are refused. A site can also give its own name the
-/// node's address (DNS rebinding) and is then no other site to the browser, but `Host` tells: without a token
-/// a node answers only to names that nobody else can have.
+/// Any web page can make a browser send requests to private or loopback addresses (cross-site request
+/// forgery). Pages cannot forge `Origin` and `Sec-Fetch-Site`, so these headers are used to refuse cross-site
+/// writes. DNS rebinding defeats that check but shows in `Host`: without a token, a node accepts only
+/// loopback and configured host names.
 public struct AccessRules: Sendable {
-    /// What a request wants, as far as it matters who asks.
+    /// The kind of access that a request needs.
     enum Purpose {
-        /// Whether the node is well.
+        /// A health or readiness check.
         case probe
         /// A file of the web UI, the same for everybody.
         case page
@@ -28,10 +27,9 @@ public struct AccessRules: Sendable {
     let isOwnUserOnly: Bool
 
     /// - Parameters:
-    /// - token: what `Authorization: Bearer` must show for writes; nil: nothing, and only loopback names and
-    ///   `names` are answered.
-    ///   - names: those of the node besides loopback ones. With a token none means any.
-    ///   - origins: sites whose pages may ask, as `https://host`; `*`: all, and without a token only to read.
+    ///   - token: the bearer token for writes. If nil, only loopback names and `names` are accepted.
+    ///   - names: the node's host names besides loopback. With a token, an empty list allows any name.
+    ///   - origins: the allowed origins, as `https://host`. `*` allows all, but without a token only to read.
     ///   - isPrivate: reading needs the token, too.
     ///   - isOwnUserOnly: other users of this machine are refused, root excepted.
     public init(
@@ -60,38 +58,38 @@ public struct AccessRules: Sendable {
 
     /// - Throws: `Problem` when the request is for a host that is not this node.
     func checkHost(_ request: HTTPRequest) throws {
-        // A second one: the request, or the address in it, names two hosts (RFC 9112, section 3.2).
-        guard request.headerFields[.furtherHost] == nil else {
+        // The headers, or a header and the request target, name two hosts (RFC 9112, section 3.2).
+        guard request.headerFields[.duplicateHost] == nil else {
             throw Problem(.badRequest, "the request has two Host headers; send one")
         }
         guard token == nil || !names.isEmpty else { return }
         guard let text = request.authority, !text.isEmpty else {
             throw Problem(.badRequest, "the request has no Host header; send one")
         }
-        guard let own = Authority(text) else {
+        guard let target = Authority(text) else {
             throw Problem(
                 .badRequest, "the Host header is not a host name; send one such as localhost:8480")
         }
-        guard own.host.isLoopback || names.contains(own.host) else {
+        guard target.host.isLoopback || names.contains(target.host) else {
             throw Problem(
                 .forbidden,
-                "this node is not known as \(own.name); if that is its name, add it to its "
-                    + "settings: web: { names: [\"\(own.name)\"] }")
+                "this node is not known as \(target.name); to accept that host name, add it to the node's "
+                    + "settings: web: { names: [\"\(target.name)\"] }")
         }
     }
 
     // MARK: Pages of other sites
 
     /// Whether pages of the request's origin may see answers (CORS).
-    func isNamed(_ request: HTTPRequest, for purpose: Purpose) -> Bool {
+    func isAllowedOrigin(_ request: HTTPRequest, for purpose: Purpose) -> Bool {
         guard let text = request.headerFields[.origin] else { return false }
         if let origin = PageOrigin(text), origins.contains(origin) { return true }
         return hasAllOrigins && (purpose != .write || token != nil)
     }
 
     /// - Throws: `Problem` when the request is for a page of a site that the operator has not named.
-    func checkPage(_ request: HTTPRequest, for purpose: Purpose) throws {
-        guard !isNamed(request, for: purpose), isForeign(request) else { return }
+    func checkOrigin(_ request: HTTPRequest, for purpose: Purpose) throws {
+        guard !isAllowedOrigin(request, for: purpose), isCrossOrigin(request) else { return }
         let site = request.headerFields[.origin].flatMap { PageOrigin($0) == nil ? nil : $0 }
         let all = hasAllOrigins ? "; \"*\" allows writes only together with web.token_file" : ""
         throw Problem(
@@ -102,54 +100,53 @@ public struct AccessRules: Sendable {
                 + "node through a proxy, let the proxy forward the Host header")
     }
 
-    /// Whether a browser asks for a page that is not this node's. Programs that are no browsers send neither
-    /// field.
-    private func isForeign(_ request: HTTPRequest) -> Bool {
+    /// Whether this is a cross-origin request from a browser. Other clients send neither header.
+    private func isCrossOrigin(_ request: HTTPRequest) -> Bool {
         let site = request.headerFields[.secFetchSite]
         if let site, site != "same-origin", site != "none" { return true }
         guard let text = request.headerFields[.origin] else { return false }
-        guard let origin = PageOrigin(text), let own = Authority(request.authority ?? ""),
-            origin.host == own.host
+        guard let origin = PageOrigin(text), let target = Authority(request.authority ?? ""),
+            origin.host == target.host
         else { return true }
         // The browser has compared port and scheme, which a proxy may hide from the node.
         if site == "same-origin" { return false }
         let scheme = request.headerFields[.forwardedProto]?.lowercased() ?? origin.scheme
-        return scheme != origin.scheme || own.port ?? PageOrigin.usualPort(scheme) != origin.port
+        return scheme != origin.scheme || target.port ?? PageOrigin.defaultPort(scheme) != origin.port
     }
 
     // MARK: The token
 
-    /// - Throws: `Problem` when the purpose needs a token that the request does not show.
+    /// - Throws: `Problem` if the purpose requires a token and the request does not carry it.
     func checkToken(_ request: HTTPRequest, for purpose: Purpose) throws {
         switch purpose {
         case .probe, .page: return
         case .write: try demandToken(request, to: "writing")
         case .read:
-            guard isPrivate, token?.isRead(with: request.headerFields) != true else { return }
+            guard isPrivate, token?.matchesCookie(with: request.headerFields) != true else { return }
             try demandToken(request, to: "reading")
         }
     }
 
-    /// - Parameter deed: for the message.
-    /// - Throws: `Problem` when there is a token and the request does not show it.
-    func demandToken(_ request: HTTPRequest, to deed: String) throws {
-        guard let token, !token.isShown(in: request.headerFields) else { return }
+    /// - Parameter action: names the operation in the error message.
+    /// - Throws: `Problem` if a token is configured and the request does not carry it.
+    func demandToken(_ request: HTTPRequest, to action: String) throws {
+        guard let token, !token.matchesBearer(in: request.headerFields) else { return }
         let isWrong = request.headerFields[.authorization] != nil
         throw Problem(
             .unauthorized,
             isWrong
-                ? "wrong token; \(deed) needs the node's token, which is in its web.token_file, "
-                    + "or one of arbutus token new"
-                : "\(deed) needs the node's token: Authorization: Bearer …")
+                ? "wrong token; \(action) needs the node's token, which is in its web.token_file, or a token "
+                    + "from arbutus token new"
+                : "\(action) needs the node's token: Authorization: Bearer …")
     }
 }
 
 extension HTTPField.Name {
-    /// The number of the user who asks; set by `ClientAddress` alone.
+    /// The client's Unix user id. Only `ClientAddress` sets it.
     static let clientUser = HTTPField.Name("X-Arbutus-User")!
-    /// What is left of `Host` after the first one, which is the request's authority.
-    static let furtherHost = HTTPField.Name("Host")!
-    /// For whom a browser asks (https://www.w3.org/TR/fetch-metadata/).
+    /// Any further `Host` header; the first one becomes the request's authority.
+    static let duplicateHost = HTTPField.Name("Host")!
+    /// How the requesting page's origin relates to the server (https://www.w3.org/TR/fetch-metadata/).
     static let secFetchSite = HTTPField.Name("Sec-Fetch-Site")!
     /// The scheme by which the client reached the proxy.
     static let forwardedProto = HTTPField.Name("X-Forwarded-Proto")!

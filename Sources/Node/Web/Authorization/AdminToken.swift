@@ -2,7 +2,8 @@ import Foundation
 package import Logging
 import Synchronization
 
-/// The token in `web.token_file`. It follows the file, so that it can be replaced without a restart.
+/// Holds the admin token from `web.token_file`. It reloads the file when that changes, so that the token can
+/// be replaced without a restart.
 package final class AdminToken: Sendable {
     private struct Source {
         let path: String
@@ -37,7 +38,7 @@ package final class AdminToken: Sendable {
                     source.logger.notice("using the new token in \(source.path)")
                 }
                 state.token = token
-            } catch { source.logger.warning("keeping the former token: \(error)") }
+            } catch { source.logger.warning("keeping the previous token: \(error)") }
             return state.token
         }
     }

@@ -1,24 +1,25 @@
 import Synchronization
 
-/// Slows down whoever guesses the node's token. The wrong guesses of an address wait in one line, and a right
-/// one waits behind them: a quick answer would give it away.
+/// Throttles attempts to guess the node's token. Failed attempts from one IP address queue up with growing
+/// delays. A correct attempt waits in the same queue, because a quick response would reveal it.
 final class GuessDelay: Sendable {
     private static let maxAddresses = 10_000
 
-    private let lines = Mutex<[String: (wrong: Int, free: ContinuousClock.Instant)]>([:])
+    private let queues = Mutex<[String: (failures: Int, blockedUntil: ContinuousClock.Instant)]>([:])
 
     func delay(for address: String, isWrong: Bool, now: ContinuousClock.Instant = .now) -> Duration {
-        lines.withLock { lines in
-            var line: (wrong: Int, free: ContinuousClock.Instant) =
-                lines[address].flatMap { now - $0.free < .seconds(60) ? $0 : nil } ?? (0, now)
+        queues.withLock { queues in
+            var queue: (failures: Int, blockedUntil: ContinuousClock.Instant) =
+                queues[address].flatMap { now - $0.blockedUntil < .seconds(60) ? $0 : nil } ?? (0, now)
             if isWrong {
-                line.wrong += 1
-                line.free = min(
-                    max(now, line.free) + .milliseconds(min(1000, 100 * line.wrong)), now + .seconds(10))
-                if lines.count >= Self.maxAddresses { lines.remove(at: lines.startIndex) }
-                lines[address] = line
+                queue.failures += 1
+                queue.blockedUntil = min(
+                    max(now, queue.blockedUntil) + .milliseconds(min(1000, 100 * queue.failures)),
+                    now + .seconds(10))
+                if queues.count >= Self.maxAddresses { queues.remove(at: queues.startIndex) }
+                queues[address] = queue
             }
-            return max(.zero, line.free - now)
+            return max(.zero, queue.blockedUntil - now)
         }
     }
 }

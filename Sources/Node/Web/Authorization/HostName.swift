@@ -1,11 +1,11 @@
 import Foundation
 
-/// A host's name or address, in one spelling for all that mean the same.
+/// A host name or IP address, normalised so that different spellings of one host compare equal.
 public struct HostName: Hashable, Sendable {
     private enum Form: Hashable, Sendable {
-        /// Lower case, without the dot of the root.
+        /// A DNS name in lower case, without the trailing dot.
         case name(String)
-        /// 4 or 16 bytes.
+        /// An IP address of 4 or 16 bytes.
         case address([UInt8])
     }
 
@@ -17,7 +17,7 @@ public struct HostName: Hashable, Sendable {
         let isBracketed = text.hasPrefix("[") && text.hasSuffix("]")
         var name = isBracketed ? text.dropFirst().dropLast().lowercased() : text.lowercased()
         if isBracketed || name.contains(":") {
-            guard let address = Self.longAddress(name) else { return nil }
+            guard let address = Self.ipv6(name) else { return nil }
             form = .address(address)
             return
         }
@@ -28,11 +28,10 @@ public struct HostName: Hashable, Sendable {
                 && label.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) }
         }
         guard isName, name.utf8.count <= 253 else { return nil }
-        form = Self.shortAddress(name).map { .address($0) } ?? .name(name)
+        form = Self.ipv4(name).map { .address($0) } ?? .name(name)
     }
 
-    /// Only processes of the same machine reach it: `localhost` and what lies below it (RFC 6761, section
-    /// 6.3), 127.0.0.0/8, ::1.
+    /// Whether the host is `localhost` or a subdomain of it (RFC 6761, section 6.3), in 127.0.0.0/8, or ::1.
     public var isLoopback: Bool {
         switch form {
         case .name(let name): name == "localhost" || name.hasSuffix(".localhost")
@@ -42,13 +41,13 @@ public struct HostName: Hashable, Sendable {
     }
 
     /// IPv4 in each form that browsers take: `127.0.0.1`, `127.1`, `0x7f000001`.
-    private static func shortAddress(_ text: String) -> [UInt8]? {
+    private static func ipv4(_ text: String) -> [UInt8]? {
         var address = in_addr()
         guard inet_aton(text, &address) != 0 else { return nil }
         return withUnsafeBytes(of: address.s_addr) { Array($0) }
     }
 
-    private static func longAddress(_ text: String) -> [UInt8]? {
+    private static func ipv6(_ text: String) -> [UInt8]? {
         var address = in6_addr()
         guard inet_pton(AF_INET6, text, &address) == 1 else { return nil }
         let bytes = withUnsafeBytes(of: address) { Array($0) }

@@ -1,9 +1,9 @@
-/// `host:port` of a `Host` header or an address.
+/// The parsed `host:port` part of a URL or a `Host` header.
 struct Authority: Sendable {
     let host: HostName
     /// The host as it was written.
     let name: String
-    /// Nil: that of the scheme.
+    /// The port; nil means the scheme's default.
     let port: Int?
 
     /// Reads `vm1`, `vm1:8480` or `[::1]:8480`; nil for anything else.
@@ -21,7 +21,7 @@ struct Authority: Sendable {
     }
 }
 
-/// Whose a page is: scheme, host and port (RFC 6454).
+/// The origin of a web page: scheme, host and port (RFC 6454).
 struct PageOrigin: Hashable, Sendable {
     let scheme: String
     let host: HostName
@@ -34,9 +34,8 @@ struct PageOrigin: Hashable, Sendable {
         scheme = parts[0].lowercased()
         guard ["http", "https"].contains(scheme) else { return nil }
         host = authority.host
-        port = authority.port ?? Self.usualPort(scheme)
+        port = authority.port ?? Self.defaultPort(scheme)
     }
 
-    /// The port of an address that names none.
-    static func usualPort(_ scheme: String) -> Int { scheme == "https" ? 443 : 80 }
+    static func defaultPort(_ scheme: String) -> Int { scheme == "https" ? 443 : 80 }
 }

@@ -1,10 +1,10 @@
 import NIOCore
 import NIOHTTP1
 
-/// Keeps the host that a request names in its first line (`GET http://vm1:8480/jobs`): what comes after this
-/// handler sees the path alone.
+/// A channel handler that copies the host of an absolute request target (`GET http://vm1:8480/jobs`) into a
+/// `Host` header, because later handlers see only the path.
 ///
-/// It becomes the `Host` header; where that names another host, the request has two of them from here on.
+/// If the request already names a different host, it gets two `Host` headers, which `AccessRules` rejects.
 final class RequestTarget: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias InboundOut = HTTPServerRequestPart

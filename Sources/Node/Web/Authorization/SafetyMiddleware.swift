@@ -2,13 +2,12 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 
-/// Headers that keep a browser from being led astray, on every answer; CORS only for the sites that the
-/// operator named.
+/// Adds browser security headers to every response, and CORS headers for the configured origins.
 struct SafetyMiddleware<Context: RequestContext>: RouterMiddleware {
     let access: AccessRules
 
-    /// Scripts and styles come from this server only and none are in the page itself; pictures may come from
-    /// OpenStreetMap besides, data from no other server.
+    /// The content security policy allows only this server's resources and OpenStreetMap's images, and no
+    /// inline scripts or styles.
     static var policy: String {
         "default-src 'self'; img-src 'self' data: blob: https://tile.openstreetmap.org; "
             + "style-src 'self'; script-src 'self'; connect-src 'self'; object-src 'none'; "
@@ -19,7 +18,7 @@ struct SafetyMiddleware<Context: RequestContext>: RouterMiddleware {
         _ request: Request, context: Context, next: (Request, Context) async throws -> Response
     ) async throws -> Response {
         let base = request.headers[.basePath] ?? ""
-        // The pages' addresses are relative to the slash behind a portal's path.
+        // The pages use relative URLs, so a reverse proxy's path prefix needs a trailing slash.
         var response =
             request.uri.path == base && !base.isEmpty ? .redirect(to: "/") : try await next(request, context)
         if let place = response.headers[.location], place.hasPrefix("/") {
@@ -27,9 +26,9 @@ struct SafetyMiddleware<Context: RequestContext>: RouterMiddleware {
         }
         response.headers[.contentSecurityPolicy] = Self.policy
         response.headers[.xContentTypeOptions] = "nosniff"
-        // OpenStreetMap serves tiles only to pages that say whose they are; the address of a job stays here.
+        // OpenStreetMap requires a referrer. Sending only the origin keeps the URLs of jobs private.
         response.headers[HTTPField.Name("Referrer-Policy")!] = "strict-origin"
-        guard access.isNamed(request.head, for: .read) else { return response }
+        guard access.isAllowedOrigin(request.head, for: .read) else { return response }
         response.headers[.accessControlAllowOrigin] = request.headers[.origin]
         response.headers[.accessControlExposeHeaders] = "ETag, Location, Upload-Length, Upload-Offset"
         response.headers.append(HTTPField(name: .vary, value: "Origin"))

@@ -2,15 +2,15 @@ import Cluster
 import HTTPTypes
 import Sodium
 
-/// The token of a node's HTTP API, and the cookie that stands for it where a page can send no header: event
-/// streams, map tiles, downloads.
+/// A bearer token of the HTTP API, and the read-only cookie that replaces it where a page cannot set headers:
+/// event streams, map tiles and downloads.
 ///
-/// The cookie follows from the token, so that every node with this token takes it, also after a restart. Who
-/// has the cookie alone can read, and cannot find out the token unless that is easily guessed.
+/// The cookie is a keyed hash of the token, so every node with this token accepts it, even after a restart.
+/// The token cannot be recovered from the cookie unless it is easy to guess.
 struct WebToken: Sendable {
     static let cookieName = "arbutus-reader"
     /// The name of the token in `web.token_file`.
-    static let owner = "admin"
+    static let adminName = "admin"
 
     /// The cookie's value.
     let cookie: String
@@ -22,13 +22,13 @@ struct WebToken: Sendable {
         cookie = String(code.prefix(32).flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] })
     }
 
-    /// The one of `Authorization: Bearer`.
-    init?(shownIn fields: HTTPFields) {
+    /// Reads the token from the `Authorization: Bearer` header.
+    init?(bearerIn fields: HTTPFields) {
         guard let given = fields[.authorization], given.lowercased().hasPrefix("bearer ") else { return nil }
         self.init(String(given.dropFirst(7)))
     }
 
-    /// What nodes keep of a named token. Neither the token nor its cookie follows from it.
+    /// Returns the hash that nodes store for a named token. It reveals neither the token nor its cookie.
     static func hash(ofCookie cookie: String) -> Digest {
         let bytes = Blake2b.digest(Array(cookie.utf8), size: 32)
         let words = (0..<4).map { bytes[(8 * $0)...].prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) } }
@@ -37,7 +37,8 @@ struct WebToken: Sendable {
 
     /// Describes the token of `web.token_file`. The key table has it only once it is revoked.
     func asAdmin(isRevoked: Bool = false) -> NamedToken {
-        NamedToken(hash: Self.hash(ofCookie: cookie), name: Self.owner, role: .admin, isRevoked: isRevoked)
+        NamedToken(
+            hash: Self.hash(ofCookie: cookie), name: Self.adminName, role: .admin, isRevoked: isRevoked)
     }
 
     /// The values of our cookies; a browser may have one for each path.
@@ -49,17 +50,17 @@ struct WebToken: Sendable {
         return Array(all.prefix(4))
     }
 
-    /// Whether `Authorization: Bearer` shows the token.
-    func isShown(in fields: HTTPFields) -> Bool {
-        WebToken(shownIn: fields).map { Self.isEqual($0.cookie, cookie) } ?? false
+    /// Returns whether the `Authorization: Bearer` header carries this token.
+    func matchesBearer(in fields: HTTPFields) -> Bool {
+        WebToken(bearerIn: fields).map { Self.isEqual($0.cookie, cookie) } ?? false
     }
 
-    /// Whether the cookie is there.
-    func isRead(with fields: HTTPFields) -> Bool {
+    /// Whether the request carries this token's cookie.
+    func matchesCookie(with fields: HTTPFields) -> Bool {
         Self.cookies(in: fields).contains { Self.isEqual($0, cookie) }
     }
 
-    /// Takes as long for a wrong text as for the right one.
+    /// Compares in constant time.
     private static func isEqual(_ given: String, _ text: String) -> Bool {
         let (a, b) = (Array(given.utf8), Array(text.utf8))
         guard a.count == b.count else { return false }

@@ -1,7 +1,8 @@
 import NIOCore
 import NIOHTTP1
 
-/// Puts our handlers behind the decoder of a connection: the server offers a place only further on.
+/// Inserts this module's channel handlers directly after the HTTP decoder of a connection. Hummingbird itself
+/// only allows additional handlers later in the pipeline.
 final class ConnectionHandlers: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = NIOAny
 
@@ -25,7 +26,7 @@ final class ConnectionHandlers: ChannelInboundHandler, RemovableChannelHandler {
             let decoder = try pipeline.handler(type: ByteToMessageHandler<HTTPRequestDecoder>.self)
             for handler in handlers.reversed() { try pipeline.addHandler(handler, position: .after(decoder)) }
         } catch {
-            // Without them a request could hide its host, or name any user.
+            // Without the handlers, a request could hide its host or claim to be any user.
             context.close(promise: nil)
         }
     }

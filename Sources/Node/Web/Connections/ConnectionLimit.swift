@@ -3,47 +3,47 @@ import NIOCore
 import NIOHTTP1
 import Synchronization
 
-/// Keeps the connections of a server below a number, because each takes a file that jobs may need. A new one
-/// is always served: it replaces the one that has been idle longest or, when none is, the oldest request.
+/// Limits the number of open connections, because each uses a file descriptor that jobs may need. A new
+/// connection is always accepted: it evicts the one that has been idle longest, or else the oldest request.
 final class ConnectionLimit: Sendable {
     private struct Entry {
         let channel: any Channel
-        /// A request has arrived whole, and its answer has not ended.
+        /// Whether a complete request has arrived and its response has not ended.
         var isBusy = false
         var since = ContinuousClock.now
     }
 
     /// An eighth of the files that the process may open, and at most 2,048.
-    static var usual: Int { max(16, min(2048, sysconf(Int32(_SC_OPEN_MAX)) / 8)) }
+    static var defaultLimit: Int { max(16, min(2048, sysconf(Int32(_SC_OPEN_MAX)) / 8)) }
 
-    private let most: Int
+    private let capacity: Int
     private let entries = Mutex<[ObjectIdentifier: Entry]>([:])
 
-    init(most: Int) { self.most = most }
+    init(capacity: Int) { self.capacity = capacity }
 
     private func admit(_ channel: any Channel) {
-        let replaced = entries.withLock { entries -> Entry? in
+        let evicted = entries.withLock { entries -> Entry? in
             defer { entries[ObjectIdentifier(channel)] = Entry(channel: channel) }
-            guard entries.count >= most else { return nil }
+            guard entries.count >= capacity else { return nil }
             let first = entries.min { a, b in
                 a.value.isBusy == b.value.isBusy ? a.value.since < b.value.since : b.value.isBusy
             }
             return first.flatMap { entries.removeValue(forKey: $0.key) }
         }
-        replaced?.channel.close(promise: nil)
+        evicted?.channel.close(promise: nil)
         channel.closeFuture.whenComplete { _ in
             self.entries.withLock { $0[ObjectIdentifier(channel)] = nil }
         }
     }
 
-    private func note(_ channel: any Channel, isBusy: Bool) {
+    private func recordActivity(_ channel: any Channel, isBusy: Bool) {
         entries.withLock { entries in
             entries[ObjectIdentifier(channel)]?.isBusy = isBusy
             entries[ObjectIdentifier(channel)]?.since = .now
         }
     }
 
-    /// Tells the limit what one connection does.
+    /// Reports the activity of one connection to the `ConnectionLimit`.
     final class Handler: ChannelDuplexHandler, RemovableChannelHandler {
         typealias InboundIn = HTTPServerRequestPart
         typealias InboundOut = HTTPServerRequestPart
@@ -51,23 +51,23 @@ final class ConnectionLimit: Sendable {
         typealias OutboundOut = HTTPServerResponsePart
 
         private let limit: ConnectionLimit
-        /// Requests that have arrived, less answers that have ended.
-        private var waiting = 0
+        /// The number of requests that have arrived and whose responses have not ended.
+        private var openRequests = 0
 
         init(_ limit: ConnectionLimit) { self.limit = limit }
 
         func handlerAdded(context: ChannelHandlerContext) { limit.admit(context.channel) }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            if case .end = unwrapInboundIn(data) { waiting += 1 }
-            limit.note(context.channel, isBusy: waiting > 0)
+            if case .end = unwrapInboundIn(data) { openRequests += 1 }
+            limit.recordActivity(context.channel, isBusy: openRequests > 0)
             context.fireChannelRead(data)
         }
 
         func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
             if case .end = unwrapOutboundIn(data) {
-                waiting -= 1
-                limit.note(context.channel, isBusy: waiting > 0)
+                openRequests -= 1
+                limit.recordActivity(context.channel, isBusy: openRequests > 0)
             }
             context.write(data, promise: promise)
         }

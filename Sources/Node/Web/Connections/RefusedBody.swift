@@ -1,8 +1,9 @@
 import NIOCore
 import NIOHTTP1
 
-/// Reads and drops the rest of a request that was answered before its end. Many clients send all of a body
-/// before they look for the answer, and would wait for ever. The idle timeout ends one that goes on sending.
+/// A channel handler that discards the rest of a request body after an early response. Many clients send the
+/// whole body before they read the response, and would hang otherwise. The idle timeout ends an endless
+/// upload.
 final class RefusedBody: ChannelDuplexHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias InboundOut = HTTPServerRequestPart

@@ -6,10 +6,11 @@ package import Logging
 import NIOCore
 import NIOSSL
 import NodeRuntime
+import NodeState
 import Synchronization
 
-/// A node's certificate and key. Each new connection gets what the files hold now, or the last pair that
-/// fitted.
+/// Loads a node's TLS certificate and key, and reloads them when the files change. If the new files are
+/// invalid, connections keep using the last valid pair.
 package final class TLSFiles: Sendable {
     private typealias Setup = @Sendable (any Channel) -> EventLoopFuture<Void>
 
@@ -27,6 +28,7 @@ package final class TLSFiles: Sendable {
         var next: Pair?
     }
 
+    /// `paths` has the certificate file, then the key file.
     private let paths, hosts: [String]
     private let logger: Logger
     private let state: Mutex<State>
@@ -80,10 +82,10 @@ package final class TLSFiles: Sendable {
             if contents != state.contents {
                 (state.contents, state.next) = (contents, nil)
                 do { state.next = try Self.load(contents, paths, logger) } catch {
-                    logger.warning("keeping the former certificate: \(error)")
+                    logger.warning("keeping the previous certificate: \(error)")
                 }
                 if let next = state.next, next.start > time(nil) {
-                    logger.warning("\(notValidYet(next)); keeping the former certificate until then")
+                    logger.warning("\(notValidYet(next)); keeping the previous certificate until then")
                 }
             }
             if let next = state.next, next.start <= time(nil) {
@@ -97,25 +99,25 @@ package final class TLSFiles: Sendable {
     func setup(_ channel: any Channel) -> EventLoopFuture<Void> {
         let setup = currentPair().setup
         return channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandler(PlainRefusal())
+            try channel.pipeline.syncOperations.addHandler(PlainHTTPRejecter())
         }
         .flatMap { setup(channel) }
     }
 
     private static func load(_ contents: [Data?], _ paths: [String], _ logger: Logger) throws -> Pair {
         let names = zip(["web.tls.certificate_file", "web.tls.key_file"], paths).map { "\($0) \($1)" }
-        if let place = contents.firstIndex(of: nil) {
-            throw RuntimeError("cannot read \(names[place]); check its path and owner")
+        if let index = contents.firstIndex(of: nil) {
+            throw RuntimeError("cannot read \(names[index]); check its path and owner")
         }
         let bytes = contents.map { Array($0 ?? Data()) + [0x0A] }
-        guard let chain = try? NIOSSLCertificate.fromPEMBytes(bytes[0]), let own = chain.first else {
+        guard let chain = try? NIOSSLCertificate.fromPEMBytes(bytes[0]), let leaf = chain.first else {
             throw RuntimeError(
                 "\(names[0]) has no certificate in PEM; create one with arbutus certificates")
         }
         guard let key = try? NIOSSLPrivateKey(bytes: bytes[1], format: .pem) else {
             throw RuntimeError("\(names[1]) has no private key in PEM; save it without a passphrase")
         }
-        guard own.notValidAfter > time(nil) else {
+        guard leaf.notValidAfter > time(nil) else {
             throw RuntimeError("\(names[0]) has expired; renew it")
         }
         var configuration = TLSConfiguration.makeServerConfiguration(
@@ -131,11 +133,12 @@ package final class TLSFiles: Sendable {
             setup: { tls.setup(channel: $0, logger: logger).map { _ in } },
             certificate: Certificate(text: String(decoding: bytes[0], as: UTF8.self), key: ""),
             start: chain.map(\.notValidBefore).max() ?? 0,
-            expiry: chain.map(\.notValidAfter).filter { $0 > time(nil) }.min() ?? own.notValidAfter)
+            expiry: chain.map(\.notValidAfter).filter { $0 > time(nil) }.min() ?? leaf.notValidAfter)
     }
 }
 
-/// Adds no handler, so that the certificate can change while the server stays.
+/// An empty child channel for `TLSChannel`, so that TLS can be set up separately from HTTP, and the
+/// certificate replaced while the server runs.
 private struct BareChannel: ServerChildChannel {
     struct Value: ServerChildChannelValue { let channel: any Channel }
 
@@ -146,8 +149,8 @@ private struct BareChannel: ServerChildChannel {
     func handle(value: Value, logger: Logger) async {}
 }
 
-/// Answers plain HTTP with a sentence. Each handshake of TLS begins with the byte 22.
-private final class PlainRefusal: ChannelInboundHandler {
+/// Answers plain HTTP with an error message. Every TLS handshake begins with the byte 22.
+private final class PlainHTTPRejecter: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 

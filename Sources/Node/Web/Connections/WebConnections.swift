@@ -3,25 +3,25 @@ import Logging
 import NIOCore
 import Synchronization
 
-/// Connections of HTTP/1. One that arrives while the server stops is closed: the server drops it unseen, and
-/// what it leaves open would end the process.
+/// Sets up the server's HTTP/1 connections, with optional TLS. It also closes connections that arrive during
+/// shutdown: Hummingbird drops these without closing them, which would crash the process.
 struct WebConnections: ServerChildChannel {
     let http: HTTP1Channel
     var tls: TLSFiles?
 
-    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Arrival> {
+    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<PendingConnection> {
         (tls?.setup(channel) ?? channel.eventLoop.makeSucceededVoidFuture()).flatMap {
             http.setup(channel: channel, logger: logger)
-        }.map { Arrival($0) }
+        }.map { PendingConnection($0) }
     }
 
-    func handle(value: Arrival, logger: Logger) async {
+    func handle(value: PendingConnection, logger: Logger) async {
         guard let connection = value.take() else { return }
         await http.handle(value: connection, logger: logger)
     }
 
-    /// A connection until somebody serves it.
-    final class Arrival: ServerChildChannelValue {
+    /// Holds an accepted connection until it is served, and closes it if that never happens.
+    final class PendingConnection: ServerChildChannelValue {
         let channel: any Channel
         private let connection: Mutex<HTTP1Channel.Value?>
 
@@ -30,13 +30,8 @@ struct WebConnections: ServerChildChannel {
             self.connection = Mutex(connection)
         }
 
-        /// The connection, for the one who serves it; nil the second time.
-        func take() -> HTTP1Channel.Value? {
-            connection.withLock { connection in
-                defer { connection = nil }
-                return connection
-            }
-        }
+        /// Hands over the connection; later calls return nil.
+        func take() -> HTTP1Channel.Value? { connection.withLock { $0.take() } }
 
         deinit {
             guard let connection = take() else { return }

@@ -2,8 +2,8 @@ import HTTPTypes
 package import NIOCore
 package import NIOHTTP1
 
-/// Tells routes how the client has reached them: by TLS, and under which path of a portal. A portal may leave
-/// that path in the address; routes never see it there.
+/// A channel handler that supports reverse proxies which serve the node under a path prefix. It strips the
+/// prefix from the URL, and passes the prefix and the connection's scheme to the routes in headers.
 package final class BasePath: ChannelInboundHandler, RemovableChannelHandler {
     package typealias InboundIn = HTTPServerRequestPart
     package typealias InboundOut = HTTPServerRequestPart
@@ -18,19 +18,19 @@ package final class BasePath: ChannelInboundHandler, RemovableChannelHandler {
 
     package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard case .head(var head) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
-        let told = head.headers.first(name: "X-Forwarded-Prefix").flatMap(Self.parse)
-        let path = told ?? advertised
-        let isInAddress = !path.isEmpty && (head.uri + "/").hasPrefix(path + "/")
-        let isPassedOn = head.headers.contains { $0.name.lowercased().hasPrefix("x-forwarded-") }
-        if isInAddress, head.uri != path { head.uri.removeFirst(path.count) }
+        let forwardedPrefix = head.headers.first(name: "X-Forwarded-Prefix").flatMap(Self.parse)
+        let path = forwardedPrefix ?? advertised
+        let hasPrefix = !path.isEmpty && (head.uri + "/").hasPrefix(path + "/")
+        let isForwarded = head.headers.contains { $0.name.lowercased().hasPrefix("x-forwarded-") }
+        if hasPrefix, head.uri != path { head.uri.removeFirst(path.count) }
         head.headers.replaceOrAdd(
-            name: HTTPField.Name.basePath.rawName, value: isInAddress || isPassedOn ? path : "")
+            name: HTTPField.Name.basePath.rawName, value: hasPrefix || isForwarded ? path : "")
         head.headers.replaceOrAdd(
-            name: HTTPField.Name.ownScheme.rawName, value: isEncrypted ? "https" : "http")
+            name: HTTPField.Name.connectionScheme.rawName, value: isEncrypted ? "https" : "http")
         context.fireChannelRead(wrapInboundOut(.head(head)))
     }
 
-    /// A portal's path as `/a/b`; nil for one that links and cookies cannot hold as it is.
+    /// Normalises a prefix to `/a/b`. Returns nil if it is not safe to use in links and cookies.
     package static func parse(_ text: String) -> String? {
         let parts = text.split(separator: "/")
         guard text.utf8.count <= 200, !parts.contains(".."),
@@ -41,7 +41,7 @@ package final class BasePath: ChannelInboundHandler, RemovableChannelHandler {
 }
 
 extension HTTPField.Name {
-    /// Both are set by `BasePath` alone.
+    /// Only `BasePath` sets these two headers.
     static let basePath = HTTPField.Name("X-Arbutus-Base")!
-    static let ownScheme = HTTPField.Name("X-Arbutus-Scheme")!
+    static let connectionScheme = HTTPField.Name("X-Arbutus-Scheme")!
 }

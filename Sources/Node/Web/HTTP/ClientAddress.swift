@@ -1,9 +1,10 @@
+import HTTPTypes
 import NIOCore
 import NIOHTTP1
 import Transport
 
-/// Puts the address at the other end of the connection into each request, and the user there, for routes do
-/// not see connections. What a client wrote there itself is lost.
+/// A channel handler that adds the client's IP address and Unix user id to each request as headers, because
+/// routes cannot see the connection. It overwrites any values that the client sent.
 final class ClientAddress: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias InboundOut = HTTPServerRequestPart
@@ -11,7 +12,7 @@ final class ClientAddress: ChannelInboundHandler, RemovableChannelHandler {
     private let asksForUser: Bool
     private var user: UInt32?
 
-    /// - Parameter asksForUser: false where it does not matter: the question takes milliseconds.
+    /// - Parameter asksForUser: whether to look up the user id, which takes milliseconds.
     init(asksForUser: Bool) { self.asksForUser = asksForUser }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -23,4 +24,10 @@ final class ClientAddress: ChannelInboundHandler, RemovableChannelHandler {
         head.headers.replaceOrAdd(name: "X-Arbutus-User", value: user.map { "\($0)" } ?? "")
         context.fireChannelRead(wrapInboundOut(.head(head)))
     }
+}
+
+extension HTTPField.Name {
+    /// Set by `ClientAddress` alone.
+    static let clientAddress = HTTPField.Name("X-Arbutus-Client")!
+    static let forwardedFor = HTTPField.Name("X-Forwarded-For")!
 }

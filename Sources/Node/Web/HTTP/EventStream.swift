@@ -2,51 +2,49 @@ import Cluster
 import Foundation
 import HTTPTypes
 import Hummingbird
-import NodeRuntime
+import NodeState
 import Synchronization
 
-/// One client of a stream of events: what waits for it, and the task that writes to it.
+/// One subscriber to a stream of server-sent events, with its queue of pending writes and the task that sends
+/// them.
 final class EventClient: Sendable {
     let stream: AsyncStream<ByteBuffer>
     private let continuation: AsyncStream<ByteBuffer>.Continuation
     private let writing = Mutex<Task<Void, any Error>?>(nil)
-    /// Who wants to know when the client is gone; nil: it is.
-    private let farewells = Mutex<[@Sendable () -> Void]?>([])
+    /// The callbacks to run on disconnect; nil once the client has disconnected.
+    private let endHandlers = Mutex<[@Sendable () -> Void]?>([])
 
-    /// Writes that wait for one client at most.
+    /// The maximum number of queued writes per client.
     static let maxWaiting = 64
 
     init() {
         (stream, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(Self.maxWaiting))
         continuation.onTermination = { [weak self] _ in
-            let farewells = self?.farewells.withLock { farewells in
-                defer { farewells = nil }
-                return farewells ?? []
-            }
-            for farewell in farewells ?? [] { farewell() }
+            let endHandlers = self?.endHandlers.withLock { $0.take() }
+            for handler in endHandlers ?? [] { handler() }
         }
     }
 
     /// Calls back when the client is gone.
-    func onEnd(_ farewell: @escaping @Sendable () -> Void) {
-        let isGone = farewells.withLock { farewells in
-            farewells?.append(farewell)
-            return farewells == nil
+    func onEnd(_ handler: @escaping @Sendable () -> Void) {
+        let isGone = endHandlers.withLock { endHandlers in
+            endHandlers?.append(handler)
+            return endHandlers == nil
         }
-        if isGone { farewell() }
+        if isGone { handler() }
     }
 
-    /// Ends its stream when it has read what waits.
+    /// Ends the stream after the queued writes.
     func finish() { continuation.finish() }
 
-    /// Hands over bytes; a client whose queue is full is cut, though its connection may take nothing.
-    func tell(_ bytes: ByteBuffer) {
+    /// Queues bytes. A client whose queue is full is disconnected, even if its connection is blocked.
+    func publish(_ bytes: ByteBuffer) {
         guard case .dropped = continuation.yield(bytes) else { return }
         continuation.finish()
         writing.withLock { $0 }?.cancel()
     }
 
-    /// Writes what comes until the stream ends or the client is cut.
+    /// Writes the queued bytes until the stream ends or the client is disconnected.
     func write(to writer: any ResponseBodyWriter) async throws {
         nonisolated(unsafe) var writer = writer
         let task = Task { [stream] in
@@ -63,86 +61,83 @@ final class EventClient: Sendable {
     }
 }
 
-/// One stream of events for many browsers: what is told is made into bytes once and handed to all. A client
-/// that takes nothing for so long that its queue is full is cut; it comes back with `Last-Event-ID`.
+/// Broadcasts events to many clients, encoding each event once. A client whose queue overflows is
+/// disconnected, and reconnects with `Last-Event-ID`.
 ///
-/// A write to each of thousands of clients is costly, so with a crowd the events of half a second go out
-/// together.
-final class EventFan: Sendable {
+/// Writing to thousands of clients is costly, so with many clients events are batched for half a second.
+final class EventBroadcaster: Sendable {
     private struct State {
         var clients: [UInt64: EventClient] = [:]
-        var next: UInt64 = 0
-        var isOver = false
-        /// What a crowd is told with the next write.
-        var gathered: ByteBuffer?
+        var lastClientNumber: UInt64 = 0
+        var isFinished = false
+        /// The batch that the next write sends.
+        var batch: ByteBuffer?
     }
 
-    /// So many clients are a crowd.
-    static let crowd = 200
-    private static let gathering = Duration.milliseconds(500)
+    /// Events are batched from this number of clients on.
+    static let batchingThreshold = 200
+    private static let batchInterval = Duration.milliseconds(500)
 
     private let state = Mutex(State())
-    /// Held until all clients have a write, so that the next one does not overtake it.
-    private let turn = Mutex(())
+    /// Held until a write is queued for all clients, so that the next write cannot overtake it.
+    private let sendLock = Mutex(())
 
     var count: Int { state.withLock { $0.clients.count } }
 
-    /// Adds a client, who may listen to several streams; `begin` is what it is sent first.
-    func join(_ begin: ByteBuffer?, as client: EventClient = EventClient()) -> EventClient {
-        sendGathered()
+    /// Adds a client and sends it `firstBytes`. One client may join several broadcasters.
+    func join(_ firstBytes: ByteBuffer?, as client: EventClient = EventClient()) -> EventClient {
+        sendBatch()
         let number: UInt64? = state.withLock { state in
-            guard !state.isOver else { return nil }
-            state.next += 1
-            state.clients[state.next] = client
-            return state.next
+            guard !state.isFinished else { return nil }
+            state.lastClientNumber += 1
+            state.clients[state.lastClientNumber] = client
+            return state.lastClientNumber
         }
         guard let number else {
             client.finish()
             return client
         }
         client.onEnd { [weak self] in self?.state.withLock { $0.clients[number] = nil } }
-        if let begin { client.tell(begin) }
+        if let firstBytes { client.publish(firstBytes) }
         return client
     }
 
-    /// Hands bytes to all clients, to a crowd in a moment.
-    func tell(_ bytes: ByteBuffer) {
-        let isFirst: Bool? = state.withLock { state in
-            if state.gathered != nil {
-                state.gathered?.writeImmutableBuffer(bytes)
+    /// Sends bytes to all clients, or adds them to the current batch.
+    func publish(_ bytes: ByteBuffer) {
+        // The result is nil if there are too few clients for batching.
+        let startsBatch: Bool? = state.withLock { state in
+            if state.batch != nil {
+                state.batch?.writeImmutableBuffer(bytes)
                 return false
             }
-            guard state.clients.count >= Self.crowd else { return nil }
-            state.gathered = bytes
+            guard state.clients.count >= Self.batchingThreshold else { return nil }
+            state.batch = bytes
             return true
         }
-        guard let isFirst else { return turn.withLock { _ in send(bytes) } }
-        guard isFirst else { return }
+        guard let startsBatch else { return sendLock.withLock { _ in send(bytes) } }
+        guard startsBatch else { return }
         Task {
-            try await Task.sleep(for: Self.gathering)
-            self.sendGathered()
+            try await Task.sleep(for: Self.batchInterval)
+            self.sendBatch()
         }
     }
 
-    private func sendGathered() {
-        turn.withLock { _ in
-            let bytes = state.withLock { state in
-                defer { state.gathered = nil }
-                return state.gathered
-            }
+    private func sendBatch() {
+        sendLock.withLock { _ in
+            let bytes = state.withLock { $0.batch.take() }
             if let bytes { send(bytes) }
         }
     }
 
     private func send(_ bytes: ByteBuffer) {
-        for client in state.withLock({ Array($0.clients.values) }) { client.tell(bytes) }
+        for client in state.withLock({ Array($0.clients.values) }) { client.publish(bytes) }
     }
 
     /// Ends all streams; later clients are turned away.
     func finish() {
-        sendGathered()
+        sendBatch()
         let clients = state.withLock { state in
-            state.isOver = true
+            state.isFinished = true
             return Array(state.clients.values)
         }
         for client in clients { client.finish() }
@@ -151,10 +146,10 @@ final class EventFan: Sendable {
 
 /// Server-sent events as bytes (HTML standard, section 9.2).
 enum ServerSentEvent {
-    /// Says that the stream lives.
+    /// A comment line that keeps the connection alive.
     static let heartbeat = ByteBuffer(string: ": alive\n\n")
 
-    /// One event; nothing when a figure of it is no number, for the next one has a better figure.
+    /// Encodes one event. An event that contains NaN is skipped, since the next one has a better value.
     static func text(id: LiveEventID, name: String, data: some Encodable) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -162,12 +157,11 @@ enum ServerSentEvent {
         return "id: \(id)\nevent: \(name)\ndata: \(String(decoding: bytes, as: UTF8.self))\n\n"
     }
 
-    /// - Parameter job: the one to which it happened.
     static func text(_ event: LiveEvent, of job: JobID? = nil) -> String {
         text(id: event.id, name: event.what.name, data: Fields(event: event, job: job))
     }
 
-    /// What happened, when and to which job, as one object.
+    /// Encodes an event's payload, time and job as one JSON object.
     struct Fields: Encodable {
         private enum CodingKeys: CodingKey { case time, job }
 
@@ -182,7 +176,7 @@ enum ServerSentEvent {
         }
     }
 
-    /// The answer that carries a stream.
+    /// Returns the HTTP response that streams a client's events.
     static func response(_ client: EventClient) -> Response {
         Response(
             status: .ok,

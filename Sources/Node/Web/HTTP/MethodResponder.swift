@@ -19,7 +19,7 @@ struct MethodResponder: HTTPResponder, HTTPResponderBuilder {
         let answer = try await routes.respond(to: request, context: context)
         guard answer.status == .notFound, context.endpointPath == "NotFound" else { return answer }
         var allowed: [String] = []
-        for method in Self.methods where try await has(method, request, context) {
+        for method in Self.methods where try await hasRoute(method, request, context) {
             allowed.append(method.rawValue)
         }
         guard !allowed.isEmpty else { return answer }
@@ -33,30 +33,30 @@ struct MethodResponder: HTTPResponder, HTTPResponderBuilder {
     }
 
     /// Whether there is a route for the request's path with another method.
-    private func has(
+    private func hasRoute(
         _ method: HTTPRequest.Method, _ request: Request, _ context: BasicRequestContext
     ) async throws -> Bool {
         var head = request.head
         head.method = method
-        let question = Request(head: head, body: RequestBody(buffer: ByteBuffer()))
+        let probe = Request(head: head, body: RequestBody(buffer: ByteBuffer()))
         context.coreContext.endpointPath.value = nil
-        return try await MethodQuestion.$isAsked.withValue(true) {
-            try await routes.respond(to: question, context: context).status == .ok
+        return try await RouteProbe.$isActive.withValue(true) {
+            try await routes.respond(to: probe, context: context).status == .ok
         }
     }
 }
 
-/// Says whether a route was found, without running it, while `MethodResponder` asks. The first middleware.
+/// The first middleware. It tells `MethodResponder` whether a route exists, without running that route.
 struct MethodProbe<Context: RequestContext>: RouterMiddleware {
     func handle(
         _ request: Request, context: Context, next: (Request, Context) async throws -> Response
     ) async throws -> Response {
-        guard MethodQuestion.isAsked else { return try await next(request, context) }
+        guard RouteProbe.isActive else { return try await next(request, context) }
         return Response(status: context.endpointPath == nil ? .notFound : .ok)
     }
 }
 
-/// Whether the router is only asked for its routes.
-enum MethodQuestion {
-    @TaskLocal static var isAsked = false
+/// Marks requests that only test whether a route exists.
+enum RouteProbe {
+    @TaskLocal static var isActive = false
 }

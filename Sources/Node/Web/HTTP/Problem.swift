@@ -4,7 +4,7 @@ package import HTTPTypes
 import Hummingbird
 import NodeRuntime
 
-/// An error as RFC 9457 problem details: what failed, which one, what to do.
+/// An error that a route throws to send an HTTP status and a message as problem details (RFC 9457).
 package struct Problem: Error {
     let title: String
     let status: Int
@@ -20,7 +20,7 @@ package struct Problem: Error {
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let body = try encoder.encode(ProblemReport(title: title, status: status, detail: detail))
         var headers: HTTPFields = [.contentType: "application/problem+json"]
-        // RFC 9110, section 15.5.2, and RFC 6750, section 3.
+        // A 401 response must name the authentication scheme (RFC 9110, section 15.5.2; RFC 6750, section 3).
         if status == 401 { headers[.wwwAuthenticate] = "Bearer realm=\"arbutus\"" }
         // The client may not send the rest of its body.
         if status == 413 { headers[.connection] = "close" }
@@ -30,7 +30,7 @@ package struct Problem: Error {
     }
 }
 
-/// Turns whatever a route throws into a problem, so that no client sees less than a sentence.
+/// Converts any error that a route throws into problem details, so that clients always get a message.
 struct ProblemMiddleware<Context: RequestContext>: RouterMiddleware {
     func handle(
         _ request: Request, context: Context, next: (Request, Context) async throws -> Response

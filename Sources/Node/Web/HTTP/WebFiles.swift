@@ -2,76 +2,94 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import Logging
-import Raster
+import Platform
 
-/// The web UI's files, read once when the server starts: a request only ever looks into this table, so that
-/// no path can lead out of it.
+/// Serves the static files of the web UI. They are read into memory at startup and requests never touch the
+/// disk, which rules out path traversal.
 final class WebFiles: Sendable {
     /// A file as it is sent.
     struct File: Sendable {
         let type: String
         let bytes: ByteBuffer
-        /// Compressed, when the system's package brings it so.
+        /// The gzip version, if one is installed beside the file.
         let compressed: ByteBuffer?
         let tag: String
-        let isFixed: Bool
+        /// Browsers may cache such a file (Leaflet) for a day without revalidating it.
+        let isThirdParty: Bool
     }
 
     private let files: [String: File]
 
-    /// Beside the program, or where Debian's libjs-leaflet lies.
+    /// The folder of Leaflet: beside the program, or that of Debian's libjs-leaflet.
     static let leaflet = ProgramFiles.path("leaflet", else: "/usr/share/javascript/leaflet")
+    /// The folder of marked, which renders the manual: beside the program, or that of Debian's libjs-marked.
+    private static let marked = ProgramFiles.path("marked", else: "/usr/share/javascript/marked")
+    /// The manual of the checkout that a development build was compiled from.
+    private static let checkoutManual = URL(filePath: #filePath).deletingLastPathComponent()
+        .appending(path: "../../../../docs").standardizedFileURL.path
 
-    /// - Parameter parts: modules that bring files of their own, in place of those before with the same name.
+    /// - Parameter parts: further modules, whose files override earlier ones of the same name.
     init(parts: [String], logger: Logger) {
         var files: [String: File] = [:]
-        for folder in Self.folders(of: ["Web"] + parts) {
+        for (folder, prefix) in Self.folders(of: ["Web"] + parts) {
             for name in FileManager.default.subpaths(atPath: folder) ?? [] {
-                files[name] = Self.file("\(folder)/\(name)", isFixed: false)
+                files[prefix + name] = Self.file("\(folder)/\(name)", isThirdParty: false)
             }
         }
         if files["index.html"] == nil {
             logger.warning("the files of the web UI are missing; reinstall Arbutus")
         }
-        let parts = [
+        let leafletFiles = [
             "leaflet.css": "leaflet.css", "leaflet.min.js": "leaflet.js",
             "images/marker-icon.png": "images/marker-icon.png",
         ]
-        for (source, name) in parts {
-            files["leaflet/\(name)"] = Self.file("\(Self.leaflet)/\(source)", isFixed: true)
+        for (source, name) in leafletFiles {
+            files["leaflet/\(name)"] = Self.file("\(Self.leaflet)/\(source)", isThirdParty: true)
         }
         if files["leaflet/leaflet.js"] == nil {
             logger.warning("the web UI has no maps; install Debian's libjs-leaflet, or run scripts/setup")
         }
+        files["marked/marked.js"] = Self.file("\(Self.marked)/marked.min.js", isThirdParty: true)
         self.files = files
     }
 
-    /// Where the files are: beside the program that was built here, a folder for each module, or where an
-    /// installation puts them all.
-    private static func folders(of modules: [String]) -> [String] {
+    /// Returns the folders with the web files, and the prefix of their URLs. A development build has one
+    /// folder per module beside the executable. An installation has a single one, which includes the manual.
+    private static func folders(of modules: [String]) -> [(String, String)] {
         let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
         let built = modules.map { program.appending(path: "arbutus_\($0).resources/Resources").path }
-        return FileManager.default.fileExists(atPath: built[0]) ? built : [ProgramFiles.folder + "/web"]
+        guard FileManager.default.fileExists(atPath: built[0]) else {
+            return [(ProgramFiles.folder + "/web", "")]
+        }
+        return built.map { ($0, "") } + [(checkoutManual, "manual/")]
     }
 
-    /// Where the pages and their parts are served.
+    /// The URL paths of all served files.
     var paths: Set<String> { Set(files.keys.map { "/" + $0 }).union(["/"]) }
 
     /// A file by its name below the root.
     subscript(name: String) -> File? { files[name] }
 
-    private static func file(_ path: String, isFixed: Bool) -> File? {
+    private static func file(_ path: String, isThirdParty: Bool) -> File? {
         guard let bytes = FileManager.default.contents(atPath: path) else { return nil }
         let compressed = FileManager.default.contents(atPath: path + ".gz")
         return File(
             type: type(of: path), bytes: ByteBuffer(bytes: bytes),
             compressed: compressed.map { ByteBuffer(bytes: $0) },
-            tag: "\"\(String(sum(bytes), radix: 16))\"", isFixed: isFixed)
+            tag: "\"\(String(hash(bytes), radix: 16))\"", isThirdParty: isThirdParty)
     }
 
-    /// FNV-1a, 64 bits: tells one version of a file from another.
-    private static func sum(_ bytes: Data) -> UInt64 {
-        bytes.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+    /// FNV-1a, 64 bits: tells one version of a file from another. `reduce` would be slow in a debug build.
+    private static func hash(_ bytes: Data) -> UInt64 {
+        bytes.withUnsafeBytes { (buffer: UnsafeRawBufferPointer) -> UInt64 in
+            var sum: UInt64 = 0xcbf2_9ce4_8422_2325
+            var index = 0
+            while index < buffer.count {
+                sum = (sum ^ UInt64(buffer[index])) &* 0x100_0000_01b3
+                index += 1
+            }
+            return sum
+        }
     }
 
     private static func type(of path: String) -> String {
@@ -81,6 +99,8 @@ final class WebFiles: Sendable {
         case "css": "text/css; charset=utf-8"
         case "svg": "image/svg+xml"
         case "png": "image/png"
+        case "jpg": "image/jpeg"
+        case "md": "text/markdown; charset=utf-8"
         case "json": "application/json"
         case "webmanifest": "application/manifest+json"
         default: "application/octet-stream"
@@ -88,19 +108,19 @@ final class WebFiles: Sendable {
     }
 
     func addRoutes(to router: Router<BasicRequestContext>) {
-        router.get("/") { request, _ in try self.answer("index.html", request) }
+        router.get("/") { request, _ in try self.response("index.html", request) }
         for name in files.keys.sorted() where name != "index.html" {
-            router.get(RouterPath(name)) { request, _ in try self.answer(name, request) }
+            router.get(RouterPath(name)) { request, _ in try self.response(name, request) }
         }
     }
 
-    private func answer(_ name: String, _ request: Request) throws -> Response {
+    private func response(_ name: String, _ request: Request) throws -> Response {
         guard let file = files[name] else {
             throw Problem(
                 .notFound, "there is no page \(name); the files of the web UI are missing. Reinstall Arbutus")
         }
         var headers: HTTPFields = [.contentType: file.type, .eTag: file.tag]
-        headers[.cacheControl] = file.isFixed ? "max-age=86400" : "no-cache"
+        headers[.cacheControl] = file.isThirdParty ? "max-age=86400" : "no-cache"
         if request.headers[.ifNoneMatch] == file.tag {
             return Response(status: .notModified, headers: headers)
         }

@@ -61,7 +61,7 @@ export async function read(answer) {
       ? await answer.blob()
       : await answer.text();
   if (!answer.ok) {
-    const detail = body?.detail ?? `The node answered ${answer.status}.`;
+    const detail = body?.detail ?? `The node returned HTTP status ${answer.status}.`;
     throw new Failure(answer.status, detail, answer.headers.has('retry-after'));
   }
   return body;

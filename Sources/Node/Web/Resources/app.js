@@ -13,6 +13,17 @@ const pages = {
   cluster: { title: 'Cluster', icon: 'cluster', load: () => import('./page-cluster.js') },
   ...parts.pages,
   job: { title: 'Job', load: () => import('./page-job.js'), under: 'jobs' },
+  manual: { title: 'Manual', load: () => import('./page-manual.js') },
+};
+
+/** The part of the manual for each page: a path below docs/, optionally followed by an anchor. */
+const helpTopics = {
+  map: 'how-to/WebUI.md/read-the-result',
+  new: 'how-to/WebUI.md/start-a-job',
+  jobs: 'how-to/Monitoring.md',
+  job: 'how-to/Monitoring.md',
+  cluster: 'how-to/Monitoring.md',
+  share: 'how-to/DataShare.md',
 };
 
 let main = document.getElementById('page');
@@ -60,7 +71,7 @@ function fail(error) {
         'p',
         {},
         isSilent
-          ? 'This page appears as soon as the node answers.'
+          ? 'This page will load as soon as the node responds.'
           : h('button', { onclick: again }, 'Try again'),
       ),
     ),
@@ -82,14 +93,17 @@ async function show() {
     if (link.dataset.page === (page.under ?? key)) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
+  // The manual opens in another tab, so that the form keeps its uploaded files.
+  const topic = helpTopics[key];
+  Object.assign(document.getElementById('help'), { href: `#/manual/${topic ?? ''}`, target: topic ? '_blank' : '' });
   leave?.();
   leave = null;
   dropStyles();
   clear();
   document.title = `${page.title} · Arbutus`;
   if (key === 'new' && session.role === 'read') {
-    const remedy = session.name ? 'Ask an admin for such a token.' : h('p', {}, signInButton());
-    fill(main, h('div', { class: 'empty' }, h('b', {}, 'Making mosaics needs the role submit'), remedy));
+    const remedy = session.name ? 'Ask an administrator for a token with this role.' : h('p', {}, signInButton());
+    fill(main, h('div', { class: 'empty' }, h('b', {}, 'Creating a mosaic requires the submit role'), remedy));
     return;
   }
   try {
@@ -129,13 +143,13 @@ label();
 
 // This node.
 const here = document.getElementById('here');
-const tellHere = (text) => fill(here, 'At ', h('b', {}, called(cluster.node)), h('br'), text);
+const tellHere = (text) => fill(here, 'Node ', h('b', {}, called(cluster.node)), h('br'), text);
 onMembers(({ members }) => {
   const alive = members.filter((member) => member.state === 'alive').length;
   const expected = members.filter((member) => member.state === 'alive' || !member.isGuest).length;
   tellHere(`${alive} of ${expected} nodes alive`);
 });
-onReach((isUp) => isUp || tellHere('no answer'));
+onReach((isUp) => isUp || tellHere('not responding'));
 watchReach();
 know([]);
 

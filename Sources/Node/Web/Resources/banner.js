@@ -21,7 +21,7 @@ function show() {
     h('b', {}, cluster.node ? `${called(cluster.node)} does not answer.` : 'This node does not answer.'),
     others.length
       ? 'Open this page on another node:'
-      : 'No other node is known whose pages you can open. This page tries again until it answers.',
+      : 'No other node with a web UI is known. This page keeps trying to reconnect.',
     others.map(({ name, pages }) =>
       h('a', { class: 'button', href: `${pages}/${location.hash}`, title: pages }, name),
     ),

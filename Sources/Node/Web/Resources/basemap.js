@@ -34,15 +34,15 @@ class Base {
       layer.addTo(this.map);
     }
     this.button.setAttribute('aria-pressed', String(isStreets));
-    this.button.title = isStreets ? 'Back to the node’s own map' : 'Load streets from openstreetmap.org';
+    this.button.title = isStreets ? 'Return to the built-in base map' : 'Load streets from openstreetmap.org';
     say(this.note, '');
   }
 
   #own() {
     const layers = [new Coast(), new Borders(), new Names()];
-    this.#credit(layers[0], 'Coast: GSHHG', 'No coasts: the node lacks gmt-gshhg-low');
-    this.#credit(layers[1], 'Borders: Natural Earth', 'No borders: the node lacks qgis-common');
-    this.#credit(layers[2], 'Cities: GeoNames', 'No cities: the node lacks libtimezonemap-data');
+    this.#credit(layers[0], 'Coast: GSHHG', 'No coasts: the node lacks the package gmt-gshhg-low');
+    this.#credit(layers[1], 'Borders: Natural Earth', 'No borders: the node lacks the package qgis-common');
+    this.#credit(layers[2], 'Cities: GeoNames', 'No cities: the node lacks the package libtimezonemap-data');
     return layers;
   }
 
@@ -109,7 +109,7 @@ function addBar(map, base) {
 export function makeMap(element, options = {}) {
   if (!window.L)
     throw new Error(
-      'This node has no Leaflet: install Debian’s libjs-leaflet (scripts/setup does) and start it again.',
+      'Leaflet is missing on this node. Install Debian’s libjs-leaflet or run scripts/setup, then restart the node.',
     );
   const map = new RemovableMap(element, {
     zoomControl: false,

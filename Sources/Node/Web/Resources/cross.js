@@ -21,7 +21,7 @@ export class Cross {
     element.append(this.mark);
     element.setAttribute(
       'aria-description',
-      'Arrow keys move a cross, with Shift by one pixel. Enter reads the pixel below it. + and - zoom.',
+      'Arrow keys move the crosshair, by one pixel if you hold Shift. Enter shows the pixel under it. The keys + and - zoom.',
     );
     element.addEventListener('focus', () => {
       if (element.matches(':focus-visible:not(.touched)')) this.#show();

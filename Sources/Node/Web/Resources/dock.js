@@ -4,7 +4,7 @@ import { fill, h } from './dom.js';
 
 export class Dock {
   /** @type {HTMLElement} */
-  element = h('section', { class: 'dock', 'aria-label': 'The pixel over time', 'aria-live': 'polite', hidden: true });
+  element = h('section', { class: 'dock', 'aria-label': 'Time series of the pixel', 'aria-live': 'polite', hidden: true });
   #timer = 0;
 
   /** @param {any} map of Leaflet */
@@ -20,7 +20,7 @@ export class Dock {
 
   /** An empty place; an answer about the pixel before goes to one that nobody sees. */
   open() {
-    const place = h('div', { class: 'time' }, h('p', { class: 'small soft' }, 'Looking at its dates…'));
+    const place = h('div', { class: 'time' }, h('p', { class: 'small soft' }, 'Loading the time series…'));
     fill(this.element, place).hidden = false;
     this.map.invalidateSize({ pan: false });
     return place;

@@ -145,7 +145,7 @@ export function duration(seconds) {
 export function range(left) {
   if (!left) return '–';
   const [low, high] = left;
-  if (high < 1.5) return 'a moment';
+  if (high < 1.5) return 'under 2 s';
   return high < 60
     ? `${Math.max(1, Math.round(low))}–${Math.round(high)} s`
     : `${duration(Math.round(low / 5) * 5)} – ${duration(Math.round(high / 5) * 5)}`;
@@ -173,7 +173,7 @@ export function colour(node) {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 }
 export function nodeName(node) {
-  if (!node) return h('span', { class: 'soft' }, 'nobody');
+  if (!node) return h('span', { class: 'soft' }, 'no node');
   return h(
     'span',
     { class: 'node', title: node },

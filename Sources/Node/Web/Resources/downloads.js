@@ -2,6 +2,8 @@
 // token, whose cookie goes with them.
 import { h, fill, amount } from './dom.js';
 import { ask } from './api.js';
+import { offerRebuild } from './lost-files.js';
+import { session } from './session.js';
 
 /** Questions that are not answered yet, by job. */
 const asked = new Map();
@@ -77,7 +79,13 @@ async function sheetNote(job) {
   const { sheets } = await ask(`/jobs/${job}/sheets`);
   if (!sheets.length) return null;
   const command = h('code', {}, `arbutus fetch ${job.slice(0, 8)} --out DIR`);
-  return h('p', { class: 'small soft' }, 'These files are an overview. Download all sheets with ', command);
+  return h('p', { class: 'small soft' }, 'These files contain only an overview. Download all sheets with ', command);
+}
+
+/** `arbutus view` keeps the results of new jobs in a temporary folder. */
+function temporaryNote(job) {
+  const text = 'Download this result to keep it. It is not saved in your folder, and is deleted when arbutus view stops.';
+  return session.viewedJob && session.viewedJob !== job ? h('p', { class: 'notice small' }, text) : null;
 }
 
 /**
@@ -90,13 +98,15 @@ async function sheetNote(job) {
 export function downloads(job, index) {
   const element = h('div', { class: 'row downloads', role: 'group', 'aria-label': 'Downloads' });
   Promise.all([itemOf(job), sheetNote(job)])
-    .then(([item, note]) => fill(element, links(job, index, item), note))
-    .catch((error) => {
+    .then(([item, note]) => fill(element, temporaryNote(job), links(job, index, item), note))
+    .catch(async (error) => {
       const text =
         error.status === 404
           ? 'The files are on nodes that cannot be reached.'
-          : `No downloads: ${error.message}`;
-      fill(element, h('span', { class: 'small soft' }, text));
-    });
+          : `The downloads could not be listed: ${error.message}`;
+      fill(element, (await offerRebuild(job)) ?? h('span', { class: 'small soft' }, text));
+    })
+    // A notice must not stay in a collapsed section.
+    .then(() => element.querySelector('.notice')?.closest('details')?.setAttribute('open', ''));
   return element;
 }

@@ -21,8 +21,8 @@ export function deleteButton(job, done) {
     button.disabled = true;
     try {
       const deleted = await send(`/jobs/${job.jobID}/delete?forced=${isRunning}`);
-      if (deleted.copy) alert(`“${name}” was deleted. Its copy in ${deleted.copy.address} stays.`);
-      if (deleted.unconfirmed) alert(`Deleted, but ${deleted.unconfirmed.map((node) => node.message).join('.\n')}.`);
+      if (deleted.copy) alert(`“${name}” was deleted. Its copy at ${deleted.copy.address} was kept.`);
+      if (deleted.unconfirmed) alert(`The job was deleted, but ${deleted.unconfirmed.map((node) => node.message).join('.\n')}.`);
       done();
     } catch (error) {
       button.disabled = false;

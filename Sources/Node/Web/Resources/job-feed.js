@@ -144,7 +144,7 @@ export class JobFeed {
     }
     this.#change(answer.progress ?? this.#counted(answer.state));
     const isLive = this.now.state === 'running';
-    this.hearer.doubted(answer.doubt && isLive ? `The tasks may have moved on: ${answer.doubt}.` : '');
+    this.hearer.doubted(answer.doubt && isLive ? `The task states may be out of date: ${answer.doubt}.` : '');
     this.#last = answer.last ?? this.#last;
     this.#read = Date.now();
     if (isLive) {

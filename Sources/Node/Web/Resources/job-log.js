@@ -11,7 +11,7 @@ const most = 300;
 const troubles = { failed: 'failed', waiting: 'waiting for scenes' };
 
 export class JobLog {
-  element = h('ol', { class: 'log', tabindex: '0', 'aria-label': 'What happened' });
+  element = h('ol', { class: 'log', tabindex: '0', 'aria-label': 'Events' });
   #state = '';
   #phase = '';
   #coordinator = '';
@@ -33,7 +33,7 @@ export class JobLog {
     const leader = this.#coordinator;
     this.#coordinator = news.coordinator;
     if (leader && news.coordinator !== leader) {
-      this.#write(news, 'bad', nodeName(news.coordinator), ' took the job over from ', nodeName(leader));
+      this.#write(news, 'bad', nodeName(news.coordinator), ' took over as coordinator from ', nodeName(leader));
     }
     if (news.state === 'running' && news.phase !== this.#phase) {
       this.#write(news, '', doing({ phase: news.phase }));
@@ -45,7 +45,7 @@ export class JobLog {
   /** Tells the end of a job that was seen running, from whoever says it first. */
   note(state, time) {
     if (this.#state === 'running' && state !== 'running') {
-      this.#write({ time }, state === 'failed' ? 'bad' : '', `The job is ${state}`);
+      this.#write({ time }, state === 'failed' ? 'bad' : '', state === 'failed' ? 'The job failed' : `The job is ${state}`);
     }
     this.#state = state;
   }

@@ -3,12 +3,13 @@
 import { h, fill } from './dom.js';
 import { makeMap, Mosaic, boundsOf } from './basemap.js';
 import { landLayer, needsLand } from './land-layer.js';
+import { nodataKey, nodataLayer } from './nodata-layer.js';
 import { TaskGrid } from './taskgrid.js';
 import { legend, nameOf, watchPoints } from './point.js';
 
 /** Milliseconds between two pictures of a mosaic that grows. */
 const pause = 3000;
-const marks = { done: 'Done', running: 'Running', queued: 'Queued', stolen: 'Moved', failed: 'Failed' };
+const marks = { done: 'Done', running: 'Running', queued: 'Queued', stolen: 'Stolen', failed: 'Failed' };
 
 /** Begins without a map: a job has a place when it has a plan. */
 export class JobMap {
@@ -22,6 +23,8 @@ export class JobMap {
   #timer = 0;
   #outlines = null;
   #frame = null;
+  #nodata = null;
+  #nodataKey = Object.assign(nodataKey(), { hidden: true });
   /** Whether the reader has chosen to see the tasks, or not to. */
   #isChosen = false;
   #box = h('div', { class: 'map', role: 'application', 'aria-label': 'Map of the job' });
@@ -43,7 +46,7 @@ export class JobMap {
     max: '1',
     step: '0.05',
     value: '1',
-    oninput: () => this.#mosaic.setOpacity(Number(this.#opacity.value)),
+    oninput: () => this.#fade(),
   });
   element = h(
     'div',
@@ -52,8 +55,8 @@ export class JobMap {
     h(
       'div',
       { class: 'mapkey' },
-      h('label', { class: 'opacity' }, 'Opacity of the mosaic', this.#opacity),
-      h('label', { class: 'check small' }, this.#byNode, 'Tasks in the colours of their nodes'),
+      h('label', { class: 'opacity' }, 'Mosaic opacity', this.#opacity),
+      h('label', { class: 'check small' }, this.#byNode, 'Show tasks, coloured by node'),
       this.#marks,
     ),
   );
@@ -147,6 +150,17 @@ export class JobMap {
     this.#frame?.remove();
     this.#frame = L.geoJSON(geometry, { interactive: false, style: { className: 'outline' } });
     this.#frame.addTo(this.#map);
+    this.#nodata?.remove();
+    this.#nodata = nodataLayer(this.#map, geometry);
+    this.#fade();
+  }
+
+  /** A translucent mosaic shows what is under it, so the hatching of nodata is hidden then. */
+  #fade() {
+    const opacity = Number(this.#opacity.value);
+    this.#mosaic.setOpacity(opacity);
+    this.#nodata?.setOpacity(opacity === 1 ? 1 : 0);
+    this.#nodataKey.hidden = !this.#nodata || opacity < 1;
   }
 
   /**
@@ -192,7 +206,7 @@ export class JobMap {
     };
     const options = indices.map((index) => h('option', { value: index.name }, nameOf(index)));
     const pick = h('select', { 'aria-label': 'Mosaic', onchange: () => choose(pick.value) }, options);
-    fill(this.legend, indices.length > 1 && pick, colours);
+    fill(this.legend, indices.length > 1 && pick, colours, this.#nodataKey);
     this.legend.hidden = false;
     this.chosen();
   }

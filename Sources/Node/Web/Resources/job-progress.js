@@ -33,7 +33,7 @@ export class JobProgress {
   element = h('section', { class: 'stack progress', hidden: true, 'aria-label': 'Progress' });
 
   constructor() {
-    const boxes = ['Tasks done', 'Running', 'Queued', 'Speed', 'Reading', 'Time left'].map((name) => {
+    const boxes = ['Tasks done', 'Running', 'Queued', 'Speed', 'Read rate', 'Time left'].map((name) => {
       const value = h('dd', {}, '–');
       this.#figures.set(name, value);
       return h('div', {}, h('dt', {}, name), value);
@@ -46,14 +46,14 @@ export class JobProgress {
     this.element.hidden = now.state !== 'running' || now.count === undefined || now.count === 0;
     if (this.element.hidden) return;
     drawBar(this.#bar, now);
-    const left = now.phase === 'assembling' ? 'a moment' : range(now.secondsLeft);
+    const left = now.phase === 'assembling' ? 'finishing' : range(now.secondsLeft);
     const rest = now.count - now.done - (now.givenUp ?? 0) - now.running;
     const values = {
       'Tasks done': `${now.done} / ${now.count}`,
       Running: now.running,
       Queued: Math.max(0, rest),
       Speed: amount(now.pixelsPerSecond, 'px/s'),
-      Reading: amount(now.bytesPerSecond, 'B/s'),
+      'Read rate': amount(now.bytesPerSecond, 'B/s'),
       'Time left': left,
     };
     for (const [name, value] of Object.entries(values)) say(this.#figures.get(name), value);
@@ -64,11 +64,11 @@ export class JobProgress {
 function share(node, isLive) {
   const parts = [`${node.done} done`];
   if (isLive && (node.running || node.queued)) parts.push(`${node.running} running, ${node.queued} queued`);
-  if (node.stolenIn) parts.push(`took ${node.stolenIn}`);
-  if (node.stolenOut) parts.push(`gave ${node.stolenOut}`);
+  if (node.stolenIn) parts.push(`stole ${node.stolenIn}`);
+  if (node.stolenOut) parts.push(`gave up ${node.stolenOut}`);
   const about =
     `${node.done} tasks done, ${node.running} running, ${node.queued} queued; ` +
-    `took ${node.stolenIn} tasks from other nodes, gave them ${node.stolenOut}`;
+    `this node stole ${node.stolenIn} tasks, and other nodes stole ${node.stolenOut} from it`;
   return h('li', {}, nodeName(node.node), h('span', { class: 'num soft', title: about }, parts.join(' · ')));
 }
 

@@ -8,7 +8,7 @@ import { landLayer } from './land-layer.js';
 import { legend } from './legend.js';
 import { reasons, table } from './series.js';
 import { chart, enough, isDoubtful } from './series-plot.js';
-import { ofClass, valuesOf } from './table-rows.js';
+import { numericColumns, ofClass, valuesOf } from './table-rows.js';
 
 /** Bytes of a table, and fields, up to which a browser shows them quickly; further curves in a chart. */
 const most = { bytes: 20e6, fields: 20000, curves: 7 };
@@ -18,17 +18,20 @@ const ink = (name) => getComputedStyle(document.documentElement).getPropertyValu
 
 const period = ({ from, to }) => (from === to ? from : `${from} to ${to}`) || 'all dates';
 
+/** The columns whose values have the range of the index itself. */
+const indexColumns = /^(mean|min|max|mode|p\d+)$/;
+
 /** An index with its colours; those of other numbers span what the table has. */
-function scaleOf(name, known, values) {
+function scaleOf(name, column, known, values) {
   const same = known.find((index) => index.name === name);
-  if (same) return same;
+  if (same && indexColumns.test(column)) return { ...same, title: `${same.title}: ${column}` };
   const means = values.map(({ value }) => value).filter((value) => value !== undefined);
-  const [low, high] = means.reduce(([a, b], value) => [Math.min(a, value), Math.max(b, value)], [1e9, -1e9]);
+  const [low, high] = means.reduce(([a, b], value) => [Math.min(a, value), Math.max(b, value)], [Infinity, -Infinity]);
   const isFlat = !(low < high);
   const { colours } = known[0];
   return {
     name,
-    title: name,
+    title: `${name.toUpperCase()}: ${column}`,
     low: isFlat ? 0 : Number(low.toPrecision(3)),
     high: isFlat ? 1 : Number(high.toPrecision(3)),
     colours,
@@ -46,13 +49,14 @@ export class JobTables {
   /** Numbers of the fields whose curves stand beside that of the chosen one. */
   #others = [];
   #other = h('select', { class: 'other', 'aria-label': 'Compare with', onchange: () => this.#compare(this.#other.value) });
-  #box = h('div', { class: 'map', role: 'application', 'aria-label': 'Map of the fields' });
+  #box = h('div', { class: 'map', role: 'application', 'aria-label': 'Map of the zones' });
   #index = h('select', { 'aria-label': 'Index', onchange: () => this.#load() });
   #date = h('input', { type: 'range', 'aria-label': 'Date', min: '0', oninput: () => this.#choose(this.#field, this.#date.value) });
   #class = h('select', { 'aria-label': 'Class', onchange: () => this.#showClass() });
+  #column = h('select', { 'aria-label': 'Column', onchange: () => this.#showClass() });
   #areas = h('div', { class: 'areas' });
   #dateText = h('output', { class: 'num' });
-  #name = h('select', { 'aria-label': 'Field', onchange: () => this.#choose(this.#name.value, this.#period) });
+  #name = h('select', { 'aria-label': 'Zone', onchange: () => this.#choose(this.#name.value, this.#period) });
   #colours = h('div', { class: 'grow' });
   #curve = h('div', { 'aria-live': 'polite' });
   #numbers = h('div', {});
@@ -71,14 +75,14 @@ export class JobTables {
     this.#isOpen = true;
     this.element.hidden = false;
     try {
-      const { assets } = await itemOf(this.job);
+      const [{ assets }, { inputs }] = await Promise.all([itemOf(this.job), ask(`/jobs/${this.job}/request`)]);
       this.files = Object.values(assets).filter(({ href }) => href.endsWith('.csv'));
-      if (assets.pixels?.title === 'Pixels of each field') throw new Error('The table has a row for each pixel. Download it.');
+      if (inputs.pixels) throw new Error('This table has one row per pixel and cannot be shown here. Download it instead.');
       const size = Math.max(...this.files.map((file) => file['file:size'] ?? 0));
       if (size > most.bytes) throw new Error('The tables are too large to be shown here. Download them.');
       const [{ features }, { indices }] = await Promise.all([ask(`/jobs/${this.job}/fields`), ask('/indices')]);
       this.known = indices;
-      this.by = (await ask(`/jobs/${this.job}/request`)).inputs.by;
+      this.by = inputs.by;
       this.#fields = features.length;
       if (!this.element.isConnected) return;
       this.#arrange(features);
@@ -104,11 +108,12 @@ export class JobTables {
       this.#name,
       features.map(({ id, properties }) => h('option', { value: id }, properties.field)),
     );
-    fill(this.#other, h('option', { value: '' }, 'Add a field…'), [...this.#name.children].map((one) => one.cloneNode(true)));
+    fill(this.#other, h('option', { value: '' }, 'Add a zone…'), [...this.#name.children].map((one) => one.cloneNode(true)));
     this.#other.hidden = features.length < 2;
     this.#index.hidden = this.files.length < 2;
-    const field = h('label', {}, 'Field', this.#name);
-    const choices = h('div', { class: 'row' }, this.#index, this.#dates, field, this.by && h('label', {}, 'Class', this.#class), this.#other);
+    const field = h('label', {}, 'Zone', this.#name);
+    const column = h('label', {}, 'Column', this.#column);
+    const choices = h('div', { class: 'row' }, this.#index, column, this.#dates, field, this.by && h('label', {}, 'Class', this.#class), this.#other);
     fill(this.element, choices, this.#areas, this.#curve, this.#box, this.#colours, this.#numbers, this.#problem);
     if (features.length > most.fields) this.#box.hidden = true;
     else this.#draw(features);
@@ -137,7 +142,7 @@ export class JobTables {
       const text = await ask(`/artifacts/${this.job}/${encodeURIComponent(name)}.csv`);
       if (name !== this.#index.value) return;
       this.groups = valuesOf(text, this.by);
-      if (this.groups.length % this.#fields) throw new Error('Fields of the same name cannot be told apart here. Download the table.');
+      if (this.groups.length % this.#fields) throw new Error('This table cannot be shown here, because several zones have the same name. Download it instead.');
       say(this.#problem, '');
     } catch (error) {
       say(this.#problem, error.message);
@@ -146,13 +151,16 @@ export class JobTables {
     const classes = new Map(this.groups.flat().map(({ key, title }) => [key, title]));
     const keys = [...classes.keys()].sort((a, b) => (a === '') - (b === '') || a - b);
     fill(this.#class, keys.map((value) => h('option', { value }, classes.get(value))));
+    const [chosen, columns] = [this.#column.value, numericColumns(this.groups, this.by)];
+    fill(this.#column, columns.map((value) => h('option', { value }, value)));
+    this.#column.value = columns.includes(chosen) ? chosen : 'mean';
     this.#showClass();
   }
 
   /** Shows the rows of the chosen class, which are all rows of a table without classes. */
   #showClass() {
-    this.values = ofClass(this.groups, this.#class.value);
-    this.scale = scaleOf(this.#index.value, this.known, this.values);
+    this.values = ofClass(this.groups, this.#class.value, this.#column.value);
+    this.scale = scaleOf(this.#index.value, this.#column.value, this.known, this.values);
     fill(this.#colours, legend(this.scale));
     const last = Math.max(0, this.values.length / this.#fields - 1);
     this.#date.max = last;
@@ -197,7 +205,7 @@ export class JobTables {
     const place = Math.round(((value - low) / (high - low)) * (colours.length - 1));
     const isChosen = number === this.#field;
     return {
-      color: isChosen ? ink('--n1') : '#fff',
+      color: isChosen ? ink('--n0') : '#fff',
       weight: isChosen ? 4 : 1.5,
       fillColor: value === undefined ? ink('--faint') : colours[Math.max(0, Math.min(colours.length - 1, place))],
       fillOpacity: value === undefined || valid < enough ? 0.25 : 0.9,
@@ -217,13 +225,13 @@ export class JobTables {
     return Array.from({ length: this.values.length / this.#fields }, (_, place) => {
       const row = this.values[place * this.#fields + field];
       const { time, value, valid: share } = row;
-      return { time, value, share, label: period(row), why: row.reason === 'absent' ? 'not in this field' : reasons[row.reason], isChosen: place === this.#period };
+      return { time, value, share, label: period(row), why: row.reason === 'absent' ? 'not in this zone' : reasons[row.reason], isChosen: place === this.#period };
     });
   }
 
   /** The values of the chosen field, and of those that it is compared with. */
   #plot() {
-    const name = this.#index.value;
+    const name = `${this.#index.value.toUpperCase()} ${this.#column.value}`;
     const fields = [this.#field, ...this.#others.filter((other) => other !== this.#field)];
     const curves = fields.map((field, place) => ({
       name: this.values[field].field,
@@ -240,7 +248,7 @@ export class JobTables {
       this.#curve,
       h('div', { class: 'curves' }, keys),
       chart(name, curves, 190),
-      hasDoubts && h('p', { class: 'small soft' }, 'Rings are dates on which less than half of the field was clear.'),
+      hasDoubts && h('p', { class: 'small soft' }, 'Hollow points are dates on which less than half of the zone was clear.'),
     );
     fill(this.#numbers, table(name, curves[0].rows));
   }

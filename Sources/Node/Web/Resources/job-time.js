@@ -7,9 +7,9 @@ const kinds = {
   running: 'Running',
   reused: 'Reused',
   failed: 'Failed',
-  copy: 'Copy, not needed',
+  copy: 'Duplicate, not used',
   unfinished: 'Interrupted',
-  transfer: 'Result on its way to the coordinator',
+  transfer: 'Transfer to the coordinator',
 };
 const steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 43200, 86400];
 
@@ -28,7 +28,7 @@ function nodeRow(row, whole) {
   const height = heightOf(row.slots);
   const base = row.slots * height + 2;
   const bars = row.bars.map((bar) => {
-    const tasks = bar.count > 1 ? `${bar.count} tasks from ${bar.task}` : `Task ${bar.task}`;
+    const tasks = bar.count > 1 ? `${bar.count} tasks, starting with task ${bar.task}` : `Task ${bar.task}`;
     const words = `${tasks}: ${kinds[bar.kind] ?? bar.kind}, ${brief(bar.end - bar.begin)}`;
     const isTransfer = bar.kind === 'transfer';
     const y = isTransfer ? base : Math.min(bar.lane, row.slots - 1) * height;
@@ -103,8 +103,8 @@ export async function mount(place, page) {
       ...rows.map((row) => nodeRow(row, whole)),
     );
     grid.append(...axis(whole));
-    const save = h('a', { href: `jobs/${page.job}/report`, download: '' }, 'Save as a report');
-    const head = h('h2', {}, 'Where the time went');
+    const save = h('a', { href: `jobs/${page.job}/report`, download: '' }, 'Download the report');
+    const head = h('h2', {}, 'Timeline');
     const why = reason && h('p', { class: 'reason' }, reason);
     fill(place, h('section', { class: 'panel jobtime' }, head, why, grid, legend(rows, phases), save));
   });

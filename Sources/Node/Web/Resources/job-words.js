@@ -11,14 +11,14 @@ const states = {
 
 /** What a running job does, or waits for. */
 const phases = {
-  accepted: 'Storing the job, then waiting for its turn',
-  planning: 'Reading the headers of the scenes',
+  accepted: 'Storing and queueing the job',
+  planning: 'Reading the scene headers',
   running: 'Rendering the mosaic',
   waitingForRoom: 'Waiting for free disk space',
   waitingForInput: 'Waiting for a scene that cannot be read',
   waitingForEngine: 'Waiting for a node with the version that started this job',
   waitingForPlan: 'Waiting for a node that has the plan of this job',
-  assembling: 'Writing the files of the mosaic',
+  assembling: 'Writing the output files',
 };
 
 /** The state as a word, or what a newer node calls it. */

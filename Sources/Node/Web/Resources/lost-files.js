@@ -1,0 +1,34 @@
+// @ts-check
+// Explains why the files of a finished job cannot be downloaded, and offers to compute them again.
+import { ask, send } from './api.js';
+import { h, say } from './dom.js';
+import { mayChange } from './session.js';
+
+/**
+ * Resuming a job without a reachable replica rebuilds its files, as in `arbutus fetch`.
+ * @param {string} job
+ * @returns {Promise<HTMLElement | undefined>} undefined if a replica is reachable, or if the node cannot tell
+ */
+export async function offerRebuild(job) {
+  const report = await ask(`/jobs/${job}`).catch(() => undefined);
+  if (report?.holders?.length !== 0 || !['complete', 'partial'].includes(report.state)) return undefined;
+  const problem = h('p', { class: 'error', role: 'alert' });
+  const rebuild = async () => {
+    button.disabled = true;
+    try {
+      await send(`/jobs/${job}/resume`, undefined);
+      // The job page shows the progress. Loading it again also discards the tiles that failed.
+      history.pushState(null, '', `#/job/${job}`);
+      location.reload();
+    } catch (error) {
+      say(problem, /** @type {Error} */ (error).message);
+      button.disabled = false;
+    }
+  };
+  const button = h('button', { type: 'button', class: 'small', onclick: rebuild }, 'Rebuild the files');
+  const remedy = mayChange(report)
+    ? 'Wait until one of these nodes returns, or compute the files again from the scenes.'
+    : 'The owner of the job or an administrator can rebuild the files.';
+  const text = h('p', { class: 'small' }, `All nodes with a replica of the files are unreachable. ${remedy}`);
+  return h('div', { class: 'notice' }, text, mayChange(report) && button, problem);
+}
