@@ -48,7 +48,7 @@ export class ColourKey {
     [this.low, this.high] = [end('Value of the first colour'), end('Value of the last colour')];
     this.palette = h('select', { 'aria-label': 'Colour map', onchange: () => this.#choose() });
     this.problem = h('p', { class: 'error small', role: 'alert' });
-    const fit = 'Spread the colours over the values in view';
+    const fit = 'Stretch the colour map over the values in view';
     this.fit = h('button', { type: 'button', title: fit, onclick: () => this.#fit() }, 'Fit to view');
     this.reset = h('button', { type: 'button', class: 'quiet', onclick: () => this.#reset() }, 'Reset');
     this.tools = h(

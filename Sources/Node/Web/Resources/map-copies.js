@@ -25,7 +25,7 @@ function tokenHelp() {
     'details',
     { class: 'small token-help' },
     h('summary', {}, 'These URLs need your token'),
-    h('p', {}, 'For the COG, start GDAL or QGIS with this variable. GDAL sends it to every server that it reads.'),
+    h('p', {}, 'For the COG, start GDAL or QGIS with this variable. GDAL then sends the token to every server that it reads from.'),
     h('pre', {}, 'GDAL_HTTP_HEADERS="Authorization: Bearer TOKEN"'),
     h('p', {}, 'For XYZ and STAC in QGIS, choose the authentication API Header, and set Authorization to Bearer TOKEN.'),
   );
@@ -40,7 +40,7 @@ export function copies(job, index) {
   const origin = new URL('.', location.href).href.slice(0, -1);
   return h(
     'div',
-    { class: 'row copies', role: 'group', 'aria-label': 'Addresses for other programs' },
+    { class: 'row copies', role: 'group', 'aria-label': 'URLs for other programs' },
     h('span', { class: 'small soft' }, 'For QGIS'),
     copy('XYZ', `${origin}/jobs/${job}/tiles/{z}/{x}/{y}.png?index=${index}`),
     copy('COG', `/vsicurl/${origin}/artifacts/${job}/${index}.tif`),

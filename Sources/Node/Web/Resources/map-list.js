@@ -84,7 +84,7 @@ export class MosaicList {
       'details',
       { class: 'float mosaics', open: innerWidth > 720 },
       this.title,
-      h('p', { class: 'soft small' }, 'Looking…'),
+      h('p', { class: 'soft small' }, 'Loading…'),
     );
   }
 
@@ -93,9 +93,9 @@ export class MosaicList {
     const none = h(
       'p',
       { class: 'soft small' },
-      'There is none yet. ',
+      'There are no mosaics yet. ',
       h('a', { href: '#/new' }, 'Create the first one'),
-      '; it appears here when it is complete.',
+      '. It will appear here when its job is complete.',
     );
     this.title.textContent = jobs.length === 1 ? '1 mosaic' : `${jobs.length} mosaics`;
     if (jobs.length < 2) this.element.open = !jobs.length;
@@ -127,7 +127,7 @@ export class MosaicList {
   date(jobs) {
     for (const { jobID, scenes } of jobs) {
       const place = this.rows.querySelector(`[data-job="${jobID}"] .scenes`);
-      if (place && scenes) say(place, `Scenes ${scenes}`);
+      if (place && scenes) say(place, `Scenes: ${scenes}`);
     }
   }
 

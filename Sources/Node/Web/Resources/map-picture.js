@@ -95,7 +95,7 @@ export async function savePicture(map, sides, line) {
   const canvas = document.createElement('canvas');
   [canvas.width, canvas.height] = [frame.width, frame.height + strip].map((size) => size * devicePixelRatio);
   const pen = canvas.getContext('2d');
-  if (!pen) throw new Error('This browser cannot draw the picture.');
+  if (!pen) throw new Error('This browser cannot draw the image.');
   pen.scale(devicePixelRatio, devicePixelRatio);
   pen.fillStyle = getComputedStyle(map).backgroundColor;
   pen.fillRect(0, 0, frame.width, frame.height);
@@ -121,7 +121,7 @@ export async function savePicture(map, sides, line) {
   pen.fillText(credits.split(', ').filter((text) => !text.includes('OpenStreetMap')).join(', '), margin, frame.height + strip - 10, frame.width - 2 * margin);
   /** @type {Blob | null} */
   const picture = await new Promise((done) => canvas.toBlob(done));
-  if (!picture) throw new Error('The map is too large for a picture; make the window smaller.');
+  if (!picture) throw new Error('The map is too large to save as an image. Make the window smaller.');
   const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(picture), download: `${sides[0].index.name}.png` });
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60000);

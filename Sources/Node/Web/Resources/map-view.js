@@ -4,9 +4,10 @@ import { ask } from './api.js';
 import { landLayer, needsLand } from './land-layer.js';
 import { Mosaic, boundsOf } from './mosaic-layer.js';
 import { creditOf, recipe } from './recipe.js';
-import { downloads } from './downloads.js';
+import { downloads, itemOf } from './downloads.js';
 import { isTrueColour, nameOf } from './legend.js';
 import { ColourKey } from './map-colours.js';
+import { nodataKey, nodataLayer } from './nodata-layer.js';
 import { copies } from './map-copies.js';
 
 /** What an index of a series shows, whatever its date. */
@@ -25,7 +26,7 @@ export class MosaicView {
   static async open(map, pane, job) {
     const grid = await ask(`/jobs/${job.jobID}/tasks`);
     if (!grid.indices.length && grid.tasks.length)
-      throw new Error('This job made tables. Its own page shows them.', { cause: 'tables' });
+      throw new Error('This job produced tables. Open its job page to see them.', { cause: 'tables' });
     if (!grid.indices.length) throw new Error('This job has no mosaic yet.');
     return new MosaicView(map, pane, grid);
   }
@@ -49,17 +50,18 @@ export class MosaicView {
     );
     this.pick.addEventListener('change', () => this.show(this.indices[this.pick.selectedIndex]));
     this.colours = new ColourKey(map, this.job, this.bbox, () => this.#paint());
+    this.nodataKey = Object.assign(nodataKey(), { hidden: true });
     this.files = h('div', { class: 'files' });
     this.land = h('input', { type: 'checkbox', checked: true, onchange: () => this.#back() });
     this.beside = h(
       'button',
       { type: 'button', class: 'quiet small', onclick: () => this.#compare(this.#colour) },
-      'Beside it',
+      'Side by side',
     );
     this.landLabel = h(
       'div',
       { class: 'land' },
-      h('label', { class: 'check small' }, this.land, 'True colour behind it'),
+      h('label', { class: 'check small' }, this.land, 'True colour underneath'),
       this.beside,
     );
     this.element = h(
@@ -70,6 +72,7 @@ export class MosaicView {
       this.#dates(),
       pane === 'left' && this.periods.length > 1 && this.#datesButton(),
       this.colours.element,
+      pane === 'left' && this.nodataKey,
       pane === 'left' && recipe(this.job),
       this.#opacity(),
       this.landLabel,
@@ -78,6 +81,7 @@ export class MosaicView {
     this.first = first;
     this.show(first);
     this.credited = this.#credit(map.attributionControl);
+    this.#hatch(map);
     if (this.bbox && !this.#colour && needsLand(this.indices)) this.#layLand(map, pane);
   }
 
@@ -89,13 +93,28 @@ export class MosaicView {
     control.addAttribution(credit);
   }
 
+  /** Marks nodata within the footprint. The downloads report it if the item cannot be read. */
+  async #hatch(map) {
+    const item = await itemOf(this.job).catch(() => undefined);
+    if (!item?.geometry || this.isRemoved || !map.hasLayer(this.layer.layer)) return;
+    this.nodata = nodataLayer(map, item.geometry);
+    this.#fade();
+  }
+
+  /** A translucent mosaic shows what is under it. The hatching is hidden then, unless true colour covers it. */
+  #fade() {
+    const opacity = Number(this.slider.value);
+    this.layer.setOpacity(opacity);
+    this.nodata?.setOpacity(Number(opacity === 1 || Boolean(this.hasScenery && this.land.checked)));
+    this.nodataKey.hidden = !this.nodata || opacity < 1;
+  }
+
   /** A change has no true colour of its own, and gets that of its scenes. */
   #layLand(map, pane) {
     this.scenery = landLayer(map, this.job, boundsOf(this.bbox), pane);
     this.scenery.once('load', () => {
       this.hasScenery = true;
       if (this.slider.value === '1') this.slider.value = '0.8';
-      this.layer.setOpacity(Number(this.slider.value));
       this.#back();
     });
   }
@@ -118,6 +137,8 @@ export class MosaicView {
     this.index = index;
     this.pick.value = index.name;
     this.date.value = String(this.periods.indexOf(index.period));
+    // A function's variable without time has no date, also beside a series.
+    this.date.disabled = !index.period;
     say(this.day, index.period ?? '');
     this.colours.show(index, kindOf(index));
     this.#paint();
@@ -158,6 +179,7 @@ export class MosaicView {
     this.landLabel.hidden = colour ? colour === this.index : !this.hasScenery;
     this.beside.hidden = !colour;
     if (this.hasScenery) this.scenery.setOpacity(Number(this.land.checked));
+    this.#fade();
     const isShown = colour && !this.landLabel.hidden && this.land.checked;
     if (this.background?.index === colour?.name && isShown) return;
     this.background?.remove();
@@ -168,8 +190,8 @@ export class MosaicView {
 
   /** Moves through the dates of a series. */
   #dates() {
-    this.periods = [...new Set(this.indices.map((index) => index.period))];
-    const last = String(this.periods.length - 1);
+    this.periods = [...new Set(this.indices.map((index) => index.period))].filter(Boolean);
+    const last = String(Math.max(0, this.periods.length - 1));
     const go = () => {
       const [kind, period] = [kindOf(this.index), this.periods[Number(this.date.value)]];
       const next = this.indices.find((index) => index.period === period && kindOf(index) === kind);
@@ -181,8 +203,7 @@ export class MosaicView {
   }
 
   #opacity() {
-    const turn = (event) => this.layer.setOpacity(Number(event.target.value));
-    const range = { type: 'range', min: '0', max: '1', step: '0.05', value: '1', oninput: turn };
+    const range = { type: 'range', min: '0', max: '1', step: '0.05', value: '1', oninput: () => this.#fade() };
     this.slider = h('input', range);
     return h('label', { class: 'opacity' }, 'Opacity', this.slider);
   }
@@ -194,6 +215,7 @@ export class MosaicView {
     this.background?.remove();
     this.element.remove();
     this.scenery?.remove();
+    this.nodata?.remove();
     this.isRemoved = true;
     this.layer.map.attributionControl.removeAttribution(this.credit);
   }

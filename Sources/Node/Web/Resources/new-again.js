@@ -2,7 +2,7 @@
 // *Edit and run again*: the request of a job as a draft of the form.
 import { ask } from './api.js';
 import { endsOf } from './period.js';
-import { formulaLines } from './recipe.js';
+import { formulaLines, functionNote } from './recipe.js';
 
 /**
  * Values that the form shows as an empty field.
@@ -47,14 +47,15 @@ function featuresOf(text) {
 }
 
 /**
- * What has no field in the form stands under *Further options*, so that nothing of the request is lost.
+ * What has no field in the form stands under *Other options (JSON)*, so that nothing of the request is lost.
  * @param {string} job
  * @param {HTMLFormElement} form
  * @returns {Promise<Record<string, string[]>>} values by the names of fields
  */
 export async function draftOf(job, form) {
   const [{ inputs }, grid] = await Promise.all([ask(`/jobs/${job}/request`), ask(`/jobs/${job}/tasks`)]);
-  const { indices, expressions, scenes, search, bbox = search && grid.bbox, ...rules } = inputs;
+  if (inputs.function) throw new Error(functionNote);
+  const { indices, expressions, lets, models, scenes, search, bbox = search && grid.bbox, ...rules } = inputs;
   const question = questionOf(inputs);
   const isFormula = question === expressions[0]?.name;
   const offered = [...form.querySelectorAll('input')].filter(({ name }) => name === 'index').map(({ value }) => value);
@@ -63,8 +64,10 @@ export async function draftOf(job, form) {
   const draft = {
     question: [question],
     filled: ['null'],
-    index: indices.length || (!isFormula && (expressions.length || rules.rgb || rules.lets)) ? indices : [subject],
+    index: indices.length || (!isFormula && (expressions.length || rules.rgb || lets)) ? indices : [subject],
     expressions: [formulaLines(expressions).join('\n')],
+    lets: [formulaLines(lets).join('\n')],
+    models: [models ? JSON.stringify(models) : ''],
     way: [search ? 'search' : 'paths'],
     scenes: [scenes.join('\n')],
   };

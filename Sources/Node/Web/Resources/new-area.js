@@ -119,7 +119,7 @@ export class AreaPicker {
     try {
       const box = this.#typed();
       const isEmpty = Object.values(this.fields).every((field) => !field.value.trim());
-      if (!box && !isEmpty) throw new Error('Give all four sides of the area, or none.');
+      if (!box && !isEmpty) throw new Error('Enter all four sides of the bounding box, or leave all four empty.');
       return box;
     } catch (error) {
       this.#complain(error.message);
@@ -168,12 +168,12 @@ export class AreaPicker {
       values[side] = degrees(field.value, side);
       if (Math.abs(values[side]) <= limits[side]) continue;
       field.setAttribute('aria-invalid', 'true');
-      throw new Error(`${title(side)} needs a number of degrees from −${limits[side]} to ${limits[side]}.`);
+      throw new Error(`${title(side)} must be a number of degrees from −${limits[side]} to ${limits[side]}.`);
     }
     if (Object.keys(values).length < 4) return null;
     const [south, north] = [Math.min(values.south, values.north), Math.max(values.south, values.north)];
     if (south === north || values.west === values.east) {
-      throw new Error('The area is empty: opposite sides are the same.');
+      throw new Error('The bounding box is empty, because two opposite sides are equal.');
     }
     return { west: values.west, south, east: values.east, north };
   }

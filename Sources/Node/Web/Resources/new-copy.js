@@ -1,5 +1,6 @@
 // The request of the form in other words: as a command, in Python, and as JSON.
 import { h, fill, say } from './dom.js';
+import { isEmbedded } from './new-models.js';
 
 /** Characters of GeoJSON that a command may have; longer ones need a file. */
 const longest = 4000;
@@ -8,23 +9,39 @@ const longest = 4000;
 const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /**
+ * Replaces embedded models with file names, which the command and Python embed again.
+ * @returns {{ request: object, notes: string[] }}
+ */
+function withModelFiles(request) {
+  const names = Object.keys(request.models ?? {}).filter((name) => isEmbedded(request.models[name]));
+  if (!names.length) return { request, notes: [] };
+  const files = Object.fromEntries(names.map((name) => [name, `${name}.onnx`]));
+  const notes = Object.values(files).map((file) => `# First download ${file} from the section Trained models.`);
+  return { request: { ...request, models: { ...request.models, ...files } }, notes };
+}
+
+const byName = (formulas) => Object.fromEntries(formulas.map(({ name, formula }) => [name, formula]));
+
+/**
  * What both the command and Python call options, with their values.
  * @param {object} request as the API takes it
  * @returns {{ words: Record<string, unknown>, notes: string[] }} notes: what there is to do first
  */
-function options({ indices, expressions, bbox, search, scenes, found, ...rules }) {
+function options(whole) {
+  const { request, notes } = withModelFiles(whole);
+  const { indices, expressions, lets, models, bbox, search, scenes, found, ...rules } = request;
   const words = {};
-  const notes = [];
   if (indices.length) words.index = indices;
-  if (expressions)
-    words.expression = Object.fromEntries(expressions.map(({ name, formula }) => [name, formula]));
+  if (lets) words.let = byName(lets);
+  if (models) words.model = models;
+  if (expressions) words.expression = byName(expressions);
   const { collections, ...asked } = search ?? {};
   Object.assign(words, asked, collections && { collection: collections }, bbox && { bbox }, rules);
   if (words.select === 'first') delete words.select;
   for (const name of ['clip', 'fields']) {
     if (!words[name]?.startsWith('{') || words[name].length <= longest) continue;
     words[name] = `${name}.geojson`;
-    notes.push(`# First save the polygons, "${name}" in the JSON, as ${words[name]}.`);
+    notes.push(`# First save the value of "${name}" from the JSON request as ${words[name]}.`);
   }
   return { words, notes };
 }
@@ -37,7 +54,7 @@ function flags(name, value) {
     value.constructor === Object
       ? Object.entries(value).map(([key, text]) => `${key}=${text}`)
       : [value].flat();
-  if (name === 'expression') return texts.map((text) => `--${flag} ${quoted(text)}`);
+  if (['expression', 'let', 'model'].includes(name)) return texts.map((text) => `--${flag} ${quoted(text)}`);
   const text = texts.join(',');
   // Such a word would be taken for an option.
   return [`--${flag}${/^-(?![\d.,-]+$)/.test(text) ? '=' : ' '}${quoted(text)}`];
@@ -48,7 +65,10 @@ function flags(name, value) {
  * @param {boolean} [isChosen] some found scenes are left out, so that a search would make another mosaic
  */
 export function command(request, isChosen) {
-  if (isChosen) return `arbutus submit --request - <<'END'\n${JSON.stringify(request)}\nEND`;
+  if (isChosen) {
+    const { request: short, notes } = withModelFiles(request);
+    return [...notes, `arbutus submit --request - <<'END'`, JSON.stringify(short), 'END'].join('\n');
+  }
   const { words, notes } = options(request);
   const all = Object.entries(words).flatMap(([name, value]) => flags(name, value));
   return [...notes, ['arbutus submit', ...(request.scenes ?? []).map(quoted), ...all].join(' \\\n  ')].join(
@@ -93,14 +113,14 @@ export class RequestText {
     this.text = h('pre', { class: 'small copied', tabindex: '0' });
     this.kind = h(
       'select',
-      { 'aria-label': 'As', onchange: () => this.show() },
+      { 'aria-label': 'Request format', onchange: () => this.show() },
       Object.keys(RequestText.kinds).map((name) => h('option', {}, name)),
     );
     this.copy = h('button', { type: 'button', onclick: () => this.#copy() }, 'Copy');
     this.element = h(
       'details',
       { ontoggle: () => this.show() },
-      h('summary', {}, 'As a command, Python or JSON'),
+      h('summary', {}, 'Copy as a command, Python or JSON'),
       h('div', { class: 'row' }, this.kind, this.copy),
       this.text,
     );

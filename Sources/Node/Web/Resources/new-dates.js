@@ -69,6 +69,6 @@ export class SceneDates {
     this.own.show(!choices.length);
     const isFound = this.found.size > 0 && this.fields.service.value !== 'nodes';
     const scenes = isFound ? [...this.found.values()] : this.own.within(box);
-    this.timeline.show(isFound ? 'Dates found.' : 'Dates on the nodes’ disks.', daysOf(scenes));
+    this.timeline.show(isFound ? 'Scenes found.' : 'Scenes on the nodes.', daysOf(scenes));
   }
 }

@@ -12,7 +12,7 @@ const hints = {
     'Tap the opposite corner.',
   ],
   keys: [
-    'Arrow keys move the map. Enter sets a corner in its middle.',
+    'Arrow keys move the map. Enter sets a corner at the centre of the map.',
     'Arrow keys move the map. Enter sets the opposite corner.',
   ],
 };

@@ -81,7 +81,7 @@ export class Estimate {
       this.element,
       h('b', { class: 'num' }, range(answer.seconds)),
       h('span', { class: 'num' }, ` · ${tasks} · ${amount(answer.inputBytes, 'B')} to read`),
-      h('span', { class: 'num soft' }, ` · ${amount(answer.pixels, 'px')} in ${answer.crs}`),
+      h('span', { class: 'num soft' }, ` · ${amount(answer.pixels, 'px').replace(' ', '\u00a0')} in ${answer.crs}`),
       lines.length > 0 && h('div', { class: 'warnings', tabIndex: 0 }, lines),
     );
     this.answered(answer);

@@ -1,6 +1,7 @@
 // The elements of the page *New mosaic*; `page-new.js` gives them life.
 import { h } from './dom.js';
 import { colormapTitle } from './legend.js';
+import { ModelPicker } from './new-models.js';
 import { questionFields } from './new-question.js';
 import { ruleField } from './new-rules.js';
 
@@ -23,7 +24,7 @@ function areaFields(parts) {
   return h(
     'fieldset',
     {},
-    h('legend', {}, 'Area in degrees'),
+    h('legend', {}, 'Bounding box (degrees)'),
     h(
       'div',
       { class: 'sides' },
@@ -45,8 +46,8 @@ function searchFields(parts) {
       { class: 'fields' },
       field('From', 'from', { type: 'date' }),
       field('To', 'to', { type: 'date' }),
-      h('label', {}, 'Search in', parts.service),
-      h('label', {}, h('span', { class: 'split' }, 'Clouds, at most', parts.cloudText), parts.cloud),
+      h('label', {}, 'Catalogue', parts.service),
+      h('label', {}, h('span', { class: 'split' }, 'Max. cloud cover', parts.cloudText), parts.cloud),
     ),
     parts.obstacle,
     parts.find,
@@ -59,8 +60,8 @@ function searchFields(parts) {
 function pathFields(parts) {
   return h(
     'section',
-    { class: 'way paths', 'aria-label': 'Typed paths' },
-    h('label', {}, 'Scenes: one path or address per line; the first has priority', parts.paths),
+    { class: 'way paths', 'aria-label': 'Scene paths' },
+    h('label', {}, 'Scene paths or URLs, one per line, in order of priority', parts.paths),
     parts.estimateButton,
   );
 }
@@ -77,11 +78,11 @@ function selectionFields({ selections, indices, reflectances }) {
   const rules = { ...textsOf(selections), 'max:': 'highest value of…', 'min:': 'lowest value of…' };
   const known = [...indices, ...reflectances.slice(1)];
   return [
-    ruleField('select', 'Where scenes overlap', '', select(rules)),
+    ruleField('select', 'Compositing method', '', select(rules)),
     h(
       'div',
       { class: 'rule guide', hidden: true },
-      h('label', { for: 'rule-guide' }, 'Index that decides'),
+      h('label', { for: 'rule-guide' }, 'Index to rank scenes by'),
       text('ndvi', { id: 'rule-guide', name: 'guide', value: 'ndvi', list: 'guides' }),
       h(
         'datalist',
@@ -93,13 +94,13 @@ function selectionFields({ selections, indices, reflectances }) {
 }
 
 function maskFields({ classes, masked }) {
-  const shown = { '': 'hide clouds and shadows', none: 'show everything', own: 'choose classes' };
+  const shown = { '': 'clouds, shadows', none: 'no mask', own: 'selected classes' };
   return [
-    ruleField('mask', 'Clouds in the scenes', 'Hidden pixels come from other scenes.', select(shown)),
+    ruleField('mask', 'Cloud mask', 'Masked pixels are filled from other scenes.', select(shown)),
     h(
       'fieldset',
       { class: 'chips classes', hidden: true },
-      h('legend', {}, 'Hide'),
+      h('legend', {}, 'Classes to mask'),
       classes.map(({ name, title }) =>
         h(
           'label',
@@ -116,89 +117,89 @@ function maskFields({ classes, masked }) {
     ),
     ruleField(
       'mask_file',
-      'Your own cloud masks',
-      'A path on a node, or a name beside each scene, such as {scene}_mask.tif.',
+      'Custom mask file',
+      'Enter a path on a node, or the name of a file next to each scene, such as {scene}_mask.tif.',
       text('none'),
     ),
-    ruleField('mask_buffer', 'Grow hidden areas', 'Metres. Removes the haze around clouds.', figure('0')),
+    ruleField('mask_buffer', 'Mask buffer (m)', 'A buffer also masks the haze around clouds.', figure('0')),
   ];
 }
 
 function ruleFields(offers) {
-  const periods = { '': 'one of all scenes', ...textsOf(offers.periods) };
+  const periods = { '': 'date range', ...textsOf(offers.periods) };
   return h(
     'details',
     {},
-    h('summary', {}, 'Title and rules'),
-    ruleField('title', 'Title', 'Shown in lists and on the map.', text('Optional', { maxlength: '200' })),
+    h('summary', {}, 'Title, compositing and grid'),
+    ruleField('title', 'Title', 'The title appears in lists and on the map.', text('Optional', { maxlength: '200' })),
     selectionFields(offers),
     ruleField(
       'each',
-      'A mosaic for each',
-      'A series, with a slider for its dates on the map.',
+      'One result per',
+      'Choose a period to get a time series.',
       select(periods),
     ),
     maskFields(offers),
-    ruleField('resolution', 'Pixel size', 'In units of the CRS, mostly metres.', figure('as the scenes')),
-    ruleField('crs', 'CRS', 'Coordinate system, such as EPSG:25833.', text('as the scenes')),
+    ruleField('resolution', 'Pixel size', 'The size is in CRS units, usually metres.', figure('from the scenes')),
+    ruleField('crs', 'CRS', 'Scenes are reprojected to this CRS, such as EPSG:25833.', text('from the scenes')),
   );
 }
 
 /** What statistics over time see. */
 function timeFields({ periods }) {
-  const steps = { '': 'each scene', ...textsOf(periods.filter(({ name }) => name !== 'month-of-year')) };
+  const steps = { '': 'none', ...textsOf(periods.filter(({ name }) => name !== 'month-of-year')) };
   return h(
     'details',
     {},
-    h('summary', {}, 'Months, steps and gaps'),
-    ruleField('months', 'Only these months', 'Of each year, such as 6-8.', text('all')),
-    ruleField('where', 'Only where', 'Hides other observations, such as ndvi < 0.25.', text('everywhere')),
-    ruleField('step', 'First one value for each', 'Statistics then see these values.', select(steps)),
-    ruleField('fill', 'Close gaps', 'Days to bridge, as linear:60, or to smooth, as gauss:16.', text('no')),
+    h('summary', {}, 'Time series options'),
+    ruleField('months', 'Months', 'Use only these months of each year, such as 6-8.', text('all')),
+    ruleField('where', 'Observation filter', 'Keep only observations that meet a condition, such as ndvi < 0.25.', text('none')),
+    ruleField('step', 'Temporal resampling', 'Statistics over time then use one value per period.', select(steps)),
+    ruleField('fill', 'Gap filling', 'Enter a method and days: linear:60 interpolates, and gauss:16 smooths.', text('none')),
   );
 }
 
-const sampling = { '': 'bilinear', nearest: 'nearest pixel', cubic: 'cubic' };
+const sampling = { '': 'bilinear', nearest: 'nearest neighbour', cubic: 'cubic' };
 
 /** What few mosaics need. */
 function rareFields({ colormaps }) {
   const maps = {
-    '': 'as the index',
+    '': 'automatic',
     ...Object.fromEntries(colormaps.map(({ name }) => [name, colormapTitle(name)])),
   };
   return h(
     'details',
     {},
-    h('summary', {}, 'Picture, files and sensors'),
-    ruleField('colormap', 'Colours', 'Of the PNG and the map.', select(maps)),
-    ruleField('range', 'Value range', 'Values of the first and the last colour.', text('−1 to 1')),
-    ruleField('png', 'Picture (PNG)', 'Beside the GeoTIFF.', tick(true)),
-    ruleField('overlay', 'Picture for web maps', 'Also in Web Mercator.', tick()),
-    ruleField('provenance', 'Source of each pixel', 'Also a raster of scenes and dates.', tick()),
-    ruleField('product', 'Product', 'Where names do not tell, such as planetscope-4.', text('as recognised')),
-    ruleField('scale', 'Scale', 'Factor of bands that declare none.', figure('as the scenes')),
-    ruleField('bands', 'Bands of rasters', 'Band numbers of files with several bands.', text('red=1, nir=4')),
-    ruleField('offset', 'Offset', 'Added to the digital numbers of all scenes.', figure('as the scenes')),
+    h('summary', {}, 'Output files and input bands'),
+    ruleField('colormap', 'Colour map', 'The PNG and the map use these colours.', select(maps)),
+    ruleField('range', 'Value range', 'These values get the first and the last colour.', text('−1 to 1')),
+    ruleField('png', 'PNG image', 'Write a PNG in addition to the GeoTIFF.', tick(true)),
+    ruleField('overlay', 'Web map overlay', 'Also write an image in Web Mercator.', tick()),
+    ruleField('provenance', 'Provenance raster', 'Also write the source scene and date of each pixel.', tick()),
+    ruleField('product', 'Product', 'Name the product if it is not detected, such as planetscope-4.', text('automatic')),
+    ruleField('scale', 'Scale factor', 'This factor applies to bands that declare none.', figure('from the scenes')),
+    ruleField('bands', 'Band numbers', 'Assign names to the bands of multiband files.', text('red=1, nir=4')),
+    ruleField('offset', 'Offset', 'The offset is added to the digital numbers of all scenes.', figure('from the scenes')),
     ruleField(
       'clamp',
       'Negative reflectance',
-      'Occurs in deep shadow.',
+      'Negative values occur in deep shadow.',
       select({ '': 'set to zero', keep: 'keep' }),
     ),
-    ruleField('resampling', 'Resampling', 'For scenes on another grid.', select(sampling)),
+    ruleField('resampling', 'Spatial resampling', 'This method applies to scenes on a different pixel grid.', select(sampling)),
     ruleField(
       'averaging',
-      'Pixels of 20 m and more',
-      'For JPEG 2000. Wavelets are faster, but differ slightly.',
-      select({ '': 'mean of all', wavelet: 'wavelet levels' }),
+      'JPEG 2000 downsampling',
+      'For pixels of 20 m or more, wavelet levels are faster but give slightly different values.',
+      select({ '': 'pixel mean', wavelet: 'wavelet levels' }),
     ),
     ruleField(
       'on_error',
-      'When a part fails',
-      'Such as a damaged file.',
+      'If a task fails',
+      'A damaged file, for example, makes a task fail.',
       select({ '': 'finish without it', fail: 'stop the job' }),
     ),
-    ruleField('sheets', 'Cut into files', 'Pixels a side, for mosaics that fill a disk.', figure('one file')),
+    ruleField('sheets', 'Sheet size (pixels)', 'Split a very large mosaic into square files of this width.', figure('one file')),
   );
 }
 
@@ -208,7 +209,7 @@ function polygonFields({ file, path, draw, drop, drawn, entry, problem, note }) 
     'div',
     { class: 'stack tight' },
     h('div', { class: 'row' }, draw, drop),
-    entry && h('label', { hidden: true }, 'An area of the data share', entry),
+    entry && h('label', { hidden: true }, 'Area from the data share', entry),
     h('label', {}, 'GeoJSON, GeoPackage, Shapefile, KML, GPX, CSV or Excel', file),
     h('label', {}, 'Or the path of a file on a node', path),
     drawn,
@@ -223,20 +224,20 @@ const tableFields = ({ fields, columns }) =>
   h(
     'details',
     {},
-    h('summary', {}, 'A number for each field'),
+    h('summary', {}, 'Zones for zonal statistics'),
     polygonFields(fields),
     h(
       'div',
       { class: 'stack tight table-rules', hidden: true },
-      ruleField('field_id', 'Names of the fields', 'A column of the file.', text('the first that differs')),
-      ruleField('keep', 'Further columns', 'Copied from the file into the table.', text('crop, owner')),
+      ruleField('field_id', 'Zone name column', 'This column of the file names the zones.', text('first unique column')),
+      ruleField('keep', 'Columns to keep', 'These columns are copied from the file to the table.', text('crop, owner')),
       columns,
-      ruleField('radius', 'Circle around points', 'Radius in metres.', figure('the pixel under it')),
-      ruleField('pixels', 'A row for each pixel', 'Training samples instead of statistics.', tick()),
+      ruleField('radius', 'Point radius (m)', 'Each point is measured as a circle of this radius.', figure('one pixel')),
+      ruleField('pixels', 'One row per pixel', 'Write training samples instead of statistics.', tick()),
     ),
   );
 
-const clipFields = ({ clip }) => h('details', {}, h('summary', {}, 'Cut to polygons'), polygonFields(clip));
+const clipFields = ({ clip }) => h('details', {}, h('summary', {}, 'Clip to polygons'), polygonFields(clip));
 
 /** @param {string} name in the request; the inputs' names begin with it */
 const polygonParts = (name, action, removal, example, hint) => ({
@@ -257,7 +258,7 @@ const indexFields = ([colour, ...bands], indices) =>
     { class: 'chips' },
     h('legend', {}, 'Index'),
     indices.map(({ name, title }, place) => chip(name, title, name.toUpperCase(), place === 0)),
-    chip(colour.name, 'A picture in red, green and blue', colour.title),
+    chip(colour.name, 'An RGB image of the red, green and blue bands', colour.title),
     h(
       'div',
       { class: 'more' },
@@ -274,15 +275,21 @@ const indexFields = ([colour, ...bands], indices) =>
       h(
         'details',
         { class: 'formulas' },
-        h('summary', {}, 'Own formulas'),
+        h('summary', {}, 'Expressions'),
         ruleField(
           'expressions',
-          'One a line: name = formula',
-          'Bands, indices, + − * / ^, conditions, and statistics over time such as mean, median and sen.',
+          'Expressions, one per line',
+          'Write name = formula. You can use bands, indices, arithmetic (+ − * / ^), conditions, and statistics over time such as mean, median and sen.',
           h('textarea', {
             spellcheck: false,
             placeholder: 'osavi = 1.16 * (nir - red) / (nir + red + 0.16)',
           }),
+        ),
+        ruleField(
+          'lets',
+          'Intermediate variables, one per line',
+          'Expressions and models can use these variables. The job writes no raster for them.',
+          h('textarea', { spellcheck: false, placeholder: 'summer = median(ndvi[2024-06/2024-08])' }),
         ),
       ),
     ),
@@ -298,7 +305,7 @@ const chip = (value, title, text, checked = false) =>
  */
 export function buildPage(offers) {
   const parts = {
-    map: h('div', { class: 'map whole', role: 'application', 'aria-label': 'Map to choose an area on' }),
+    map: h('div', { class: 'map whole', role: 'application', 'aria-label': 'Map for selecting the area' }),
     draw: button('Draw a box', { 'aria-pressed': 'false' }),
     view: button('Use this view'),
     clear: button('Clear', { class: 'quiet' }),
@@ -314,7 +321,7 @@ export function buildPage(offers) {
       max: '100',
       step: '5',
       value: '30',
-      'aria-label': 'Clouds in percent, at most',
+      'aria-label': 'Maximum cloud cover in percent',
     }),
     cloudText: h('output', { class: 'num' }),
     obstacle: h('p', { class: 'small soft' }),
@@ -322,7 +329,7 @@ export function buildPage(offers) {
     findProblem: h('p', { class: 'error', role: 'alert' }),
     notes: h('ul', { class: 'small soft' }),
     summary: h('div', { class: 'stack tight' }),
-    list: h('ul', { class: 'found', 'aria-label': 'Scenes; arrow keys move, Space ticks' }),
+    list: h('ul', { class: 'found', 'aria-label': 'Scenes. Use the arrow keys to move, and Space to select.' }),
     paths: h('textarea', { name: 'scenes', spellcheck: false, placeholder: '/data/S2A_MSIL2A_….SAFE' }),
     columns: h('p', { class: 'small soft' }),
     estimateButton: button('Estimate'),
@@ -332,9 +339,10 @@ export function buildPage(offers) {
     start: h('button', { class: 'main', type: 'submit' }, 'Start'),
   };
   const { hint } = parts;
-  parts.fields = polygonParts('fields', 'Draw a field', 'Remove the fields', '/data/parcels.gpkg', hint);
+  parts.fields = polygonParts('fields', 'Draw a zone', 'Remove the zones', '/data/parcels.gpkg', hint);
   parts.clip = polygonParts('clip', 'Draw a polygon', 'Remove the polygons', '/data/district.gpkg', hint);
   parts.clip.entry = h('select', {});
+  parts.models = new ModelPicker();
   parts.form = h(
     'form',
     { novalidate: true },
@@ -351,20 +359,21 @@ export function buildPage(offers) {
         { class: 'chips' },
         h('legend', {}, 'Scenes'),
         way('search', 'Search by date', true),
-        way('paths', 'Type paths', false),
+        way('paths', 'Enter paths', false),
       ),
       searchFields(parts),
       pathFields(parts),
       clipFields(parts),
       tableFields(parts),
+      parts.models.element,
       ruleFields(offers),
       timeFields(offers),
       rareFields(offers),
       h(
         'details',
         {},
-        h('summary', {}, 'Further options'),
-        h('label', {}, 'As JSON; they override the form', h('textarea', { name: 'further', spellcheck: false, placeholder: '{"inset": 10}' })),
+        h('summary', {}, 'Other options (JSON)'),
+        h('label', {}, 'Request fields as JSON, which override the form', h('textarea', { name: 'further', spellcheck: false, placeholder: '{"inset": 10}' })),
       ),
       parts.elsewhere,
     ),

@@ -4,14 +4,14 @@ import { say } from './dom.js';
 import { drawByKeys } from './new-keys.js';
 
 const hints = {
-  pointer: 'Click the corners. Click the last one again to finish, Escape to stop.',
-  keys: 'Arrow keys move the map. Enter sets a corner in its middle; Enter again finishes.',
+  pointer: 'Click each vertex. Click the last vertex again to finish, or press Escape to cancel.',
+  keys: 'Arrow keys move the map. Enter adds a vertex at its centre. Press Enter twice to finish.',
 };
 
 /** Pixels between two clicks that mean the same corner, and that a pointer may move within a click. */
 const near = 10;
 
-/** The tool behind the buttons *Draw a field* and *Draw a polygon*. */
+/** The tool behind the buttons *Draw a zone* and *Draw a polygon*. */
 export class OutlineDrawing {
   #corners = [];
   #shape = null;

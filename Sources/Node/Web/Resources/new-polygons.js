@@ -19,7 +19,7 @@ function areasOf(geometry) {
  * What the picker says and takes.
  * @typedef {object} Words
  * @property {'fields' | 'clip'} key what the request calls them
- * @property {string} one what a polygon is called: `Field`
+ * @property {string} one what a polygon is called: `Zone`
  * @property {number} most MiB that a request may carry
  * @property {(source: string) => string} effect what happens with them
  */
@@ -89,7 +89,7 @@ export class PolygonPicker {
       const { files, problems } = await joinShapefiles(chosen);
       if (files.length !== 1) throw new Error(problems[0] ?? 'Choose one file, or the parts of one Shapefile.');
       const [file] = files;
-      const tooLarge = new Error(`${file.name} is larger than ${most} MiB. Put it on a node, and type its path.`);
+      const tooLarge = new Error(`${file.name} is larger than ${most} MiB. Copy it to a node, and enter its path.`);
       if (file.size > most << 20) throw tooLarge;
       const headers = { 'Content-Type': 'application/octet-stream' };
       const signal = AbortSignal.timeout(300000);

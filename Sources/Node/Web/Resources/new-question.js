@@ -24,21 +24,21 @@ const thresholds = new Map([['ndvi', 0.5], ['evi', 0.3], ['savi', 0.3], ['ndsi',
 
 /** @type {Record<string, Question>} */
 const questions = {
-  picture: { title: 'A picture', hint: () => 'One mosaic of all scenes.', fills: () => ({}), shows: [] },
+  picture: { title: 'Mosaic', hint: () => 'The job combines all scenes into one mosaic.', fills: () => ({}), shows: [] },
   series: {
-    title: 'A series',
+    title: 'Time series',
     years: 1,
-    hint: () => 'A mosaic for each period, with a slider on the map.',
+    hint: () => 'The job computes one mosaic per period. The map has a date slider.',
     fills: () => ({ each: 'month', select: 'median' }),
     shows: ['each'],
   },
   change: {
-    title: 'A change',
+    title: 'Change',
     years: 3,
     hint: ({ days, isSouth }) =>
       sameSeasons(days, isSouth) || !days.length
-        ? 'After minus before. Drag on the timeline to choose other periods.'
-        : 'After minus before. No season has scenes in two years, so the change also shows the time of year.',
+        ? 'The job subtracts Before from After. Drag on the timeline to choose other periods.'
+        : 'The job subtracts Before from After. No season has scenes in two years, so the result includes seasonal differences.',
     fills: (subject) => {
       const periods = sameSeasons(subject.days, subject.isSouth, subject.searched) ?? halves(subject.from, subject.to);
       const [before, after] = periods.map((dates) => `median(${subject.index}[${dates}])`);
@@ -47,12 +47,12 @@ const questions = {
     shows: ['expressions'],
   },
   trend: {
-    title: 'A trend',
+    title: 'Trend',
     years: 6,
     hint: (subject) =>
       years(subject) >= 3
-        ? 'Change per year, from one value for each summer.'
-        : 'Change per year. Within fewer than three years, it mostly shows the season.',
+        ? 'The job computes the change per year from one value per summer.'
+        : 'The job computes the change per year. With less than three years of data, this mostly reflects the seasons.',
     fills: (subject) =>
       years(subject) >= 3
         ? { expressions: `trend = sen(${subject.index})`, step: 'year', months: subject.isSouth ? '12-2' : '6-8', select: 'median' }
@@ -60,16 +60,16 @@ const questions = {
     shows: ['expressions', 'months', 'step'],
   },
   often: {
-    title: 'How often',
+    title: 'Frequency',
     years: 1,
-    hint: () => 'The share of clear dates on which the condition holds. For water, choose NDWI.',
+    hint: () => 'The job computes the fraction of clear dates on which the condition is true. For water, choose NDWI.',
     fills: ({ index }) => ({ expressions: `often = mean(${index} > ${thresholds.get(index) ?? 0})` }),
     shows: ['expressions'],
   },
   table: {
-    title: 'A table',
+    title: 'Zonal statistics',
     years: 1,
-    hint: () => 'A row for each field and date. Draw the fields, or give their file.',
+    hint: () => 'The job writes a table with one row per zone and date. Draw the zones, or upload a file.',
     fills: () => ({ each: 'date' }),
     shows: ['fields', 'each'],
   },
@@ -89,7 +89,7 @@ export const questionFields = () =>
   h(
     'fieldset',
     { class: 'chips' },
-    h('legend', {}, 'What do you want to see?'),
+    h('legend', {}, 'Type of result'),
     Object.entries(questions).map(([value, { title }], place) =>
       h('label', {}, h('input', { type: 'radio', name: 'question', value, checked: place === 0 }), h('span', {}, title)),
     ),

@@ -1,4 +1,5 @@
 // What the form of the page *New mosaic* says, as the API's request.
+import { modelsOf } from './new-models.js';
 import { asksFormula } from './new-question.js';
 import { tableRules } from './new-rules.js';
 
@@ -28,16 +29,17 @@ export class FormRequest {
     try {
       return { ...JSON.parse(this.#text('further') || '{}') };
     } catch {
-      throw new Error('Write the further options as JSON, such as {"inset": 10}.');
+      throw new Error('Write the other options as JSON, such as {"inset": 10}.');
     }
   }
 
   /** What the mosaic shows: indices, and formulas where there are any. */
   #shown() {
-    const { rgb, lets, indices = asksFormula(this.form) ? [] : new FormData(this.form).getAll('index') } = this.#further;
+    const { rgb, lets = this.rules.value('lets'), indices = asksFormula(this.form) ? [] : new FormData(this.form).getAll('index') } = this.#further;
     const expressions = this.rules.value('expressions');
-    if (!indices.length && !expressions && !rgb && !lets) throw new Error(asksFormula(this.form) ? 'Write a formula.' : 'Choose at least one index.');
-    return expressions ? { indices, expressions } : { indices };
+    if (!indices.length && !expressions && !rgb && !lets) throw new Error(asksFormula(this.form) ? 'Enter an expression.' : 'Choose at least one index.');
+    const models = modelsOf(this.form);
+    return { indices, ...(expressions && { expressions }), ...(lets && { lets }), ...(models && { models }) };
   }
 
   #bbox() {
@@ -52,9 +54,9 @@ export class FormRequest {
    */
   search() {
     const bbox = this.#bbox();
-    if (!bbox) throw new Error('Draw a box on the map, or type its sides.');
+    if (!bbox) throw new Error('Draw a box on the map, or enter the bounding box.');
     const [from, to] = [this.#text('from'), this.#text('to')];
-    if (from && to && from > to) throw new Error('The first date is after the last one.');
+    if (from && to && from > to) throw new Error('The start date is after the end date.');
     const search = { stac: this.#text('service'), max_cloud: Number(this.#text('cloud')) };
     if (search.max_cloud === 100) delete search.max_cloud;
     if (from || to) search.datetime = `${from || '..'}/${to || '..'}`;
@@ -72,16 +74,16 @@ export class FormRequest {
     const bbox = this.#bbox();
     const [fields, clip] = [result.fields ?? this.polygons.fields.value, this.polygons.clip.value];
     if (!fields && this.form.elements.question.value === 'table')
-      throw new Error('A table needs fields: draw some, or give their file.');
+      throw new Error('Zonal statistics need zones. Draw them, or upload a file.');
     if (fields && clip)
-      throw new Error('Fields make tables, which cannot be cut: remove the fields or the polygons.');
+      throw new Error('Zonal statistics cannot be clipped. Remove either the zones or the clip polygons.');
     // The area around the fields decides, which may be a bit larger than the box.
     if (fields) result.fields = fields;
     else if (bbox) result.bbox = bbox;
     if (!fields) for (const name of tableRules) delete result[name];
     if (clip) result.clip = clip;
     if (!this.isSearch) return { ...result, scenes: this.#paths() };
-    if (!chosen.found.length) throw new Error('Tick at least one scene.');
+    if (!chosen.found.length) throw new Error('Select at least one scene.');
     return { ...result, ...chosen };
   }
 
@@ -92,6 +94,6 @@ export class FormRequest {
       .map((line) => line.trim())
       .filter(Boolean);
     if (paths.length) return paths;
-    throw new Error('Give at least one scene: the path of a SAFE folder, a folder of bands, or a raster.');
+    throw new Error('Enter at least one scene: the path of a SAFE folder, a folder of bands, or a raster.');
   }
 }

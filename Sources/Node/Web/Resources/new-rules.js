@@ -1,11 +1,12 @@
 // The rules of a new mosaic: a field for each, a word on what it does, and beside it what is wrong with it.
 import { h, say } from './dom.js';
 import { send } from './api.js';
+import { modelsOf } from './new-models.js';
 
 const number = (text) => {
   // A thousand in one language, and one in the next.
   if (/^[-−+]?[1-9]\d{0,2}((,\d{3})+|(\.000)+)$/.test(text))
-    throw new Error(`Write ${text.replace(/[.,]/g, '')}, or a fraction with a point, such as 1.5.`);
+    throw new Error(`Write ${text.replace(/[.,]/g, '')}, or use a decimal point, such as 1.5.`);
   const value = Number(text.replace(',', '.').replace('−', '-'));
   if (Number.isNaN(value)) throw new Error('Enter a number, such as 10.');
   return value;
@@ -23,7 +24,7 @@ const pairs = (text) =>
   Object.fromEntries(
     text.split(/[,;\n]/).map((part) => {
       const [name, value] = part.split('=').map((word) => word.trim());
-      if (!/^\d+$/.test(value)) throw new Error('Enter names with numbers, such as red=1, nir=4.');
+      if (!/^\d+$/.test(value)) throw new Error('Enter band names and numbers, such as red=1, nir=4.');
       return [name, Number(value)];
     }),
   );
@@ -42,6 +43,7 @@ const formulas = (text) =>
 /** How what is typed becomes a value of the request; other fields hold a number or a text. */
 const readers = {
   expressions: formulas,
+  lets: formulas,
   bands: pairs,
   range: numbers,
   keep: (text) => text.split(',').map((name) => name.trim()),
@@ -76,6 +78,7 @@ export class Rules {
     form.addEventListener('change', ({ target }) => {
       this.#adapt();
       const name = { guide: 'select', class: 'mask' }[target.name] ?? target.name;
+      if (['lets', 'models'].includes(name)) this.check('expressions');
       if (!this.#problem(name)) return;
       this.check(name);
       if (name === 'expressions') this.check('select');
@@ -105,9 +108,9 @@ export class Rules {
     if (name === 'mask') {
       if (field.value !== 'own') return field.value || undefined;
       if (this.value('mask_file'))
-        throw new Error('Your own masks have other classes: hide clouds and shadows.');
+        throw new Error('Classes cannot be selected for a custom mask file. Choose “clouds, shadows”.');
       const chosen = [...this.form.querySelectorAll('input[name=class]:checked')];
-      if (!chosen.length) throw new Error('Choose at least one class, or show everything.');
+      if (!chosen.length) throw new Error('Select at least one class, or choose “no mask”.');
       return chosen.map((one) => Number(one.value));
     }
     if (field.type === 'checkbox') return field.checked === field.defaultChecked ? undefined : field.checked;
@@ -140,7 +143,14 @@ export class Rules {
   /** What the node needs to know besides to judge a rule for overlapping scenes. */
   #company(rule) {
     const own = this.value('expressions')?.find(({ name }) => rule.endsWith(`:${name}`));
-    return own && { expressions: [own] };
+    return own && { expressions: [own], ...this.#scope() };
+  }
+
+  /** The variables and models that formulas may name. The check needs only the names of the models. */
+  #scope() {
+    const names = Object.keys(modelsOf(this.form) ?? {});
+    const models = names.length ? Object.fromEntries(names.map((name) => [name, `/${name}.onnx`])) : undefined;
+    return { lets: this.value('lets'), models };
   }
 
   #complain(name, text) {
@@ -158,8 +168,10 @@ export class Rules {
       if (tableRules.includes(name)) inputs.fields = 'fields';
       if (name === 'fill') Object.assign(inputs, { step: this.value('step'), each: this.value('each') });
       if (name === 'where') inputs.expressions = this.value('expressions');
+      const isFormula = ['expressions', 'lets', 'where'].includes(name);
+      if (isFormula) Object.assign(inputs, this.#scope());
       // Typed scenes may have bands of any name.
-      if (['expressions', 'where'].includes(name) && this.form.dataset.way === 'paths') inputs.scenes = ['-'];
+      if (isFormula && this.form.dataset.way === 'paths') inputs.scenes = ['-'];
       if (name === 'select') Object.assign(inputs, this.#company(inputs.select));
     } catch (error) {
       this.#complain(name, error.message);

@@ -94,7 +94,7 @@ export class SceneList {
       this.#tick(choices),
       h('b', { class: 'num' }, day),
       h('span', { class: 'soft small' }, count(choices.length, 'scene')),
-      h('span', { class: 'clouds', title: 'Clouds, on average' }, percent(cloudsOf(choices))),
+      h('span', { class: 'clouds', title: 'Mean cloud cover' }, percent(cloudsOf(choices))),
     );
     this.#listen(head, choices);
     const rows = choices.map((one) => this.#row(one, ''));

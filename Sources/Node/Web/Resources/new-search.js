@@ -3,7 +3,7 @@ import { h, fill, say } from './dom.js';
 import { ask, send } from './api.js';
 
 const titles = {
-  nodes: 'Disks of the nodes',
+  nodes: 'Scenes on the nodes',
   'earth-search': 'Earth Search',
   'planetary-computer': 'Planetary Computer',
   cdse: 'Copernicus Data Space',

@@ -16,7 +16,7 @@ export function summarise(element, choices, ticked, box, want) {
   const shown = share > 0.995 && share < 1 ? 99 : Math.round(share * 100);
   const days = new Set(ticked.map((one) => one.day)).size;
   const all = count(choices.length, 'scene');
-  const text = ticked.length ? `${ticked.length} of ${all}, ${count(days, 'date')}` : 'No scene is ticked';
+  const text = ticked.length ? `${ticked.length} of ${all}, ${count(days, 'date')}` : 'No scene is selected';
   const button = (name, isWanted) =>
     h('button', { type: 'button', class: 'quiet small', onclick: () => want(isWanted) }, name);
   const had = element.contains(document.activeElement) && document.activeElement.textContent;
@@ -31,9 +31,9 @@ export function summarise(element, choices, ticked, box, want) {
     ),
     h(
       'div',
-      { class: 'cover', title: 'Share of the area that lies in ticked scenes' },
+      { class: 'cover', title: 'Fraction of the area that the selected scenes cover' },
       h('div', { class: 'bar' }, h('i', { style: { 'flex-basis': `${share * 100}%` } })),
-      h('span', { class: 'small soft' }, `cover ${shown} % of the area`),
+      h('span', { class: 'small soft' }, `${shown} % of the area covered`),
     ),
   );
   // The buttons are new ones.

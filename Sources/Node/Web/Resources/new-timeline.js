@@ -52,7 +52,7 @@ export class Timeline {
       h(
         'div',
         { class: 'split small soft' },
-        h('span', {}, this.title, h('span', { class: 'how' }, ' High bars are clear days.')),
+        h('span', {}, this.title, h('span', { class: 'how' }, ' Taller bars mean fewer clouds.')),
         this.note,
       ),
       this.strip,
