@@ -28,8 +28,8 @@ function sizeOf(item) {
 
 /** @param {number} percent of the pixels, in the index that has most */
 function share(percent) {
-  if (percent === 0) return 'none of them with a value';
-  return `${percent < 1 ? 'less than 1' : Math.floor(percent)} % with a value`;
+  if (percent === 0) return 'all nodata';
+  return `${percent < 1 ? 'less than 1' : Math.floor(percent)} % valid`;
 }
 
 /** All parts of the page, each told how the job stands. */
@@ -71,7 +71,7 @@ class JobPage {
       this.coordinator,
     );
     this.history = h('div', { class: 'place' });
-    this.told = h('section', { class: 'panel told' }, h('h2', {}, 'What happened'), this.log.element);
+    this.told = h('section', { class: 'panel told' }, h('h2', {}, 'Events'), this.log.element);
     this.recipe = h('section', { class: 'panel', hidden: true });
     const side = [this.mosaic, this.summary, this.recipe, this.scenes, this.work, this.history, this.told];
     const middle = [this.map.element, this.tables.element, this.doubt, part('time', this.about)];
@@ -229,7 +229,7 @@ export async function show(main, [job]) {
   } catch (error) {
     page.close();
     if (error.status === 0) throw error;
-    const title = error.status === 404 ? 'There is no such job' : 'The job could not be read';
+    const title = error.status === 404 ? 'This job does not exist' : 'The job could not be loaded';
     const back = h('p', {}, h('a', { href: '#/jobs' }, 'All jobs'));
     fill(main, h('div', { class: 'empty' }, h('b', {}, title), error.message, back));
     return () => {};

@@ -134,7 +134,7 @@ class JobList {
   /** Says why there is no list; one that is there stays. */
   fail(error) {
     if (this.#jobs.length) return;
-    this.#say(h('b', {}, 'The jobs could not be read'), error.message);
+    this.#say(h('b', {}, 'The jobs could not be loaded'), error.message);
   }
 
   #say(...text) {
@@ -155,7 +155,7 @@ class JobList {
     if (!all) {
       const first = h('a', { class: 'button main', href: '#/new' }, 'Create the first mosaic');
       const about =
-        'A job turns satellite scenes into a mosaic. Choose an area and dates; the job appears here.';
+        'A job turns satellite scenes into a mosaic. Jobs appear here after you start them.';
       this.#say(h('b', {}, 'No jobs yet'), about, h('p', {}, first));
       return;
     }

@@ -26,15 +26,15 @@ class MapPage {
     this.views = [h('div', {}), h('div', {})];
     this.card = h(
       'section',
-      { class: 'float card', 'aria-label': 'On the map', hidden: true },
+      { class: 'float card', 'aria-label': 'Displayed mosaic', hidden: true },
       this.views[0],
       this.choice,
       this.views[1],
-      h('button', { type: 'button', class: 'small save', onclick: () => this.#try(() => this.#save()) }, 'Save as a picture'),
+      h('button', { type: 'button', class: 'small save', onclick: () => this.#try(() => this.#save()) }, 'Save as PNG'),
       h(
         'p',
         { class: 'small soft hint' },
-        'Click the map for the value, scene and history of a pixel, or move there with the arrow keys and ',
+        'Click a pixel to see its value, source scene and time series. You can also use the arrow keys and ',
         'press Enter.',
       ),
     );
@@ -79,7 +79,7 @@ class MapPage {
       this.#date();
       const first = this.#job(wanted) ?? (await this.#openNewest());
       if (first && !this.left) await this.open(first);
-      if (wanted && first?.jobID !== wanted) this.#say('The mosaic of this link is not there any more.');
+      if (wanted && first?.jobID !== wanted) this.#say('The mosaic in this link no longer exists.');
       if (this.left && this.#job(other)) await this.compare(this.#job(other));
       if (view && first?.jobID === wanted) await this.#restore(view);
     });
@@ -217,7 +217,7 @@ class MapPage {
     const { job, indices } = this.left;
     const others = this.jobs.filter((one) => one.jobID !== job || indices.length > 1);
     const names = namesOf(this.jobs);
-    const name = (one) => (one.jobID === job ? 'Its other dates and indices' : names.get(one.jobID));
+    const name = (one) => (one.jobID === job ? 'Another date or index' : names.get(one.jobID));
     fill(
       this.compared,
       h('option', { value: '' }, 'Nothing'),

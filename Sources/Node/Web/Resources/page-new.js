@@ -26,15 +26,15 @@ const smallArea = 16;
 const words = {
   fields: {
     key: 'fields',
-    one: 'Field',
+    one: 'Zone',
     most: 48,
-    effect: (source) => `Fields: ${source}. The job makes a table for each index, and no pictures.`,
+    effect: (source) => `Zones: ${source}. The job writes one table per index, and no rasters.`,
   },
   clip: {
     key: 'clip',
     one: 'Polygon',
     most: 4,
-    effect: (source) => `Polygons: ${source}. The mosaic shows what lies inside them.`,
+    effect: (source) => `Polygons: ${source}. The mosaic is clipped to these polygons.`,
   },
 };
 
@@ -63,6 +63,7 @@ class NewMosaic {
     form.elements.to.value = day(Date.now());
     parts.paths.value = JSON.parse(localStorage.getItem('arbutus.scenes') ?? '""');
     this.draft = keepDraft(form, 'arbutus.new', former);
+    parts.models.show();
     const showCloud = () => say(cloudText, `${cloud.value} %`);
     cloud.addEventListener('input', showCloud);
     showCloud();
@@ -162,7 +163,7 @@ class NewMosaic {
 
   #listen() {
     const { form, estimateButton } = this.parts;
-    const searched = ['from', 'to', 'service', 'cloud', 'index', 'way', 'expressions', 'question', 'further', 'scenes'];
+    const searched = ['from', 'to', 'service', 'cloud', 'index', 'way', 'expressions', 'lets', 'models', 'question', 'further', 'scenes'];
     form.addEventListener('change', ({ target }) => {
       if (searched.includes(target.name)) this.#changed();
       else if (target.closest('.rule, .classes')) this.#follow();
@@ -225,7 +226,7 @@ class NewMosaic {
     const { box } = this.area;
     const isSmall = box && size(box) <= smallArea;
     if (!box) this.estimate.say(this.parts.areaProblem.textContent || 'Draw a box on the map to begin.');
-    else if (!isSmall) this.estimate.say('The area is large: press Find scenes to search it.');
+    else if (!isSmall) this.estimate.say('The area is too large for an automatic search. Press Find scenes.');
     if (isSmall) this.search.soon();
   }
 
@@ -242,7 +243,7 @@ class NewMosaic {
 
   /** A search has an answer, or begins and has none yet. */
   #found(answer) {
-    this.estimate.say(answer && !answer.features.length ? 'No scene was found. Widen the dates, or allow more clouds.' : '');
+    this.estimate.say(answer && !answer.features.length ? 'No scene was found. Extend the date range, or allow more cloud cover.' : '');
     if (answer) {
       this.scenes.show(answer, answer.inputs.search.stac, this.area.box);
       this.questions.see(this.scenes.choices.map((one) => one.day));
@@ -284,7 +285,7 @@ class NewMosaic {
   #follow() {
     if (!this.request.isSearch || !this.scenes.choices.length) return;
     this.parts.start.disabled = !this.scenes.wanted.length;
-    if (this.parts.start.disabled) this.estimate.say('Tick at least one scene.');
+    if (this.parts.start.disabled) this.estimate.say('Select at least one scene.');
     else this.#try(() => this.estimate.follow(this.#inputs()));
   }
 
@@ -352,7 +353,7 @@ export async function show(main, [area, job]) {
   }
   main.append(parts.page);
   const hints = Object.fromEntries(offers.selections.map(({ name, hint }) => [name, hint]));
-  hints['max:'] = hints['min:'] = 'At each pixel one scene gives all indices.';
+  hints['max:'] = hints['min:'] = 'For each pixel, all indices come from the selected scene.';
   const page = new NewMosaic(parts, hints, former);
   if (area) page.take(area);
   page.begin().then(() => job && !page.request.isSearch && parts.estimateButton.click());

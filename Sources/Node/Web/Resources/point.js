@@ -52,7 +52,7 @@ function openPopup(map, place, { topLeft, bottomRight }) {
   const element = h(
     'div',
     { class: 'popup', tabindex: '-1', onkeydown: close },
-    h('p', { class: 'soft' }, 'Looking…'),
+    h('p', { class: 'soft' }, 'Loading…'),
   );
   const { x, y } = map.getSize();
   const popup = L.popup({
@@ -98,7 +98,7 @@ function valueOf(value, index = {}) {
     h(
       'dl',
       {},
-      !isKnown && row('Why', reasons[value.reason] ?? value.reason),
+      !isKnown && row('Reason', reasons[value.reason] ?? value.reason),
       value.scene && row('Scene', value.scene),
       value.date && row('Date', day()),
     ),
@@ -126,13 +126,13 @@ async function showPoint({ element, fit }, { job, index, indices }, where) {
       h(
         'dl',
         {},
-        row('Place', `${where.lat.toFixed(5)}, ${where.lng.toFixed(5)}`, 'num'),
-        row('Pixel', `${answer.column}, ${answer.row}`, 'num'),
+        row('Lat, lon', `${where.lat.toFixed(5)}, ${where.lng.toFixed(5)}`, 'num'),
+        row('Column, row', `${answer.column}, ${answer.row}`, 'num'),
         answer.node && row('Rendered on', nodeName(answer.node)),
       ),
     );
   } catch (error) {
-    fill(element, error.status === 404 ? 'No mosaic here.' : error.message);
+    fill(element, error.status === 404 ? 'This point is outside the mosaic.' : error.message);
   }
   fit();
 }

@@ -10,6 +10,11 @@ import { itemOf } from './downloads.js';
  */
 export const formulaLines = (expressions = []) => expressions.map(({ name, formula }) => `${name} = ${formula}`);
 
+/** Nodes return only a digest of a function, because its code may contain secrets. */
+export const functionNote =
+  'A job with a Python function cannot be edited here, because nodes do not disclose its code. ' +
+  'Submit it again from Python or the command line.';
+
 /**
  * The formulas and rules of a job, and the way back to the form. The element fills itself.
  * @param {string} job
@@ -20,17 +25,24 @@ export function recipe(job) {
   ask(`/jobs/${job}/request`).then(
     ({ inputs }) => {
       const lines = [...inputs.indices, ...formulaLines(inputs.lets), ...formulaLines(inputs.expressions)];
-      const rules = ['months', 'where', 'step', 'fill', 'each', 'select'].filter((name) => inputs[name] && inputs[name] !== 'first');
+      if (inputs.function) {
+        const given = Object.entries(inputs.function_args ?? {}).map(([name, value]) => `${name}=${value}`);
+        const outputs = inputs.function_probe?.outputs.map((/** @type {{ name: string }} */ { name }) => name) ?? [];
+        lines.push(`${outputs.join(', ')} = ${inputs.function}(${['chunk', ...given].join(', ')})`);
+      }
+      const rules = ['margin', 'months', 'where', 'step', 'fill', 'each', 'select'].filter((name) => inputs[name] && inputs[name] !== 'first');
       // A line breaks between words, and never within a date.
       const words = (/** @type {string} */ line) => line.split(' ').map((word) => [h('span', {}, word), ' ']);
       fill(
         element,
         h('div', { class: 'lines' }, lines.filter((line) => line.includes('=')).map((line) => h('code', {}, words(line)))),
         h('p', { class: 'soft' }, rules.map((name) => `${name}: ${inputs[name]}`).join(' · ')),
-        h('a', { href: `#/new/again/${job}` }, 'Edit and run again'),
+        inputs.function
+          ? h('p', { class: 'soft' }, `To see what the function printed, run arbutus log ${job.slice(0, 8)}. ${functionNote}`)
+          : h('a', { href: `#/new/again/${job}` }, 'Edit and run again'),
       );
     },
-    (error) => fill(element, `The formula is not known: ${error.message}`),
+    (error) => fill(element, `The request could not be loaded: ${error.message}`),
   );
   return element;
 }

@@ -104,19 +104,20 @@ function drawChart(title, curves, [width, height], periods) {
   const values = dated.flatMap(({ rows }) => rows.map((row) => row.value)).filter((value) => value !== undefined);
   const { rows } = dated[0];
   if (rows.length < 2 || !values.length) return null;
-  const [left, right, top, bottom] = [40, 18, 18, 20];
+  const [right, top, bottom] = [18, 18, 20];
   const [from, to] = [rows[0].time, rows.at(-1).time];
   let [low, high] = values.reduce(([a, b], value) => [Math.min(a, value), Math.max(b, value)], [Infinity, -Infinity]);
   const label = `${title} from ${rows[0].label} to ${rows.at(-1).label}: ${values.length} values between ${low.toFixed(2)} and ${high.toFixed(2)}`;
   if (high - low < 0.02) [low, high] = [low - 0.01, high + 0.01];
   const marks = valueMarks(low, high, height / 45);
   [low, high] = [marks[0], marks.at(-1)];
+  const left = Math.max(40, ...marks.map((value) => 6.5 * figure(value).length + 6));
   const x = (time) => left + 6 + (to > from ? (time - from) / (to - from) : 0.5) * (width - left - right - 6);
   const y = (value) => top + ((high - value) / (high - low)) * (height - top - bottom);
   const svg = document.createElementNS(space, 'svg');
   for (const [name, value] of Object.entries({ viewBox: `0 0 ${width} ${height}`, class: 'series', role: 'img', 'aria-label': label }))
     svg.setAttribute(name, value);
-  draw(svg, 'text', { x: 0, y: 9 }, title.toUpperCase());
+  draw(svg, 'text', { x: 0, y: 9 }, title);
   for (const period of periods) {
     const [start, end] = period.split('/').map((text, side) => x(Math.max(from, Math.min(to, Date.parse(text) || [from, to][side]))));
     draw(svg, 'rect', { x: start - 4, width: end - start + 8, y: top, height: height - top - bottom, class: 'period' });
@@ -135,7 +136,7 @@ function drawChart(title, curves, [width, height], periods) {
 
 /**
  * A single curve.
- * @param {string} name of the index
+ * @param {string} name what the values are
  * @param {import('./series.js').Moment[]} rows
  */
-export const plot = (name, rows, periods) => chart(name, [{ name: name.toUpperCase(), rows }], 150, periods);
+export const plot = (name, rows, periods) => chart(name, [{ name, rows }], 150, periods);

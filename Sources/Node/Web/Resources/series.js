@@ -1,18 +1,19 @@
 // The values of a pixel over time: a plot, and the same as a table.
 import { h } from './dom.js';
 import { ask } from './api.js';
+import { csvButton } from './series-csv.js';
 import { isDoubtful, plot } from './series-plot.js';
 
 /** Why a pixel has its value, or none: the API's words and ours. */
 export const reasons = {
-  valid: 'has a value',
-  outside: 'no scene covers it',
-  nodata: 'no data',
+  valid: 'valid',
+  outside: 'outside all scenes',
+  nodata: 'nodata',
   masked: 'masked: cloud or shadow',
-  undefined: 'the index has no value here',
+  undefined: 'the index is undefined here',
   readFailed: 'the scene could not be read',
   notYetMade: 'not computed yet',
-  unknown: 'no value',
+  unknown: 'nodata, cause unknown',
 };
 
 const day = (text) =>
@@ -30,6 +31,7 @@ const middle = (period) => {
  * A value in time, or why there is none.
  * @typedef {object} Moment
  * @property {number} time milliseconds; NaN without a date
+ * @property {string} [date] the time in RFC 3339, or the name of the period
  * @property {string} label
  * @property {string} title the scene
  * @property {number} [value]
@@ -54,8 +56,9 @@ function sort(answer) {
           (value.reason === 'masked' && scene.className
             ? `masked: ${scene.className}`
             : (reasons[value.reason] ?? value.reason));
-        add(value.input ? `${value.input} behind ${value.index}` : value.index, {
+        add(value.input ? `${value.input} for ${value.index}` : value.index, {
           time: Date.parse(scene.date),
+          date: scene.date,
           label: day(scene.date),
           title: scene.scene,
           value: value.value,
@@ -69,6 +72,7 @@ function sort(answer) {
       if (value.period) {
         add(value.index.slice(0, -value.period.length - 1), {
           time: middle(value.period),
+          date: value.period.replace('_', '/'),
           label: value.period.replace('_', ' to '),
           title: value.scene,
           value: value.value,
@@ -82,7 +86,7 @@ function sort(answer) {
 
 /**
  * All values, for readers.
- * @param {string} name of the index
+ * @param {string} name the heading of the values
  * @param {Moment[]} rows
  */
 export function table(name, rows) {
@@ -96,7 +100,7 @@ export function table(name, rows) {
       h(
         'thead',
         {},
-        h('tr', {}, h('th', { scope: 'col' }, 'Date'), h('th', { scope: 'col' }, name.toUpperCase()), hasShares && h('th', { scope: 'col' }, 'Clear')),
+        h('tr', {}, h('th', { scope: 'col' }, 'Date'), h('th', { scope: 'col' }, name), hasShares && h('th', { scope: 'col' }, 'Clear')),
       ),
       h(
         'tbody',
@@ -111,7 +115,7 @@ export function table(name, rows) {
               { class: row.value === undefined ? 'soft' : isDoubtful(row) ? 'num soft' : 'num' },
               row.colour
                 ? h('span', { class: 'swatch', style: { background: row.colour }, title: row.colour })
-                : (row.value?.toFixed(4) ?? row.why),
+                : (row.value?.toFixed(Math.abs(row.value) < 1e4 ? 4 : 0) ?? row.why),
               row.isChosen && h('b', {}, ' shown'),
             ),
             hasShares && h('td', { class: 'num soft' }, `${Math.round(row.share * 100)} %`),
@@ -135,14 +139,18 @@ export async function series({ job, index: first, brackets }, where) {
     ([a], [b]) => isShown(b) - isShown(a),
   );
   return [
-    all.map(([name, rows], place) =>
-      h(
+    all.map(([name, rows], place) => {
+      // The observations that a statistic is computed from are named `INPUT for OUTPUT`.
+      const [input, output] = name.split(' for ');
+      const title = input.toUpperCase() + (output ? ' observations' : '');
+      const values = h('div', { class: 'values' }, csvButton(input, rows, where), table(input.toUpperCase(), rows));
+      return h(
         place ? 'details' : 'section',
         { data: { series: name } },
-        place > 0 && h('summary', { class: 'small' }, name.toUpperCase()),
-        h('div', { class: 'history' }, plot(name, rows, brackets), table(name, rows)),
-      ),
-    ),
+        place > 0 && h('summary', { class: 'small' }, output ? `${title} for ${output}` : title),
+        h('div', { class: 'history' }, plot(title, rows, brackets), values),
+      );
+    }),
     answer.doubt && h('p', { class: 'small soft' }, answer.doubt),
   ];
 }

@@ -2,7 +2,7 @@
 // The session of this browser: who is signed in, and with which role. A cookie lets all tabs read. The token
 // itself, which changes need, stays in the tab in which it was entered.
 
-/** @typedef {{ name?: string, role?: 'read' | 'submit' | 'admin', isPrivate?: boolean }} Session */
+/** @typedef {{ name?: string, role?: 'read' | 'submit' | 'admin', isPrivate?: boolean, viewedJob?: string }} Session */
 
 const tokenKey = 'arbutus.token';
 /** Holds the user's name twice: for all tabs in localStorage, and beside the token in sessionStorage. */
@@ -40,7 +40,7 @@ function request(options) {
  * @returns {Promise<string>}
  */
 async function refusal(response) {
-  const { detail = `The node answered ${response.status}.` } = await response.json().catch(() => ({}));
+  const { detail = `The node returned HTTP status ${response.status}.` } = await response.json().catch(() => ({}));
   if (response.status !== 401 || detail.includes('revoked')) return detail[0].toUpperCase() + detail.slice(1);
   return detail.startsWith('wrong') ? 'This token is wrong.' : '';
 }

@@ -41,7 +41,7 @@ function showDialog(problem) {
   };
   const help =
     session.name && !problem
-      ? 'This tab can only read so far. Enter your token to make changes in it.'
+      ? 'This tab has read-only access. Enter your token to make changes.'
       : 'Use the token that your administrator gave you, or the one in the web.token_file of the node. ' +
         'You stay signed in until you sign out or the browser ends its session.';
   const buttons = [

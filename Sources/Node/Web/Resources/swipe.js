@@ -20,7 +20,7 @@ export class Swipe {
       max: '1',
       step: '0.005',
       value: '0.5',
-      'aria-label': 'Line between the two pictures',
+      'aria-label': 'Divider between the two images',
       oninput: () => this.#cut(),
       onchange: () => map.fire('swipeend'),
     });

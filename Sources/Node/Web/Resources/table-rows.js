@@ -29,7 +29,7 @@ function reason(row) {
 /**
  * A field in a period.
  * @typedef {{ field: string, from: string, to: string, time: number, value?: number, valid: number,
- *   reason: string, key: string, title: string, area: number }} FieldValue
+ *   reason: string, key: string, title: string, area: number, cells: Record<string, string> }} FieldValue
  */
 
 /**
@@ -51,7 +51,7 @@ export function valuesOf(text, by) {
       from: row.from,
       to: row.to,
       time: middle(row),
-      value: row.mean === '' ? undefined : Number(row.mean),
+      cells: row,
       valid: Number(row.valid),
       reason: row.mean === '' ? reason(row) : 'valid',
     };
@@ -69,9 +69,28 @@ export function valuesOf(text, by) {
 }
 
 /**
- * Returns the row of one class for each field and period, without a value where the class is absent.
+ * Returns the names of the columns that hold numbers, apart from those that identify a row.
+ * @param {FieldValue[][]} groups
+ * @param {string} [by]
+ */
+export function numericColumns(groups, by) {
+  const rows = groups.flat();
+  const keys = ['field', 'from', 'to', ...(by ? [by, `${by}_name`] : [])];
+  const names = Object.keys(rows[0]?.cells ?? {}).filter((name) => name === 'mean' || !keys.includes(name));
+  return names.filter((name) => rows.every(({ cells }) => Number.isFinite(Number(cells[name]))));
+}
+
+/**
+ * Returns the row of one class for each field and period, with the value of one column. There is no value
+ * where the class is absent.
  * @param {FieldValue[][]} groups
  * @param {string} key
+ * @param {string} column
  */
-export const ofClass = (groups, key) =>
-  groups.map((rows) => rows.find((row) => row.key === key) ?? { ...rows[0], value: undefined, valid: 0, reason: 'absent' });
+export const ofClass = (groups, key, column) =>
+  groups.map((rows) => {
+    const row = rows.find((one) => one.key === key);
+    if (!row) return { ...rows[0], valid: 0, reason: 'absent' };
+    const text = row.cells[column];
+    return text ? { ...row, value: Number(text) } : { ...row, reason: row.reason === 'valid' ? 'unknown' : row.reason };
+  });

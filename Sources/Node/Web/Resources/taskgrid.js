@@ -87,7 +87,7 @@ export const TaskGrid =
       this.clear();
       if (!this.isShown) return;
       const brush = this.brush(now);
-      const tasks = this.tasks.filter((task) => task.path.length > 3 && task.period === this.period);
+      const tasks = this.tasks.filter((task) => task.path.length > 3 && (!task.period || task.period === this.period));
       for (const task of tasks) paintTask(brush, task);
       for (const task of tasks) if (task.stolenBy) paintMoved(brush, task);
       this.arrows = this.arrows.filter((arrow) => now - arrow.began < arrowTime);

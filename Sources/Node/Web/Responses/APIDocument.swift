@@ -1,12 +1,13 @@
-import Mosaic
+import Basics
 import NIOCore
+import Requests
 
-/// The description of the API, OpenAPI 3.1.
+/// Builds the OpenAPI 3.1 document that `GET /api` returns.
 enum APIDocument {
-    /// The description that lies beside the pages, with the request as this program reads it.
+    /// Inserts the current request schema and program version into the bundled `openapi.json`.
     ///
     /// - Throws: when the file is no JSON.
-    static func whole(_ file: ByteBuffer) throws -> JSONValue {
+    static func completed(_ file: ByteBuffer) throws -> JSONValue {
         let document = try JSONValue(parsing: file.readableBytesView)
         let request = try JSONValue(parsing: RequestSchema.text.utf8)
         return document.setting(["components", "schemas", "MosaicRequest"], to: request)
@@ -15,7 +16,7 @@ enum APIDocument {
 }
 
 extension JSONValue {
-    /// The same with another value at the end of a path of fields; without it where the path leads nowhere.
+    /// Returns a copy with the value at a key path replaced, or an unchanged copy if the path does not exist.
     fileprivate func setting(_ path: some Collection<String>, to value: JSONValue) -> JSONValue {
         guard let name = path.first else { return value }
         guard case .object(var fields) = self, let inner = fields[name] else { return self }

@@ -1,9 +1,10 @@
 import API
 import Cluster
-import NodeRuntime
+import NodeState
 
-extension JobStanding {
-    /// For a client that has missed events or reads the rest anew.
+/// Builds the payload of a `state` event from the node's view of a job.
+extension JobStateEvent {
+    /// - Parameter hasGap: whether the client has missed events and must reload the job.
     init(_ job: JobView, hasGap: Bool) {
         self.init(
             job: "\(job.id)", state: job.state.rawValue, phase: "\(job.phase)", note: job.reason,
@@ -11,7 +12,7 @@ extension JobStanding {
     }
 }
 
-/// What happened to a job, as one answer: for jobs that have ended, and to begin with before a stream.
+/// A job's past events as one JSON response. Clients use it for ended jobs, and before opening a stream.
 struct EventsAnswer: Encodable {
     private enum CodingKeys: CodingKey { case events, last }
 
@@ -22,23 +23,23 @@ struct EventsAnswer: Encodable {
         let data: ServerSentEvent.Fields
     }
 
-    let standing: JobStanding
+    let jobState: JobStateEvent
     let events: [Item]
-    /// The last event that there is; nil: nobody remembers any.
+    /// The id of the latest event; nil if no node has any.
     let last: String?
 
-    /// - Parameter found: what happened after the last event that the client has; nil: nobody can tell.
+    /// - Parameter found: the events after the client's last one; nil if they are unavailable.
     init(_ job: JobView, _ found: LiveEvents?) {
-        standing = JobStanding(job, hasGap: found?.hasGap ?? false)
+        jobState = JobStateEvent(job, hasGap: found?.hasGap ?? false)
         events = (found?.events ?? []).map {
             Item(id: "\($0.id)", event: $0.what.name, data: ServerSentEvent.Fields(event: $0, job: job.id))
         }
         last = found.map { "\($0.last)" }
     }
 
-    /// One object, that of the job with the events in it.
+    /// Encodes the job's state and its events as one flat object.
     func encode(to encoder: any Encoder) throws {
-        try standing.encode(to: encoder)
+        try jobState.encode(to: encoder)
         var keys = encoder.container(keyedBy: CodingKeys.self)
         try keys.encode(events, forKey: .events)
         try keys.encodeIfPresent(last, forKey: .last)

@@ -1,21 +1,23 @@
 package import API
+package import Basics
 import Cluster
 import Foundation
-package import Mosaic
+import NodeDisk
 import NodeRuntime
-import Raster
+import NodeState
 
+/// Builds the HTTP API's report from the node's internal view of a job.
 extension JobReport {
-    /// A job as OGC API Processes tells it (18-062r2, section 7.12), with what this cluster adds.
+    /// Describes a job as in OGC API Processes (18-062r2, section 7.12), with additional fields.
     ///
     /// - Parameters:
-    ///   - size: bytes of the outputs.
-    ///   - share: of the tasks, done.
+    ///   - size: the size of the outputs in bytes.
+    ///   - share: the fraction of tasks that are done.
     init(
-        _ job: JobView, copy: CopyStanding? = nil, size: Int? = nil, times: JobTimes? = nil,
+        _ job: JobView, copy: StorageCopyStatus? = nil, size: Int? = nil, times: JobTimes? = nil,
         share: Double? = nil
     ) {
-        func text(_ seconds: Double?) -> String? {
+        func timestamp(_ seconds: Double?) -> String? {
             seconds.map { Date(timeIntervalSince1970: $0).formatted(.iso8601) }
         }
         let status =
@@ -30,14 +32,14 @@ extension JobReport {
             message: job.reason.isEmpty ? nil : job.reason,
             state: job.state.rawValue, phase: "\(job.phase)", run: Int(job.run),
             coordinator: "\(job.coordinator)",
-            keepers: job.keepers.map { "\($0)" }, holders: job.holders.map { "\($0)" })
+            keepers: job.recordReplicas.map { "\($0)" }, holders: job.outputReplicas.map { "\($0)" })
         self.copy = copy?.report
         self.size = size
         cause = job.cause
         type = "process"
-        created = text(times?.created)
-        started = text(times?.started)
-        finished = text(times?.finished)
+        created = timestamp(times?.created)
+        started = timestamp(times?.started)
+        finished = timestamp(times?.finished)
         progress = job.state == .complete ? 100 : share.map { Int($0 * 100) }
     }
 }
@@ -48,7 +50,7 @@ extension OutputReport {
         self.init(
             href: "/artifacts/\(job)/\(file.name)", type: Self.type(of: file.name), size: file.bytes,
             checksum: "a0e40220\(file.digest)")
-        holders = file.holders.map { "\($0)" }
+        holders = file.replicas.map { "\($0)" }
     }
 
     /// The media type of an output by its name.
@@ -65,7 +67,7 @@ extension OutputReport {
 }
 
 extension WarningReport {
-    /// Without what opens the addresses in it.
+    /// Converts a warning, and removes credentials from the URLs in it.
     package init(_ warning: JobWarning) {
         self.init(code: warning.code.rawValue, scenes: warning.scenes, text: warning.sentence.withoutSecrets)
     }

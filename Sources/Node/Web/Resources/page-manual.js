@@ -1,0 +1,88 @@
+// @ts-check
+// Shows a page of the manual. The node serves the Markdown files of docs/ below manual/, and marked renders them.
+import { reply } from './api.js';
+import { fill, h, styles } from './dom.js';
+
+const root = new URL('manual/', location.href);
+
+/**
+ * Loads marked, which is not a module.
+ * @returns {Promise<{ parse: (text: string) => string } | undefined>} undefined if the node does not have it
+ */
+async function loadMarked() {
+  if (!Reflect.has(window, 'marked')) {
+    await new Promise((done) => {
+      document.head.append(h('script', { src: 'marked/marked.js', onload: done, onerror: done }));
+    });
+  }
+  return Reflect.get(window, 'marked');
+}
+
+/**
+ * Returns the anchor of a heading by GitHub's rule, which the links in the manual follow.
+ * @param {Element} heading
+ */
+const anchorOf = (heading) =>
+  (heading.textContent ?? '').toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
+
+/**
+ * Makes a link of the Markdown file work in the web UI.
+ * @param {HTMLAnchorElement} link
+ * @param {URL} file
+ */
+function resolveLink(link, file) {
+  const target = new URL(link.getAttribute('href') ?? '', file);
+  if (target.origin !== root.origin) return;
+  if (!target.pathname.startsWith(root.pathname)) {
+    link.replaceWith(h('span', { title: 'This file is in the source repository.' }, [...link.childNodes]));
+    return;
+  }
+  const path = target.pathname.slice(root.pathname.length);
+  link.href = path.endsWith('.md') ? `#/manual/${path}${target.hash.replace('#', '/')}` : target.href;
+}
+
+/**
+ * @param {string} html from the files of the installation, never from a user
+ * @param {URL} file
+ */
+function articleOf(html, file) {
+  // A template loads no image before its URL is resolved.
+  const template = document.createElement('template');
+  template.innerHTML = html;
+  const { content } = template;
+  for (const link of content.querySelectorAll('a')) resolveLink(link, file);
+  for (const image of content.querySelectorAll('img')) image.src = new URL(image.getAttribute('src') ?? '', file).href;
+  // The ids of headings could collide with those of the frame.
+  for (const heading of content.querySelectorAll('[id]')) heading.removeAttribute('id');
+  return /** @type {HTMLElement} */ (h('article', { class: 'manual' }, content));
+}
+
+/**
+ * @param {HTMLElement} main
+ * @param {string[]} words the path of a page below docs/, optionally followed by an anchor
+ */
+export async function show(main, words) {
+  const [, path, anchor] = /^((?:[\w-]+\/)*[\w-]+\.md)(?:\/(.*))?$/.exec(words.join('/')) ?? ['', 'README.md', ''];
+  const [response, marked] = await Promise.all([reply(`/manual/${path}`), loadMarked(), styles('manual.css')]);
+  const contents = h('a', { href: '#/manual' }, 'Contents of the manual');
+  if (!response.ok) {
+    fill(main, h('div', { class: 'empty' }, h('b', {}, `The manual on this node has no page ${path}`), contents));
+    return;
+  }
+  const text = await response.text();
+  const remedy = 'To see this page formatted, install libjs-marked on the node and restart the node.';
+  const article = marked
+    ? articleOf(marked.parse(text), new URL(path, root))
+    : h('article', { class: 'manual' }, h('p', { class: 'soft' }, remedy), h('pre', {}, text));
+  if (path !== 'README.md') article.prepend(h('p', { class: 'small' }, contents));
+  fill(main, article);
+  /** @type {Element[]} */
+  const headings = [...article.querySelectorAll('h1, h2, h3, h4')];
+  if (main.isConnected && headings.length) document.title = `${headings[0].textContent} · Arbutus`;
+  const wanted = headings.find((heading) => anchorOf(heading) === anchor);
+  if (!wanted) return;
+  // Images above the heading move it when they load.
+  await Promise.allSettled([...main.querySelectorAll('img')].map((image) => image.decode()));
+  wanted.classList.add('target');
+  wanted.scrollIntoView();
+}
