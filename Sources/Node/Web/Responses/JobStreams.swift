@@ -3,83 +3,81 @@ import Cluster
 import Foundation
 import Hummingbird
 import Logging
-import NodeRuntime
+import NodeState
 import Synchronization
 
-/// The event streams of jobs that somebody watches at this node. Each watched job is asked of its coordinator
-/// a few times a second, however many watch it; with nobody left, the asking ends.
+/// Serves the event streams of the jobs that clients watch through this node. Each watched job's coordinator
+/// is polled a few times a second, however many clients there are, until the last one leaves.
 final class JobStreams: Sendable {
-    /// Who watches one job here. All are told the same events, so who joins is given those before them.
+    /// The subscribers of one job. All get the same broadcasts, so a new one first gets the events it missed.
     final class Watch: Sendable {
-        let fan = EventFan()
+        let broadcaster = EventBroadcaster()
         private let last = Mutex(LiveEventID.none)
 
-        /// The last event that everybody was told.
-        var told: LiveEventID { last.withLock { $0 } }
+        /// The id of the last event that was broadcast.
+        var lastSent: LiveEventID { last.withLock { $0 } }
 
-        /// A new client.
+        /// Subscribes a client.
         ///
         /// - Parameters:
-        ///   - id: the last event that it has; nil: it begins with the job as it stands.
-        ///   - found: what happened after that; nil: nobody can tell.
+        ///   - id: the client's last event; nil to start with the job's current state.
+        ///   - found: the events after `id`; nil if they are unavailable.
         func join(
-            _ job: JobView, after id: LiveEventID?, _ found: LiveEvents?, greeting: String = "",
+            _ job: JobView, after id: LiveEventID?, _ found: LiveEvents?, preamble: String = "",
             as client: EventClient = EventClient()
         ) -> EventClient {
             last.withLock { last -> EventClient in
-                // With nobody else here, the telling goes on from where this client is.
-                if fan.count == 0, let newest = found?.last ?? id { last = newest }
-                let told = last
-                var text = greeting
-                let hasGap = found.map { $0.hasGap || $0.last < told } ?? false
+                // Without other subscribers, broadcasting continues from this client's position.
+                if broadcaster.count == 0, let newest = found?.last ?? id { last = newest }
+                let lastBroadcast = last
+                var text = preamble
+                let hasGap = found.map { $0.hasGap || $0.last < lastBroadcast } ?? false
                 if let found, id != nil, !hasGap {
-                    let missed = found.events.filter { $0.id <= told }
+                    let missed = found.events.filter { $0.id <= lastBroadcast }
                     text += missed.map { ServerSentEvent.text($0, of: job.id) }.joined()
                 } else {
-                    // The client reads the whole state; this says from which event on it will hear.
-                    let start: LiveEventID = found == nil ? (id ?? .none) : told
+                    // The client reloads the whole state; this id says where its stream starts.
+                    let start: LiveEventID = found == nil ? (id ?? .none) : lastBroadcast
                     text += ServerSentEvent.text(
-                        id: start, name: "state", data: JobStanding(job, hasGap: hasGap))
+                        id: start, name: "state", data: JobStateEvent(job, hasGap: hasGap))
                 }
-                return fan.join(ByteBuffer(string: text), as: client)
+                return broadcaster.join(ByteBuffer(string: text), as: client)
             }
         }
 
-        /// Tells everybody what happened after the event `asked`.
-        ///
-        /// - Returns: whether anything did.
-        func tell(_ job: JobView, _ found: LiveEvents, after asked: LiveEventID) -> Bool {
+        /// Broadcasts the events after `position`, and returns whether there were any.
+        func publish(_ job: JobView, _ found: LiveEvents, after position: LiveEventID) -> Bool {
             last.withLock { last -> Bool in
-                // Somebody who joined meanwhile moved the place: the next question begins there.
-                guard last == asked else { return false }
+                // A client that joined meanwhile has moved the position; the next poll starts there.
+                guard last == position else { return false }
                 last = found.last
                 var text = found.events.map { ServerSentEvent.text($0, of: job.id) }.joined()
                 if found.hasGap {
                     text = ServerSentEvent.text(
-                        id: found.last, name: "state", data: JobStanding(job, hasGap: true))
+                        id: found.last, name: "state", data: JobStateEvent(job, hasGap: true))
                 }
-                if !text.isEmpty { fan.tell(ByteBuffer(string: text)) }
+                if !text.isEmpty { broadcaster.publish(ByteBuffer(string: text)) }
                 return !text.isEmpty
             }
         }
     }
 
     /// How long an ended job's coordinator is asked for the last events.
-    private static let afterglow = Duration.seconds(10)
+    private static let gracePeriod = Duration.seconds(10)
 
-    private let desk: any JobService
+    private let service: any JobService
     private let watches = Mutex<[JobID: Watch]>([:])
 
-    init(_ desk: any JobService) { self.desk = desk }
+    init(_ service: any JobService) { self.service = service }
 
     /// Clients on all streams.
-    var count: Int { watches.withLock { $0.values.reduce(0) { $0 + $1.fan.count } } }
+    var count: Int { watches.withLock { $0.values.reduce(0) { $0 + $1.broadcaster.count } } }
 
-    /// A stream of a job's events.
+    /// Subscribes a client to a job's events.
     ///
     /// - Parameters:
-    ///   - id: the last event that the client has; nil: it begins with the job as it stands.
-    ///   - client: who is told; a new one unless it hears of other things, too.
+    ///   - id: the client's last event; nil to start with the job's current state.
+    ///   - client: the subscriber; pass an existing one to combine several streams.
     func join(
         _ job: JobView, after id: LiveEventID?, as client: EventClient = EventClient()
     ) async -> EventClient {
@@ -89,70 +87,72 @@ final class JobStreams: Sendable {
             watches[job.id] = watch
             return (watch, true)
         }
-        // A client of another node may have heard more than those here: they hear it first.
-        if let id, id > watch.told, watch.fan.count > 0 { _ = await tellNews(of: job, watch) }
-        var greeting = "retry: 1000\n\n"
+        // A client that comes from another node may be ahead, so the subscribers here catch up first.
+        if let id, id > watch.lastSent, watch.broadcaster.count > 0 {
+            _ = await publishNewEvents(of: job, watch)
+        }
+        var preamble = "retry: 1000\n\n"  // Browsers reconnect after this many milliseconds.
         var found: LiveEvents?
         do { found = try await events(of: job, after: id) } catch {
-            greeting += ": the coordinator cannot be reached\n\n"
+            preamble += ": the coordinator cannot be reached\n\n"
         }
-        let stream = watch.join(job, after: id, found, greeting: greeting, as: client)
+        let stream = watch.join(job, after: id, found, preamble: preamble, as: client)
         if isNew { Task { await self.follow(job.id, watch, isRunning: job.state == .running) } }
         return stream
     }
 
-    /// What happened to a job after an event.
+    /// Returns the events of a job that follow the event `id`.
     ///
-    /// - Parameter id: 0 as its number stands for all that is remembered, though the first ones may be gone.
-    /// - Returns: nil when nobody can tell any more.
+    /// - Parameter id: nil, or an id with the number 0, requests all events that are still kept.
+    /// - Returns: nil if the job's events are no longer available.
     /// - Throws: `BulkFailure` when the coordinator cannot be reached.
     func events(of job: JobView, after id: LiveEventID?) async throws -> LiveEvents? {
-        try await desk.events(of: job, after: id.flatMap { $0.number == 0 ? nil : $0 } ?? .none)
+        try await service.events(of: job, after: id.flatMap { $0.number == 0 ? nil : $0 } ?? .none)
     }
 
     /// Ends all streams.
     func finish() {
-        for watch in watches.withLock({ Array($0.values) }) { watch.fan.finish() }
+        for watch in watches.withLock({ Array($0.values) }) { watch.broadcaster.finish() }
     }
 
-    /// Asks for news while somebody listens. Many clients hear of several events at once, so that the number
-    /// of writes stays in bounds. A job that has ended has no news until somebody resumes it.
+    /// Polls for events while there are subscribers. With many clients it polls less often, to bound the
+    /// number of writes. An ended job has no new events until it is resumed.
     private func follow(_ id: JobID, _ watch: Watch, isRunning: Bool) async {
         var wasRunning = isRunning
-        var (heard, quiet) = (ContinuousClock.now, ContinuousClock.now)
-        var lonely = 0
-        while lonely < 20 {
-            let clients = watch.fan.count
-            lonely = clients == 0 ? lonely + 1 : 0
+        var (lastActive, lastWrite) = (ContinuousClock.now, ContinuousClock.now)
+        var idlePolls = 0
+        while idlePolls < 20 {
+            let clients = watch.broadcaster.count
+            idlePolls = clients == 0 ? idlePolls + 1 : 0
             do { try await Task.sleep(for: clients > 200 ? .seconds(1) : .milliseconds(300)) } catch { break }
             if clients == 0 { continue }
-            guard let job = await desk.job(id) else { break }
-            if job.state == .running { heard = .now }
+            guard let job = await service.job(id) else { break }
+            if job.state == .running { lastActive = .now }
             defer { wasRunning = job.state == .running }
-            if .now - heard < Self.afterglow, await tellNews(of: job, watch) {
-                (heard, quiet) = (.now, .now)
-            } else if wasRunning, job.state != .running, watch.told.number == 0 {
+            if .now - lastActive < Self.gracePeriod, await publishNewEvents(of: job, watch) {
+                (lastActive, lastWrite) = (.now, .now)
+            } else if wasRunning, job.state != .running, watch.lastSent.number == 0 {
                 // A job that ends within a moment leaves no events.
                 let text = ServerSentEvent.text(
-                    id: watch.told, name: "state", data: JobStanding(job, hasGap: true))
-                watch.fan.tell(ByteBuffer(string: text))
-            } else if .now - quiet > .seconds(10) {
-                watch.fan.tell(ServerSentEvent.heartbeat)
-                quiet = .now
+                    id: watch.lastSent, name: "state", data: JobStateEvent(job, hasGap: true))
+                watch.broadcaster.publish(ByteBuffer(string: text))
+            } else if .now - lastWrite > .seconds(10) {
+                watch.broadcaster.publish(ServerSentEvent.heartbeat)
+                lastWrite = .now
             }
         }
         watches.withLock { $0[id] = nil }
-        watch.fan.finish()
+        watch.broadcaster.finish()
     }
 
-    /// - Returns: whether there was any news.
-    private func tellNews(of job: JobView, _ watch: Watch) async -> Bool {
-        let asked = watch.told
+    /// Broadcasts the events that the subscribers lack, and returns whether there were any.
+    private func publishNewEvents(of job: JobView, _ watch: Watch) async -> Bool {
+        let position = watch.lastSent
         do {
-            guard let found = try await desk.events(of: job, after: asked) else { return false }
-            return watch.tell(job, found, after: asked)
+            guard let found = try await service.events(of: job, after: position) else { return false }
+            return watch.publish(job, found, after: position)
         } catch {
-            // The coordinator is gone or slow: another one is found, or it answers the next time.
+            // The coordinator is gone or slow. The next poll tries it again, or reaches its successor.
             return false
         }
     }

@@ -1,12 +1,12 @@
-/// What maps need and never changes: made once, when a map first asks.
+/// Loads a constant piece of basemap data on first use and caches it. A failed load is retried next time.
 actor MapCache<Value: Sendable> {
-    private var made: Task<Value, any Error>?
+    private var loading: Task<Value, any Error>?
 
     func value(_ make: @escaping @Sendable () async throws -> Value) async throws -> Value {
-        let task = made ?? Task { try await make() }
-        made = task
+        let task = loading ?? Task { try await make() }
+        loading = task
         do { return try await task.value } catch {
-            made = nil
+            loading = nil
             throw error
         }
     }

@@ -4,90 +4,97 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import NodeState
 import Synchronization
 
-/// The members with what they say of themselves: asked when somebody looks, every two seconds at most.
+/// Caches the statistics of the cluster's members, and streams membership changes to clients. A member is
+/// queried only on demand, at most every two seconds.
 final class MemberCache: Sendable {
-    private struct Heard {
+    private struct CachedFacts {
         var facts: NodeFacts?
-        var seconds: Double?
-        var asked: ContinuousClock.Instant
-        var isOpen: Bool
+        var roundTrip: Double?
+        var requestedAt: ContinuousClock.Instant
+        var isPending: Bool
     }
 
     private struct State {
-        var heard: [NodeID: Heard] = [:]
-        var news: [LiveEvent] = []
-        var next: UInt64 = 1
-        var isFollowing = false
+        var cached: [NodeID: CachedFacts] = [:]
+        var recentEvents: [LiveEvent] = []
+        var nextEventNumber: UInt64 = 1
+        var isBroadcasting = false
     }
 
     private let node: ClusterNode
-    /// Who is told.
-    private let reader: Reader
+    /// Whether the clients are local or remote, which decides the URLs that they get.
+    private let location: ClientLocation
     private let state = Mutex(State())
-    private let fan = EventFan()
-    /// Names this start in the ids of events.
+    private let broadcaster = EventBroadcaster()
+    /// Distinguishes this process's event ids from those before a restart.
     private let term = UInt64(Date().timeIntervalSince1970)
 
-    private static let every = Duration.seconds(2)
-    private static let maxNews = 256
+    private static let refreshInterval = Duration.seconds(2)
+    private static let maxEvents = 256
 
-    init(_ node: ClusterNode, for reader: Reader) { (self.node, self.reader) = (node, reader) }
+    init(_ node: ClusterNode, for location: ClientLocation) { (self.node, self.location) = (node, location) }
 
-    /// The members now. What they say is at most some seconds old; who does not answer is not waited for.
+    /// Returns the members with statistics at most some seconds old, without waiting for unresponsive ones.
     func list() async -> MembersReport {
         let cluster = await node.cluster.view()
         let views = cluster.members
-        let asked = views.filter { $0.standing == .alive }.map(\.id)
-        let due = state.withLock { state in
-            asked.filter { id in
-                guard let heard = state.heard[id] else { return true }
-                return !heard.isOpen && .now - heard.asked > Self.every
+        let alive = views.filter { $0.status == .alive }.map(\.id)
+        let outdated = state.withLock { state in
+            alive.filter { id in
+                guard let cached = state.cached[id] else { return true }
+                return !cached.isPending && .now - cached.requestedAt > Self.refreshInterval
             }
         }
-        let own = views.first { $0.isSelf }?.address
-        let areStale = state.withLock { state in
-            due.contains { state.heard[$0].map { .now - $0.asked > Self.every * 2 } ?? true }
+        let localAddress = views.first { $0.isSelf }?.address
+        let hasStaleEntries = state.withLock { state in
+            outdated.contains {
+                state.cached[$0].map { .now - $0.requestedAt > Self.refreshInterval * 2 } ?? true
+            }
         }
-        let asking = Task { await self.ask(due) }
-        if areStale {
-            // The first look after a pause waits a moment, so that it is neither empty nor outdated.
+        let refreshing = Task { await self.refresh(outdated) }
+        if hasStaleEntries {
+            // The first request after a pause waits briefly, so that its result is neither empty nor stale.
             let timeout = Task { try await Task.sleep(for: .milliseconds(400)) }
             Task {
-                _ = await asking.value
+                _ = await refreshing.value
                 timeout.cancel()
             }
             _ = await timeout.result
         }
-        return state.withLock { state in
+        var report = state.withLock { state in
             MembersReport(
                 node: "\(node.id)",
                 unordered: views.map { view in
-                    let heard = state.heard[view.id]
-                    let facts = heard?.facts?.offered(to: reader, at: view.address, beside: own)
-                    return MemberReport(view, facts: facts, roundTrip: heard?.seconds)
+                    let cached = state.cached[view.id]
+                    let facts = cached?.facts?.offered(to: location, at: view.address, beside: localAddress)
+                    return MemberReport(view, facts: facts, roundTrip: cached?.roundTrip)
                 }, warnings: cluster.warnings)
         }
+        report.add(await node.cluster.placement(), members: views)
+        report.lastEvent = node.cluster.timeline.events.last?.number
+        return report
     }
 
-    private func ask(_ nodes: [NodeID]) async {
+    private func refresh(_ nodes: [NodeID]) async {
         state.withLock { state in
             for id in nodes {
-                state.heard[id, default: Heard(asked: .now, isOpen: true)].isOpen = true
-                state.heard[id]?.asked = .now
+                state.cached[id, default: CachedFacts(requestedAt: .now, isPending: true)].isPending = true
+                state.cached[id]?.requestedAt = .now
             }
         }
         await withTaskGroup { group in
             for id in nodes {
                 group.addTask {
                     let answer: (facts: NodeFacts, seconds: Double)?
-                    do { answer = try await self.node.questions.facts(of: id) } catch { answer = nil }
+                    do { answer = try await self.node.peerQueries.facts(of: id) } catch { answer = nil }
                     self.state.withLock { state in
-                        state.heard[id]?.isOpen = false
+                        state.cached[id]?.isPending = false
                         guard let answer else { return }
-                        state.heard[id]?.facts = answer.facts
-                        state.heard[id]?.seconds = answer.seconds
+                        state.cached[id]?.facts = answer.facts
+                        state.cached[id]?.roundTrip = answer.seconds
                     }
                 }
             }
@@ -96,72 +103,73 @@ final class MemberCache: Sendable {
 
     // MARK: The stream
 
-    /// The members, then their changes.
+    /// Subscribes a client to the member list and its later changes.
     ///
     /// - Parameters:
     ///   - id: the last event that the client has.
-    ///   - client: who is told; a new one unless it hears of other things, too.
+    ///   - client: the subscriber; pass an existing one to combine several streams.
     func join(after id: LiveEventID?, as client: EventClient = EventClient()) async -> EventClient {
-        var text = "retry: 1000\n\n"
+        var text = "retry: 1000\n\n"  // Browsers reconnect after this many milliseconds.
         if let id, id.term == term {
-            text += state.withLock { $0.news.filter { $0.id > id } }.map { ServerSentEvent.text($0) }.joined()
+            text += state.withLock { $0.recentEvents.filter { $0.id > id } }.map { ServerSentEvent.text($0) }
+                .joined()
         }
         text += snapshot(await list())
-        // Joined first: a follower that is about to end sees the client, or has ended.
-        defer { beginToFollow() }
-        return fan.join(ByteBuffer(string: text), as: client)
+        // Join first, so that a polling task that is about to end either sees this client or is restarted.
+        defer { startBroadcasting() }
+        return broadcaster.join(ByteBuffer(string: text), as: client)
     }
 
     /// Ends the stream.
-    func finish() { fan.finish() }
+    func finish() { broadcaster.finish() }
 
     private func snapshot(_ list: MembersReport) -> String {
-        let id = state.withLock { LiveEventID(term: term, number: $0.next - 1) }
+        let id = state.withLock { LiveEventID(term: term, number: $0.nextEventNumber - 1) }
         return ServerSentEvent.text(id: id, name: "members", data: list)
     }
 
-    /// Follows the members, unless that is being done.
-    private func beginToFollow() {
+    /// Starts the task that broadcasts membership changes, unless it is already running.
+    private func startBroadcasting() {
         let isNew = state.withLock { state in
-            defer { state.isFollowing = true }
-            return !state.isFollowing
+            defer { state.isBroadcasting = true }
+            return !state.isBroadcasting
         }
-        if isNew { follow() }
+        if isNew { broadcastChanges() }
     }
 
-    private func follow() {
+    private func broadcastChanges() {
         let changes = Task {
-            for await news in node.cluster.changes() {
+            for await change in node.cluster.changes() {
                 let event = state.withLock { state in
                     let event = LiveEvent(
-                        id: LiveEventID(term: term, number: state.next),
-                        time: (Date().timeIntervalSince1970 * 1000).rounded() / 1000, what: .member(news))
-                    state.next += 1
-                    state.news = state.news.suffix(Self.maxNews - 1) + [event]
+                        id: LiveEventID(term: term, number: state.nextEventNumber),
+                        time: (Date().timeIntervalSince1970 * 1000).rounded() / 1000, what: .member(change))
+                    state.nextEventNumber += 1
+                    state.recentEvents = state.recentEvents.suffix(Self.maxEvents - 1) + [event]
                     return event
                 }
-                fan.tell(ByteBuffer(string: ServerSentEvent.text(event)))
+                broadcaster.publish(ByteBuffer(string: ServerSentEvent.text(event)))
             }
         }
         Task {
             var last: MembersReport?
-            var lonely = 0
-            while lonely < 30 {
+            var idlePolls = 0
+            while idlePolls < 30 {
                 do { try await Task.sleep(for: .seconds(1)) } catch { break }
-                lonely = fan.count == 0 ? lonely + 1 : 0
-                guard fan.count > 0 else { continue }
-                let now = await list()
-                if now != last {
-                    fan.tell(ByteBuffer(string: snapshot(now)))
-                    last = now
+                idlePolls = broadcaster.count == 0 ? idlePolls + 1 : 0
+                guard broadcaster.count > 0 else { continue }
+                let current = await list()
+                if current != last {
+                    broadcaster.publish(ByteBuffer(string: snapshot(current)))
+                    last = current
                 } else {
-                    fan.tell(ServerSentEvent.heartbeat)
+                    broadcaster.publish(ServerSentEvent.heartbeat)
                 }
             }
-            // The next client begins anew, and would be told each change by both.
+            // The next client starts a new task; with two, it would get each change twice.
             changes.cancel()
-            state.withLock { $0.isFollowing = false }
-            if fan.count > 0 { beginToFollow() }
+            state.withLock { $0.isBroadcasting = false }
+            if broadcaster.count > 0 { startBroadcasting() }
         }
     }
 }

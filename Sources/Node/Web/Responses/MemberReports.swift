@@ -1,28 +1,29 @@
 import API
 import Cluster
 import Foundation
-import NodeRuntime
+import NodeState
 
+/// Builds the HTTP API's description of a member, including the text that explains its state.
 extension MemberReport {
-    /// A member as this node sees it, with what the member says of itself.
+    /// Combines this node's view of a member with the statistics that the member reports.
     init(_ view: MemberView, facts: NodeFacts? = nil, roundTrip: Double? = nil) {
         self.init(
             node: "\(view.id)", name: [view.name, facts?.name ?? ""].first { !$0.isEmpty },
-            state: "\(view.standing)", address: view.address.text, epoch: Int(view.version.epoch),
+            state: "\(view.status)", address: view.address.text, epoch: Int(view.version.epoch),
             incarnation: Int(view.version.incarnation), since: view.seconds.rounded(), isSelf: view.isSelf)
-        let engine = view.standing.isPresent ? view.engine : nil
+        let engine = view.status.isPresent ? view.engine : nil
         (slots, hasRoom) = (engine?.slots, engine?.takesWork)
         isDraining = engine?.isDraining == true ? true : nil
         isGuest = view.engine?.isGuest == true ? true : nil
-        hasShutDown = view.standing == .dead ? view.hasShutDown : nil
+        hasShutDown = view.status == .dead ? view.hasShutDown : nil
         why =
             (isGuest == nil ? "" : "guest; ") + Self.reason(view, facts)
-            + Self.hang(view.standing == .alive ? facts?.hungReads ?? [] : [])
+            + Self.hungReadsText(view.status == .alive ? facts?.hungReads ?? [] : [])
         self.roundTrip = view.isSelf ? nil : roundTrip
         self.facts = facts
     }
 
-    private static func hang(_ reads: [NodeFacts.HungRead]) -> String {
+    private static func hungReadsText(_ reads: [NodeFacts.HungRead]) -> String {
         guard let first = reads.first else { return "" }
         return "; a read of \(first.source) has hung for \(duration(Double(first.seconds)))"
             + (reads.count > 1 ? " (and \(reads.count - 1) more)" : "")
@@ -30,16 +31,19 @@ extension MemberReport {
 
     private static func reason(_ view: MemberView, _ facts: NodeFacts?) -> String {
         let silence = "no answer for \(duration(view.silence))"
-        switch view.standing {
+        switch view.status {
         case .alive:
-            let place = view.isSelf ? "this node" : "reachable"
-            guard let engine = view.engine, !engine.takesWork else { return place }
-            if engine.isDraining { return "\(place); draining" + (facts?.drain.map { ", \($0)" } ?? "") }
-            return "\(place); takes no new work: its disk is full"
+            let reachability = view.isSelf ? "this node" : "reachable"
+            guard let engine = view.engine, !engine.takesWork else { return reachability }
+            if engine.isDraining {
+                return "\(reachability); draining" + (facts?.drain.map { ", \($0)" } ?? "")
+            }
+            return "\(reachability); takes no new work: its disk is full"
                 + (engine.isLegacy ? ", or it is being drained" : "")
         case .suspect: return silence
         case .dead where view.hasShutDown: return "shut down"
-        case .dead: return view.isRefused ? "\(silence); its machine is up, the node is not" : silence
+        case .dead:
+            return view.isRefused ? "\(silence); its machine is up, but the node is not running" : silence
         case .left where view.engine?.isGuest == true && !view.isDenied: return "it has left"
         case .left: return view.isDenied ? "banned from the cluster" : "removed from the cluster"
         }
@@ -65,5 +69,15 @@ extension MembersReport {
             ClusterWarning(certificateOf: "node \($0.name ?? $0.node)", expiry: $0.facts?.certificateExpiry)
         }
         self.init(node: node, members: members, warnings: (warnings + expiring).map(\.text))
+    }
+
+    /// Adds what each member is responsible for, and whether the cluster can lose one.
+    mutating func add(_ placement: JobPlacement, members views: [MemberView]) {
+        let risk = FailureRisk(placement, members: views.map(FailureRisk.Member.init))
+        resilience = risk.resilience
+        for index in members.indices {
+            members[index].responsibilities = NodeID(hexadecimal: members[index].node).map(
+                risk.responsibilities)
+        }
     }
 }

@@ -1,17 +1,16 @@
-/// Metrics in Prometheus' text format
+/// Writes metrics in Prometheus' text format
 /// (https://prometheus.io/docs/instrumenting/exposition_formats, version 0.0.4).
 struct PrometheusText {
-    /// What a number is.
     enum Kind: String { case counter, gauge }
 
     private(set) var text = ""
 
-    /// One family with one number.
+    /// Adds a metric with a single value.
     mutating func add(_ name: String, _ kind: Kind, _ help: String, _ value: Double) {
         add(name, kind, help, [([], value)])
     }
 
-    /// One family with a number for each set of labels.
+    /// Adds a metric with a value for each set of labels.
     mutating func add(
         _ name: String, _ kind: Kind, _ help: String, _ values: [(labels: [(String, String)], Double)]
     ) {
@@ -22,15 +21,14 @@ struct PrometheusText {
         }
     }
 
-    /// One family with a number for each value of one label, in its order.
+    /// Adds a metric with one label, sorted by the label's values.
     mutating func add(
         _ name: String, _ kind: Kind, _ help: String, by label: String, _ values: [String: Int]
     ) {
         add(name, kind, help, values.sorted { $0.key < $1.key }.map { ([(label, $0.key)], Double($0.value)) })
     }
 
-    /// A distribution: how many values fell into each group, whose upper bounds rise; the last group has
-    /// none.
+    /// Adds a histogram from per-bucket counts and ascending upper bounds; the last bucket is unbounded.
     mutating func add(
         histogram name: String, _ help: String, bounds: [Double], counts: [Int], sum: Double
     ) {

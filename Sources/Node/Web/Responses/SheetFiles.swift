@@ -1,76 +1,77 @@
-import Mosaic
+import Basics
 import NodeRuntime
 
-/// What shows the sheets of a mosaic as one: a VRT for each raster, and a STAC item that names these. The
-/// job's own rasters are an overview.
+/// Generates the files that present a mosaic cut into sheets as one dataset: a GDAL VRT for each raster, and
+/// a STAC item that lists the VRTs. The parent job's rasters are only a low-resolution overview.
 struct SheetFiles {
-    /// The joined item's name among the job's files.
+    /// The file name of the STAC item that describes all sheets together.
     static let itemName = "sheets.json"
-    /// Tools read what they take for an image, and GDAL knows the format by the content.
+    /// STAC tools load only assets with an image type; GDAL detects the format from the content.
     static let vrtType = "image/x-gdal-vrt"
 
     /// The item of the overview.
     let overview: JSONValue
-    /// Of the whole mosaic.
+    /// The pixel grid of the whole mosaic.
     let grid: Grid
 
-    /// The item with the VRTs as its data.
+    /// Returns the STAC item of the whole mosaic, with the VRTs as its data assets.
     ///
-    /// - Parameter keepsOverview: its rasters stay assets, under other names and roles.
+    /// - Parameter keepsOverview: whether to also list the overview's rasters, with the role `overview`.
     func item(keepsOverview: Bool) -> JSONValue {
         guard var fields = overview.fields, var properties = overview["properties"]?.fields else {
             return overview
         }
         var assets: [String: JSONValue] = [:]
         for (key, asset) in overview["assets"]?.fields ?? [:] {
-            guard var coarse = asset.fields, let href = asset["href"]?.text, href.hasSuffix(".tif") else {
+            guard var overviewAsset = asset.fields, let href = asset["href"]?.text, href.hasSuffix(".tif")
+            else {
                 assets[key] = asset
                 continue
             }
-            if asset["bands"] != nil { assets[key] = joined(coarse, href) }
-            coarse["roles"] = .list([.text("overview")])
-            for name in ["proj:shape", "proj:transform"] { coarse[name] = properties[name] }
-            if keepsOverview { assets["\(key)-overview"] = .object(coarse) }
+            if asset["bands"] != nil { assets[key] = vrtAsset(overviewAsset, href) }
+            overviewAsset["roles"] = .list([.text("overview")])
+            for name in ["proj:shape", "proj:transform"] { overviewAsset[name] = properties[name] }
+            if keepsOverview { assets["\(key)-overview"] = .object(overviewAsset) }
         }
         let (bounds, height) = (grid.bounds, -grid.pixelHeight)
         properties["proj:shape"] = Self.list([Double(grid.rows), Double(grid.columns)])
         properties["proj:transform"] = Self.list([grid.pixelWidth, 0, grid.originX, 0, height, grid.originY])
         properties["proj:bbox"] = Self.list([bounds.left, bounds.bottom, bounds.right, bounds.top])
-        properties["arbutus:mosaics"] = properties["arbutus:mosaics"]?.list.map { parts in
+        properties["arbutus:mosaics"] = properties["arbutus:mosaics"]?.list.map { mosaics in
             .list(
-                parts.map { part in
-                    guard var own = part.fields, let href = part["href"]?.text else { return part }
-                    own["href"] = .text(href.dropLast(3) + "vrt")
-                    return .object(own)
+                mosaics.map { mosaic in
+                    guard var updated = mosaic.fields, let href = mosaic["href"]?.text else { return mosaic }
+                    updated["href"] = .text(href.dropLast(3) + "vrt")
+                    return .object(updated)
                 })
         }
         (fields["assets"], fields["properties"]) = (.object(assets), .object(properties))
         return .object(fields)
     }
 
-    private func joined(_ asset: [String: JSONValue], _ href: String) -> JSONValue {
-        var own = asset
-        (own["href"], own["type"]) = (.text(href.dropLast(3) + "vrt"), .text(Self.vrtType))
-        (own["file:size"], own["file:checksum"]) = (nil, nil)
+    private func vrtAsset(_ asset: [String: JSONValue], _ href: String) -> JSONValue {
+        var updated = asset
+        (updated["href"], updated["type"]) = (.text(href.dropLast(3) + "vrt"), .text(Self.vrtType))
+        (updated["file:size"], updated["file:checksum"]) = (nil, nil)
         let bands = (asset["bands"]?.list ?? []).map { band -> JSONValue in
-            guard var own = band.fields, own["raster:spatial_resolution"] != nil else { return band }
-            own["raster:spatial_resolution"] = .number(grid.pixelWidth)
-            return .object(own)
+            guard var updated = band.fields, updated["raster:spatial_resolution"] != nil else { return band }
+            updated["raster:spatial_resolution"] = .number(grid.pixelWidth)
+            return .object(updated)
         }
-        own["bands"] = .list(bands)
-        return .object(own)
+        updated["bands"] = .list(bands)
+        return .object(updated)
     }
 
     private static func list(_ numbers: [Double]) -> JSONValue { .list(numbers.map(JSONValue.number)) }
 
-    /// The bands of a raster of values; nil when the mosaic has none of that name.
+    /// Returns the STAC band list of a raster file, or nil if there is no such file or it lists no bands.
     func bands(of file: String) -> [JSONValue]? {
         overview["assets"]?.fields?.values.first { $0["href"]?.text == "./\(file)" }?["bands"]?.list
     }
 
-    /// A VRT of the sheets that have a raster, which lie below it as `arbutus fetch` lays them.
+    /// Builds a VRT of the sheets that have a raster, with the relative paths that `arbutus fetch` creates.
     ///
-    /// - Parameter side: of a sheet, in pixels.
+    /// - Parameter side: the side length of a sheet, in pixels.
     func vrt(of file: String, bands: [JSONValue], in sheets: [SheetView], side: Int) -> String {
         var lines = [
             #"<VRTDataset rasterXSize="\#(grid.columns)" rasterYSize="\#(grid.rows)">"#,
@@ -78,19 +79,20 @@ struct SheetFiles {
             "<GeoTransform>\(grid.originX), \(grid.pixelWidth), 0, \(grid.originY), 0, "
                 + "\(-grid.pixelHeight)</GeoTransform>",
         ]
-        for (place, band) in bands.enumerated() {
+        for (bandIndex, band) in bands.enumerated() {
             let type = Self.escaped(band["data_type"]?.text ?? "float32")
             lines.append(
-                #"<VRTRasterBand dataType="\#(type == "uint8" ? "Byte" : type)" band="\#(place + 1)">"#)
-            let facts = [
+                #"<VRTRasterBand dataType="\#(type == "uint8" ? "Byte" : type)" band="\#(bandIndex + 1)">"#)
+            let elements = [
                 ("Description", "name"), ("NoDataValue", "nodata"), ("Scale", "raster:scale"),
                 ("Offset", "raster:offset"),
             ]
-            for (tag, name) in facts {
+            for (tag, name) in elements {
                 guard let value = band[name]?.text ?? band[name]?.number.map({ "\($0)" }) else { continue }
                 lines.append("<\(tag)>\(Self.escaped(value))</\(tag)>")
             }
-            lines += sheets.map { source(file, of: $0, band: place + 1, side: side) } + ["</VRTRasterBand>"]
+            lines +=
+                sheets.map { source(file, of: $0, band: bandIndex + 1, side: side) } + ["</VRTRasterBand>"]
         }
         return (lines + ["</VRTDataset>", ""]).joined(separator: "\n")
     }

@@ -1,20 +1,20 @@
+import Basics
 import Cluster
-import Mosaic
-import NodeRuntime
+import NodeState
+import Requests
 
-/// The grid of tasks: where each lies and how it stands.
+/// The response of `GET /jobs/ID/tasks`: the location and state of each task of a job.
 struct TaskGridAnswer: Codable {
-    /// One task.
     struct Item: Codable {
         let task: Int
-        /// The period whose mosaic it is a part of; nil: all scenes make one.
+        /// The period of the task's mosaic; nil if the job makes a single mosaic.
         let period: String?
         /// Column, row, width and height in the grid.
         let window: [Int]
         /// Corners from the upper left, clockwise: longitude, latitude, …
         let outline: [Double]
         let state: String
-        /// Place in `nodes`; nil: nobody's, or unknown.
+        /// An index into `nodes`; nil if the task is unclaimed or its node is unknown.
         let node: Int?
         let attempts: Int
         let seconds: Double?
@@ -23,18 +23,18 @@ struct TaskGridAnswer: Codable {
     let jobID: String
     let title: String
     let state: JobState
-    /// The last event that this contains: `?after=` of the event stream.
+    /// The last event reflected here; clients pass it as `?after=` to the event stream.
     let last: String?
     let crs: String?
     /// West, south, east, north.
     let bbox: [Double]?
-    let indices: [IndexAnswer]
+    let indices: [LayerDescription]
     let nodes: [String]
     let progress: JobProgress?
     let tasks: [Item]
-    /// Why the states are not those of this moment; nil when they are.
+    /// Why the states may be out of date; nil if they are current.
     let doubt: String?
-    /// The periods that formulas name, as STAC writes them.
+    /// The date ranges in brackets in the job's formulas, as STAC intervals.
     var brackets: [String]?
 
     /// A job without a plan.
@@ -44,14 +44,14 @@ struct TaskGridAnswer: Codable {
         (indices, nodes, tasks) = ([], [], [])
     }
 
-    /// - Parameter missing: tasks that the outputs lack, where nobody remembers the states.
+    /// - Parameter missing: the tasks that the outputs lack, for when the task states are no longer known.
     init(_ job: JobView, _ grid: JobGrid, _ states: TaskStates?, missing: TaskSet, doubt: String?) {
         (jobID, title, state) = ("\(job.id)", job.title, job.state)
         last = states.map { "\($0.last)" }
         crs = grid.grid.crs.name
         bbox = grid.area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] }
         indices = grid.indices.enumerated().map { number, index in
-            var answer = IndexAnswer(index, period: grid.periods.isEmpty ? nil : grid.periods[number])
+            var answer = LayerDescription(index, period: grid.periods.isEmpty ? nil : grid.periods[number])
             let isReversed = grid.reversedChanges.contains {
                 index.name == $0 || !grid.periods.isEmpty && index.name.hasPrefix($0 + "_")
             }
@@ -62,50 +62,50 @@ struct TaskGridAnswer: Codable {
         brackets = grid.brackets.map(\.interval)
         nodes = states?.nodes ?? []
         progress = states?.progress
-        // Nobody remembers who did what: the manifest says at least what is done.
-        let usual = job.outputs == nil ? "waiting" : "done"
-        let matches = states?.tasks.count == grid.windows.count
+        // Without recorded task states, the tasks of a job that has outputs count as done.
+        let defaultState = job.outputs == nil ? "waiting" : "done"
+        let hasAllStates = states?.tasks.count == grid.windows.count
         self.doubt =
             doubt ?? (states == nil && job.state == .running ? "the coordinator has not reported yet" : nil)
         tasks = grid.windows.indices.map { number in
             let window = grid.windows[number]
-            let state = matches ? states?.tasks[number] : nil
-            // A job with outputs has no task at work, whatever was seen last.
-            let isStale = usual == "done" && ["waiting", "queued", "running"].contains(state?.state)
+            let state = hasAllStates ? states?.tasks[number] : nil
+            // A job with outputs has no unfinished tasks, so such a recorded state is out of date.
+            let isStale = defaultState == "done" && ["waiting", "queued", "running"].contains(state?.state)
             return Item(
                 task: number, period: grid.taskPeriods.isEmpty ? nil : grid.taskPeriods[number],
                 window: [window.x, window.y, window.width, window.height],
                 outline: grid.outlines[number],
                 state: missing.contains(TaskID(number))
-                    ? "failed" : isStale ? usual : state?.state ?? usual,
+                    ? "failed" : isStale ? defaultState : state?.state ?? defaultState,
                 node: state.flatMap { $0.node >= 0 ? $0.node : nil }, attempts: state?.attempts ?? 0,
                 seconds: state.flatMap { $0.seconds >= 0 ? $0.seconds : nil })
         }
     }
 }
 
-/// An index with what a legend needs.
-struct IndexAnswer: Codable {
+/// Describes an output layer, with the data for its legend.
+struct LayerDescription: Codable {
     let name: String
     let title: String
-    /// The period that it shows; nil: all scenes make one mosaic.
+    /// The layer's period, or nil if one mosaic covers all scenes.
     let period: String?
     let low: Double
     let high: Double
-    /// What its numbers are, such as `day` or `slope`, and their unit; nil: those of an index.
+    /// The kind of the values, such as `day` or `slope`, and their unit; nil for plain index values.
     let kind: String?
     let unit: String?
-    /// As requests name it; nil for true colour.
+    /// The colour map's name; nil for true colour.
     let colormap: String?
     /// Colours from low to high, evenly spaced: `#rrggbb`; none for true colour.
     let colours: [String]
-    /// Those of a model; nil for other values.
+    /// The classes that a model predicts; nil for other outputs.
     let classes: [Member]?
-    /// What it shows, where its formula has a known form.
+    /// A description of the layer, if its formula has a recognised form.
     var caption: String?
     /// Is set if a positive value of this change is a loss.
     var isReversed: Bool?
-    /// Whether `classes` of the job counts its hectares; nil: no.
+    /// True if `/jobs/ID/classes` reports this output's hectares; otherwise nil.
     let hasAreas: Bool?
 
     struct Member: Codable {
@@ -114,7 +114,7 @@ struct IndexAnswer: Codable {
         let colour: String
     }
 
-    init(_ index: SpectralIndex, period: String? = nil) {
+    init(_ index: OutputLayer, period: String? = nil) {
         (name, title, self.period) = (index.name, index.title, period)
         (low, high) = (index.range.low, index.range.high)
         hasAreas = index.hasAreas ? true : nil
@@ -132,6 +132,7 @@ extension Colormap {
     /// Colours from low to high, evenly spaced: `#rrggbb`.
     var ramp: [String] {
         (0...16).map { step in
+            // The values use the palette entries 1 to 255.
             palette.entries[min(255, 1 + Int((Double(step) * 254 / 16).rounded()))].hex
         }
     }

@@ -1,74 +1,74 @@
 import Cluster
-import NodeRuntime
+import NodeState
 import Synchronization
 
-/// How far running jobs are, for lists of jobs: asked of their coordinators at most once a second, however
-/// many read the list.
+/// Caches the progress of running jobs for job lists. Each job's coordinator is queried at most once a
+/// second, however many clients read the list.
 final class TaskProgress: Sendable {
-    private struct Known {
+    private struct CachedProgress {
         var last = LiveEventID.none
-        var share: Double?
-        var asked = ContinuousClock.now
+        var fraction: Double?
+        var requestedAt = ContinuousClock.now
     }
 
-    private static let every = Duration.seconds(1)
+    private static let refreshInterval = Duration.seconds(1)
     private static let maxConcurrent = 64
-    /// What nobody asked for so long is forgotten.
-    private static let memory = Duration.seconds(60)
-    /// A list does not wait longer for coordinators; the next one has what they say.
+    /// Entries that have not been refreshed for this long are evicted.
+    private static let retention = Duration.seconds(60)
+    /// The longest wait for coordinators; later replies appear in the next list.
     private static let timeout = Duration.milliseconds(700)
 
-    private let desk: any JobService
-    private let known = Mutex<[JobID: Known]>([:])
+    private let service: any JobService
+    private let cache = Mutex<[JobID: CachedProgress]>([:])
 
-    init(_ desk: any JobService) { self.desk = desk }
+    init(_ service: any JobService) { self.service = service }
 
-    /// The share of the tasks that are done, of each job that runs and whose coordinator has said it.
-    func shares(of jobs: [JobView]) async -> [JobID: Double] {
+    /// Returns the fraction of finished tasks for each running job whose coordinator has reported it.
+    func fractionsDone(of jobs: [JobView]) async -> [JobID: Double] {
         let running = jobs.filter { $0.state == .running }
-        let due = known.withLock { known -> [JobView] in
-            known = known.filter { ContinuousClock.now - $0.value.asked < Self.memory }
-            let due = running.filter { job in
-                known[job.id].map { ContinuousClock.now - $0.asked >= Self.every } ?? true
+        let outdated = cache.withLock { cache -> [JobView] in
+            cache = cache.filter { ContinuousClock.now - $0.value.requestedAt < Self.retention }
+            let outdated = running.filter { job in
+                cache[job.id].map { ContinuousClock.now - $0.requestedAt >= Self.refreshInterval } ?? true
             }.sorted { one, other in
-                // Those that were not asked for the longest time come first.
-                guard let before = known[one.id]?.asked else { return known[other.id] != nil }
-                return known[other.id].map { before < $0.asked } ?? false
+                // The least recently queried jobs come first.
+                guard let before = cache[one.id]?.requestedAt else { return cache[other.id] != nil }
+                return cache[other.id].map { before < $0.requestedAt } ?? false
             }.prefix(Self.maxConcurrent)
-            for job in due { known[job.id, default: Known()].asked = .now }
-            return Array(due)
+            for job in outdated { cache[job.id, default: CachedProgress()].requestedAt = .now }
+            return Array(outdated)
         }
-        let asking = Task {
+        let refreshing = Task {
             await withTaskGroup(of: Void.self) { group in
-                for job in due { group.addTask { await self.ask(job) } }
+                for job in outdated { group.addTask { await self.refresh(job) } }
             }
         }
-        if !due.isEmpty { await Self.wait(for: asking) }
-        return known.withLock { known in
-            running.reduce(into: [:]) { $0[$1.id] = known[$1.id]?.share }
+        if !outdated.isEmpty { await Self.wait(for: refreshing) }
+        return cache.withLock { cache in
+            running.reduce(into: [:]) { $0[$1.id] = cache[$1.id]?.fraction }
         }
     }
 
-    private func ask(_ job: JobView) async {
-        let last = known.withLock { $0[job.id]?.last ?? LiveEventID.none }
+    private func refresh(_ job: JobView) async {
+        let last = cache.withLock { $0[job.id]?.last ?? LiveEventID.none }
         let found: LiveEvents?
-        do { found = try await desk.events(of: job, after: last) } catch {
+        do { found = try await service.events(of: job, after: last) } catch {
             // The coordinator cannot be reached; it is asked again for the next list.
             return
         }
         guard let found else { return }
-        let shares = found.events.compactMap { event -> Double? in
+        let fractions = found.events.compactMap { event -> Double? in
             guard case .state(let progress) = event.what, progress.count > 0 else { return nil }
             return Double(progress.done) / Double(progress.count)
         }
-        known.withLock { known in
-            guard known[job.id] != nil else { return }
-            known[job.id]?.last = found.last
-            if let share = shares.last { known[job.id]?.share = share }
+        cache.withLock { cache in
+            guard cache[job.id] != nil else { return }
+            cache[job.id]?.last = found.last
+            if let fraction = fractions.last { cache[job.id]?.fraction = fraction }
         }
     }
 
-    /// Returns when the work is done, or has taken too long; it goes on then.
+    /// Waits for the task until the timeout, without cancelling it.
     private static func wait(for work: Task<Void, Never>) async {
         let ends = AsyncStream<Void>.makeStream()
         let timer = Task {

@@ -1,9 +1,10 @@
+import Basics
 import Foundation
-import Mosaic
-import NodeRuntime
+import NodeState
+import Requests
 import Wire
 
-/// TileJSON 3.0.0 (https://github.com/mapbox/tilejson-spec).
+/// Describes a job's tile layer to map clients, as TileJSON 3.0.0 (https://github.com/mapbox/tilejson-spec).
 struct TileJSON: Codable {
     let tilejson: String
     let name: String
@@ -15,7 +16,7 @@ struct TileJSON: Codable {
     let center: [Double]?
     let attribution: String
 
-    /// - Parameter colours: nil: those of the job.
+    /// - Parameter colours: overrides the job's value range and colour map.
     init(
         _ job: JobView, _ grid: JobGrid, _ index: Int, _ colours: MapColours? = nil, tiles address: String
     ) {
@@ -31,9 +32,10 @@ struct TileJSON: Codable {
             return
         }
         let width = max(1e-9, area.unwrappedEast - area.west)
-        // The zoom at which a tile's pixel is at most one of the mosaic.
+        // At this zoom, a tile's pixel is no larger than a pixel of the mosaic.
         let zoom = log2(360 / width * Double(grid.grid.columns * grid.finestScale) / 256).rounded(.up)
-        maxzoom = min(MapTileName.deepest, max(0, Int(zoom.isFinite ? zoom : 18) + 1))
+        maxzoom = min(MapTileName.maxZoom, max(0, Int(zoom.isFinite ? zoom : 18) + 1))
+        // Longitude, latitude, and a zoom at which the whole mosaic spans about 512 pixels.
         center = [
             Self.middle(of: area), (area.south + area.north) / 2,
             max(0, Double(maxzoom) - log2(max(1, Double(max(grid.grid.columns, grid.grid.rows)) / 512)) - 1)
@@ -41,8 +43,8 @@ struct TileJSON: Codable {
         ]
     }
 
-    /// West, south, east, north. Bounds must not go across 180°: those of an area that does are the whole
-    /// circle.
+    /// Returns west, south, east and north. TileJSON bounds must not cross the antimeridian, so an area that
+    /// does gets the full range of longitudes.
     static func bounds(of area: Area) -> [Double] {
         let (west, east) = area.crossesAntimeridian ? (-180, 180) : (area.west, area.east)
         return [west, area.south, east, area.north]

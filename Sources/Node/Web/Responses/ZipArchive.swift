@@ -1,16 +1,16 @@
 package import Foundation
 
-/// The frame of a ZIP archive whose files are stored as they are: what stands before, between and behind
-/// their bytes (PKWARE's APPNOTE.TXT 6.3.10).
+/// Generates the headers, data descriptors and central directory for streaming an uncompressed ZIP archive
+/// (PKWARE's APPNOTE.TXT 6.3.10).
 ///
-/// Its length is known before any file is read. The CRC-32 of a file follows it, so that files are read once.
+/// The archive's length is known before any file is read. The CRC-32 of a file follows it, so that files are
+/// read once.
 package struct ZipArchive: Sendable {
     /// One file of the archive.
     package struct File: Sendable {
         let name: String
         let bytes: Int
 
-        /// A file of so many bytes.
         package init(name: String, bytes: Int) { (self.name, self.bytes) = (name, bytes) }
     }
 
@@ -19,13 +19,13 @@ package struct ZipArchive: Sendable {
     private let offsets: [Int]
     private let time: DosTime
 
-    /// - Parameter time: shown as that of all files.
+    /// - Parameter time: the modification time of all files.
     package init(_ files: [File], time: Date) {
         (self.files, self.time) = (files, DosTime(time))
         offsets = files.reduce(into: [0]) { offsets, file in
             // A header's length does not depend on the time.
-            let frame = Self.header(of: file, DosTime(time)).count + Self.trailer(of: file, sum: 0).count
-            offsets.append(offsets[offsets.count - 1] + frame + file.bytes)
+            let overhead = Self.header(of: file, DosTime(time)).count + Self.trailer(of: file, sum: 0).count
+            offsets.append(offsets[offsets.count - 1] + overhead + file.bytes)
         }
     }
 
@@ -34,13 +34,13 @@ package struct ZipArchive: Sendable {
         offsets[files.count] + directory(sums: Array(repeating: 0, count: files.count)).count
     }
 
-    /// What stands before a file's bytes.
+    /// Returns the local header that precedes a file's data.
     package func header(of file: File) -> [UInt8] { Self.header(of: file, time) }
 
-    /// What stands behind a file's bytes.
+    /// Returns the data descriptor that follows a file's data.
     package func trailer(of file: File, sum: UInt32) -> [UInt8] { Self.trailer(of: file, sum: sum) }
 
-    /// The end of the archive.
+    /// Returns the central directory, which ends the archive.
     ///
     /// - Parameter sums: the CRC-32 of each file.
     package func directory(sums: [UInt32]) -> [UInt8] {
@@ -49,47 +49,47 @@ package struct ZipArchive: Sendable {
             add(file, sum: sum, at: offset, to: &directory)
         }
         let (start, length, count) = (offsets[files.count], directory.bytes.count, files.count)
-        if start >= Self.limit || length >= Self.limit || count >= 0xFFFF {
-            directory.add(UInt32(0x0606_4B50))
-            directory.add(UInt64(44))
-            directory.add(Self.unix | Self.longVersion, Self.longVersion)
+        if start >= Self.zip64Threshold || length >= Self.zip64Threshold || count >= 0xFFFF {
+            directory.add(UInt32(0x0606_4B50))  // Zip64 end of central directory (section 4.3.14)
+            directory.add(UInt64(44))  // the length of the rest of this record
+            directory.add(Self.unix | Self.zip64Version, Self.zip64Version)
             directory.add(UInt32(0), UInt32(0))
             directory.add(UInt64(count), UInt64(count), UInt64(length), UInt64(start))
-            directory.add(UInt32(0x0706_4B50), UInt32(0))
+            directory.add(UInt32(0x0706_4B50), UInt32(0))  // the locator of that record (4.3.15)
             directory.add(UInt64(start + length))
             directory.add(UInt32(1))
         }
-        directory.add(UInt32(0x0605_4B50))
+        directory.add(UInt32(0x0605_4B50))  // end of central directory (4.3.16)
         directory.add(UInt16(0), UInt16(0), UInt16(clamping: count), UInt16(clamping: count))
         directory.add(UInt32(clamping: length), UInt32(clamping: start))
         directory.add(UInt16(0))
         return directory.bytes
     }
 
-    // MARK: Parts
+    // MARK: Records
 
-    /// Sizes and places from here on need the long form (Zip64).
-    private static let limit = 0xFFFF_FFFF
-    /// Names are UTF-8, and the sum stands behind the file.
+    /// Sizes and offsets from this value on need Zip64.
+    private static let zip64Threshold = 0xFFFF_FFFF
+    /// Names are UTF-8, and the CRC follows the file's data.
     private static let flags: UInt16 = 0x0808
-    private static let shortVersion: UInt16 = 20
-    private static let longVersion: UInt16 = 45
-    /// The system whose file modes the directory tells.
+    private static let baseVersion: UInt16 = 20
+    private static let zip64Version: UInt16 = 45
+    /// Marks the file modes in the directory as Unix modes.
     private static let unix: UInt16 = 3 << 8
 
-    private static func isLong(_ file: File) -> Bool { file.bytes >= limit }
+    private static func needsZip64(_ file: File) -> Bool { file.bytes >= zip64Threshold }
 
     private static func header(of file: File, _ time: DosTime) -> [UInt8] {
-        let isLong = Self.isLong(file)
-        let size: UInt32 = isLong ? .max : 0
+        let needsZip64 = Self.needsZip64(file)
+        let size: UInt32 = needsZip64 ? .max : 0
         var header = ZipBytes()
-        header.add(UInt32(0x0403_4B50))
-        header.add(isLong ? longVersion : shortVersion, flags, 0, time.time, time.date)
+        header.add(UInt32(0x0403_4B50))  // local file header (4.3.7)
+        header.add(needsZip64 ? zip64Version : baseVersion, flags, 0, time.time, time.date)
         header.add(UInt32(0), size, size)
-        header.add(UInt16(file.name.utf8.count), isLong ? 20 : 0)
+        header.add(UInt16(file.name.utf8.count), needsZip64 ? 20 : 0)
         header.bytes += file.name.utf8
-        if isLong {
-            header.add(UInt16(1), UInt16(16))
+        if needsZip64 {
+            header.add(UInt16(1), UInt16(16))  // the id and length of the Zip64 extra field (4.5.3)
             header.add(UInt64(0), UInt64(0))
         }
         return header.bytes
@@ -97,8 +97,8 @@ package struct ZipArchive: Sendable {
 
     private static func trailer(of file: File, sum: UInt32) -> [UInt8] {
         var trailer = ZipBytes()
-        trailer.add(UInt32(0x0807_4B50), sum)
-        if isLong(file) {
+        trailer.add(UInt32(0x0807_4B50), sum)  // data descriptor (4.3.9)
+        if needsZip64(file) {
             trailer.add(UInt64(file.bytes), UInt64(file.bytes))
         } else {
             trailer.add(UInt32(file.bytes), UInt32(file.bytes))
@@ -107,25 +107,26 @@ package struct ZipArchive: Sendable {
     }
 
     private func add(_ file: File, sum: UInt32, at offset: Int, to directory: inout ZipBytes) {
-        var long = ZipBytes()
-        if Self.isLong(file) { long.add(UInt64(file.bytes), UInt64(file.bytes)) }
-        if offset >= Self.limit { long.add(UInt64(offset)) }
-        let version = long.bytes.isEmpty ? Self.shortVersion : Self.longVersion
-        directory.add(UInt32(0x0201_4B50))
+        var zip64Fields = ZipBytes()
+        if Self.needsZip64(file) { zip64Fields.add(UInt64(file.bytes), UInt64(file.bytes)) }
+        if offset >= Self.zip64Threshold { zip64Fields.add(UInt64(offset)) }
+        let version = zip64Fields.bytes.isEmpty ? Self.baseVersion : Self.zip64Version
+        directory.add(UInt32(0x0201_4B50))  // central directory header (4.3.12)
         directory.add(Self.unix | version, version, Self.flags, 0, time.time, time.date)
         directory.add(sum, UInt32(clamping: file.bytes), UInt32(clamping: file.bytes))
-        directory.add(UInt16(file.name.utf8.count), UInt16(long.bytes.isEmpty ? 0 : long.bytes.count + 4))
+        directory.add(
+            UInt16(file.name.utf8.count), UInt16(zip64Fields.bytes.isEmpty ? 0 : zip64Fields.bytes.count + 4))
         directory.add(UInt16(0), UInt16(0), UInt16(0))
         // A plain file that its owner may change and everybody may read.
         directory.add(UInt32(0o100644) << 16, UInt32(clamping: offset))
         directory.bytes += file.name.utf8
-        guard !long.bytes.isEmpty else { return }
-        directory.add(UInt16(1), UInt16(long.bytes.count))
-        directory.bytes += long.bytes
+        guard !zip64Fields.bytes.isEmpty else { return }
+        directory.add(UInt16(1), UInt16(zip64Fields.bytes.count))
+        directory.bytes += zip64Fields.bytes
     }
 }
 
-/// Numbers as ZIP writes them, the lowest byte first.
+/// A buffer of little-endian integers.
 private struct ZipBytes {
     var bytes: [UInt8] = []
 
@@ -134,7 +135,7 @@ private struct ZipBytes {
     }
 }
 
-/// A time in steps of two seconds, as ZIP has it from MS-DOS; UTC here.
+/// A time in ZIP's MS-DOS format, which has a resolution of two seconds. This writer uses UTC.
 private struct DosTime {
     let time: UInt16
     let date: UInt16

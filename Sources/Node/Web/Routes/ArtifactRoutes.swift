@@ -2,11 +2,12 @@ import API
 import Foundation
 import HTTPTypes
 import Hummingbird
+import MapTiles
 import NIOPosix
 import NodeRuntime
-import Raster
+import NodeState
 
-// The files of finished jobs, whole or in parts.
+// The routes that serve the output files of finished jobs, with support for byte ranges.
 
 extension WebServer {
     func addArtifactRoutes(to router: Router<BasicRequestContext>) {
@@ -15,19 +16,21 @@ extension WebServer {
         }
     }
 
-    /// The file of a job that the address names.
+    /// Serves the output file that the URL names.
     func artifact(
         of job: JobView, _ request: Request, _ context: some RequestContext
     ) async throws -> Response {
         let name = try context.parameters.require("file")
         guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
-        let files = try await reaching { try await node.outputs(of: job) }
+        let files = try await withGatewayErrors { try await node.outputs(of: job) }
         guard let file = files.first(where: { $0.name == name }) else {
-            if let joined = try await reaching({ try await joinedFile(name, of: job) }) { return joined }
+            if let joined = try await withGatewayErrors({ try await combinedSheetsFile(name, of: job) }) {
+                return joined
+            }
             throw Problem(.notFound, "job \(job.id) has no file \(name)")
         }
         if let side = request.uri.queryParameters["side"] {
-            return try await smallPicture(file, of: job, String(side), request)
+            return try await thumbnail(file, of: job, String(side), request)
         }
         if let reader = request.uri.queryParameters["for"] {
             guard reader == "excel", name.hasSuffix(".csv") else {
@@ -39,30 +42,30 @@ extension WebServer {
         return try await response(file, of: job, request, context)
     }
 
-    /// A table behind a byte order mark, without which Excel reads it as Windows-1252.
+    /// Prepends a byte order mark to a CSV file, without which Excel reads it as Windows-1252.
     private func tableForExcel(_ file: JobOutput, of job: JobView, _ context: some RequestContext)
         async throws -> Response
     {
-        let (mark, table) = (
+        let (byteOrderMark, table) = (
             ByteBuffer(bytes: [0xEF, 0xBB, 0xBF]), try await body(of: file, of: job, nil, context)
         )
-        let body = ResponseBody(contentLength: mark.readableBytes + file.bytes) { writer in
-            try await writer.write(mark)
-            try await table.write(PartWriter(whole: writer))
+        let body = ResponseBody(contentLength: byteOrderMark.readableBytes + file.bytes) { writer in
+            try await writer.write(byteOrderMark)
+            try await table.write(PartWriter(response: writer))
             try await writer.finish(nil)
         }
         return Response(status: .ok, headers: [.contentType: OutputReport.type(of: file.name)], body: body)
     }
 
-    /// A picture at most `side` pixels wide and high: the mosaic's own may have hundreds of megapixels.
-    private func smallPicture(
+    /// Serves an image at most `side` pixels wide and high; the original may have hundreds of megapixels.
+    private func thumbnail(
         _ file: JobOutput, of job: JobView, _ side: String, _ request: Request
     ) async throws -> Response {
         guard let side = Int(side), (16...2048).contains(side) else {
             throw Problem(.badRequest, "invalid value \(side.prefix(20)) for side; use 16 to 2048 pixels")
         }
         guard file.name.hasSuffix(".png") else {
-            throw Problem(.badRequest, "\(file.name) is not a picture; use side with the PNG files")
+            throw Problem(.badRequest, "\(file.name) is not an image; `side` applies only to PNG files")
         }
         let tag = "\"\(file.digest)-\(side)\""
         if request.headers[.ifNoneMatch]?.contains(tag) == true {
@@ -70,7 +73,7 @@ extension WebServer {
         }
         let bytes = try await withFile(file, of: job) { path in
             try await NIOThreadPool.singleton.runIfActive {
-                try UserPicture(path, as: .png).small(side: side)
+                try UserImage(path, as: .png).thumbnail(side: side)
             }
         }
         return Response(
@@ -78,7 +81,7 @@ extension WebServer {
             body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
     }
 
-    /// A file whole, or the parts that the request wants.
+    /// Serves a whole file, or the requested byte ranges.
     private func response(
         _ file: JobOutput, of job: JobView, _ request: Request, _ context: some RequestContext
     ) async throws -> Response {
@@ -89,13 +92,13 @@ extension WebServer {
         }
         let type = OutputReport.type(of: file.name)
         headers[.contentType] = type
-        // Only GET knows ranges; those of another version make no sense here.
+        // Ranges apply only to GET, and only if `If-Range` matches this version of the file.
         let isWhole = request.method != .get || (request.headers[.ifRange] ?? tag) != tag
         switch ByteRanges(isWhole ? nil : request.headers[.range], of: file.bytes) {
         case .whole:
             let body = try await body(of: file, of: job, nil, context)
             return Response(status: .ok, headers: headers, body: body)
-        case .beyond:
+        case .unsatisfiable:
             return Response(
                 status: .rangeNotSatisfiable,
                 headers: [.acceptRanges: "bytes", .contentRange: "bytes */\(file.bytes)"])
@@ -115,7 +118,7 @@ extension WebServer {
         "bytes \(range.lowerBound)-\(range.upperBound)/\(size)"
     }
 
-    /// Several parts as one body, each with its own head (RFC 9110, section 14.6).
+    /// Builds a multipart body with one part per range (RFC 9110, section 14.6).
     private func body(
         of file: JobOutput, of job: JobView, _ ranges: [ClosedRange<Int>], _ type: String,
         _ boundary: String, _ context: some RequestContext
@@ -135,7 +138,7 @@ extension WebServer {
         return ResponseBody(contentLength: length) { [parts] writer in
             for part in parts {
                 try await writer.write(part.head)
-                try await part.body.write(PartWriter(whole: writer))
+                try await part.body.write(PartWriter(response: writer))
             }
             try await writer.write(end)
             try await writer.finish(nil)
@@ -143,12 +146,12 @@ extension WebServer {
     }
 }
 
-/// Writes a body that others follow in the same answer.
+/// Writes one part of a multipart response, without ending the response.
 private struct PartWriter: ResponseBodyWriter {
-    var whole: any ResponseBodyWriter
+    var response: any ResponseBodyWriter
 
-    mutating func write(_ buffer: ByteBuffer) async throws { try await whole.write(buffer) }
+    mutating func write(_ buffer: ByteBuffer) async throws { try await response.write(buffer) }
 
-    /// The answer goes on.
+    /// Does nothing, because the enclosing response continues.
     consuming func finish(_ trailingHeaders: HTTPFields?) async throws {}
 }

@@ -3,40 +3,40 @@ import Gazetteer
 import HTTPTypes
 import Hummingbird
 import Logging
-import Mosaic
 import NodeRuntime
-import Raster
-import Scenes
+import Products
+import Requests
 
-// What tells the readers of maps where they are, without another server: coasts, borders, names, and a search
-// of places. For the pages of the web UI only; their form may change with these.
+// The routes of the built-in basemap: coastlines, borders, place names and a place search, all without an
+// external server. They serve only the web UI, and their formats may change with it.
 
 extension WebServer {
     func addBasemapRoutes(to router: Router<BasicRequestContext>) {
         router.get("basemap/world.svg") { _, _ in
-            let picture = try await Self.installed { try await self.coastline().picture }
-            return Self.lasting(Array(picture.utf8), type: "image/svg+xml")
+            let svg = try await Self.withNotFoundErrors { try await self.coastline().svg }
+            return Self.cacheableResponse(Array(svg.utf8), type: "image/svg+xml")
         }
         router.get("basemap/coast.bin") { _, _ in
-            Self.lasting(try await Self.installed { try await self.coastline().bytes })
+            Self.cacheableResponse(try await Self.withNotFoundErrors { try await self.coastline().bytes })
         }
         router.get("basemap/coast-fine.bin") { _, _ in
-            let bytes = try await Self.installed {
+            let bytes = try await Self.withNotFoundErrors {
                 try await self.fineCoast.value {
-                    try await self.node.questions.blocking { try Coastline(path: Coastline.finePath).bytes }
+                    try await self.node.peerQueries.blocking { try Coastline(path: Coastline.finePath).bytes }
                 }
             }
-            return Self.lasting(bytes)
+            return Self.cacheableResponse(bytes)
         }
         router.get("basemap/borders.bin") { _, _ in
             let atlas = try await self.atlas()
             guard let borders = atlas.borders else {
-                throw Problem(.notFound, atlas.notes.first ?? "this node has no borders for maps")
+                throw Problem(.notFound, atlas.notes.first ?? "this node has no country borders for maps")
             }
-            return Self.lasting(borders)
+            return Self.cacheableResponse(borders)
         }
         router.get("basemap/names.txt") { _, _ in
-            Self.lasting(Array(try await self.atlas().names.utf8), type: "text/plain; charset=utf-8")
+            Self.cacheableResponse(
+                Array(try await self.atlas().names.utf8), type: "text/plain; charset=utf-8")
         }
         router.get("basemap/places") { request, _ in
             let atlas = try await self.atlas()
@@ -45,53 +45,56 @@ extension WebServer {
         }
     }
 
-    /// Has the coasts ready before a reader asks: they are what a map shows first.
+    /// Preloads the coastlines, because a map shows them first.
     func prepareMaps() async {
         do { _ = try await coastline() } catch { logger.warning("the web UI's maps are empty: \(error)") }
     }
 
     private func coastline() async throws -> WorldCoast {
         try await coast.value {
-            WorldCoast(try await self.node.questions.blocking { try Coastline(path: Coastline.usualPath) })
+            WorldCoast(
+                try await self.node.peerQueries.blocking { try Coastline(path: Coastline.defaultPath) })
         }
     }
 
-    /// What is not installed is not there.
-    private static func installed<T>(_ read: () async throws -> T) async throws -> T {
+    /// Reports map data that cannot be read as 404, since it may not be installed.
+    private static func withNotFoundErrors<T>(_ read: () async throws -> T) async throws -> T {
         do { return try await read() } catch { throw Problem(.notFound, "\(error)") }
     }
 
-    /// The town that a job without a title is named after; nil where none is near, or its place is not known.
+    /// Returns the nearby town for a job's default title, or nil if there is none or the location is unknown.
     func town(of request: MosaicRequest) async -> String? {
-        guard request.title == nil, let (longitude, latitude) = RequestSubject(request).middle else {
+        guard request.title == nil, let (longitude, latitude) = RequestExtent(request).centre else {
             return nil
         }
-        // A job needs no name.
+        // The name is optional, so errors are ignored.
         return try? await atlas().gazetteer.town(longitude: longitude, latitude: latitude)?.name
     }
 
     private func atlas() async throws -> Atlas {
-        try await places.value { try await self.node.questions.blocking { Atlas() } }
+        try await places.value { try await self.node.peerQueries.blocking { Atlas() } }
     }
 
-    private static func lasting(_ bytes: [UInt8], type: String = "application/octet-stream") -> Response {
+    private static func cacheableResponse(_ bytes: [UInt8], type: String = "application/octet-stream")
+        -> Response
+    {
         Response(
-            status: .ok, headers: [.contentType: type, .cacheControl: aDay],
+            status: .ok, headers: [.contentType: type, .cacheControl: cacheForOneDay],
             body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
     }
 }
 
-/// The coasts of the whole world as pages want them.
+/// The world's coastlines, in the web UI's binary format and as SVG.
 struct WorldCoast: Sendable {
     let bytes: [UInt8]
-    let picture: String
+    let svg: String
 
-    init(_ coast: Coastline) { (bytes, picture) = (coast.bytes, WorldPicture(coast).text) }
+    init(_ coast: Coastline) { (bytes, svg) = (coast.bytes, WorldImage(coast).text) }
 }
 
 /// The answer to a search of places.
 private struct FoundPlaces: Encodable {
     let places: [Gazetteer.Place]
-    /// What is not searched, and what to install.
+    /// Notices about map data that is missing from the search, and how to install it.
     let notes: [String]
 }

@@ -3,6 +3,7 @@ import Cluster
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import NodeState
 
 // Builds the responses to requests that change the state of the cluster.
 
