@@ -1,27 +1,30 @@
+import Basics
 import Hummingbird
-import Mosaic
 import NodeRuntime
+import NodeState
+import Requests
 import Wire
 
-// The colours of a map's tiles, and the values that they stand for.
+// Parses the colour parameters of map tiles, and serves the histogram of the values on a map.
 
 extension WebServer {
-    /// What `range=LO,HI` and `colormap=NAME` ask for; nil without them, and for true colour: the job's own.
+    /// Parses `range=LO,HI` and `colormap=NAME`. Returns nil, meaning the job's colours, if both are absent
+    /// or the layer is true colour.
     func colours(_ request: Request, index: Int, _ job: JobView) async throws -> MapColours? {
         let parameters = request.uri.queryParameters
         let range = parameters["range"].map(String.init)
         let colormap = parameters["colormap"].map(String.init)
         guard range != nil || colormap != nil,
-            let grid = try await reaching({ try await node.plans.grid(of: job) }),
+            let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }),
             grid.indices.indices.contains(index), !grid.indices[index].isTrueColour
         else { return nil }
-        let own = grid.indices[index]
+        let layer = grid.indices[index]
         if let colormap, Colormap(rawValue: colormap) == nil {
             let known = Colormap.allCases.map(\.rawValue).joined(separator: ", ")
             throw Problem(.badRequest, "unknown colour map \(colormap.prefix(40)); use one of \(known)")
         }
-        let values = range.map { Self.numbers($0, 2) } ?? [own.range.low, own.range.high]
-        let name = colormap ?? own.colormap.rawValue
+        let values = range.map { Self.numbers($0, 2) } ?? [layer.range.low, layer.range.high]
+        let name = colormap ?? layer.colormap.rawValue
         guard let values, let colours = MapColours(low: values[0], high: values[1], colormap: name) else {
             throw Problem(
                 .badRequest, "invalid range \((range ?? "").prefix(60)); use LO,HI with LO below HI: 0.2,0.8")
@@ -32,7 +35,7 @@ extension WebServer {
     func histogram(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
         let parameters = request.uri.queryParameters
-        let index = try await place(of: parameters["index"].map(String.init), job)
+        let index = try await findLayer(of: parameters["index"].map(String.init), job)
         let box: MapBox?
         if let text = parameters["bbox"].map(String.init) {
             let sides = Self.numbers(text, 4)
@@ -44,18 +47,20 @@ extension WebServer {
                 throw Problem(.badRequest, "invalid bbox \(text.prefix(80)); use west,south,east,north")
             }
         } else {
-            box = try await reaching({ try await node.plans.grid(of: job) })?.area.flatMap { area in
+            box = try await withGatewayErrors({ try await node.plans.grid(of: job) })?.area.flatMap { area in
                 MapBox(west: area.west, south: area.south, east: area.unwrappedEast, north: area.north)
             }
         }
         guard let box,
-            let found = try await reaching({ try await node.pixels.histogram(in: box, index: index, of: job) }
+            let found = try await withGatewayErrors({
+                try await node.pixels.histogram(in: box, index: index, of: job)
+            }
             )
-        else { throw Self.lackOfPixels(job) }
+        else { throw Self.noPixelsError(job) }
         return try Self.json(found)
     }
 
-    /// So many numbers with commas between; nil for anything else.
+    /// Parses exactly `count` comma-separated numbers, or returns nil.
     static func numbers(_ text: String, _ count: Int) -> [Double]? {
         let parts = text.split(separator: ",", omittingEmptySubsequences: false).map { Double($0) }
         let numbers = parts.compactMap { $0 }.filter(\.isFinite)

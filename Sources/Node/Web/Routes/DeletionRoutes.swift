@@ -1,13 +1,15 @@
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import NodeState
 
-// Deleting has a route of its own: DELETE on a job cancels it, and may come when the mosaic is finished.
+// The route that deletes a job and its outputs. It is separate from `DELETE /jobs/ID`, which only cancels, so
+// that a late cancellation cannot destroy a finished mosaic.
 
 extension WebServer {
     func addDeletionRoutes(to router: Router<BasicRequestContext>) {
         router.post("jobs/:id/delete") { request, context in
-            let job = try await self.ownJob(context)
+            let job = try await self.modifiableJob(context)
             let forced = request.uri.queryParameters["forced"] == "true"
             do {
                 let report = try await self.node.delete(job, forced: forced)

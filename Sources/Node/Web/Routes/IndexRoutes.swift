@@ -1,18 +1,19 @@
+import Basics
 import Hummingbird
-import Mosaic
+import Requests
 
-// What a form offers: the indices that every node can compute, true colour and bands, the rules for
-// overlapping scenes, periods, classes to mask and colour maps. `SpectralIndex`, `SelectionRule`,
-// `PeriodRule`, `CloudMask` and `Colormap` have the only lists.
+// The routes behind the form for new jobs. They validate its fields and list its choices: indices, true
+// colour and bands, compositing methods, periods, mask classes and colour maps. The only lists of these are
+// in `OutputLayer`, `SelectionRule`, `PeriodRule`, `CloudMask` and `Colormap`.
 
 extension WebServer {
     func addIndexRoutes(to router: Router<BasicRequestContext>) {
         router.get("indices") { _, _ in
             var request = MosaicRequest()
-            request.indices = SpectralIndex.builtInNames
+            request.indices = OutputLayer.builtInNames
             return try Self.json(
                 FormAnswer(
-                    indices: SpectralIndex.resolve(request).map { IndexAnswer($0) },
+                    indices: OutputLayer.resolve(request).map { LayerDescription($0) },
                     reflectances: Self.reflectances(),
                     selections: SelectionRule.offered.map {
                         .init(name: $0.rawValue, title: $0.title, hint: $0.hint)
@@ -22,15 +23,17 @@ extension WebServer {
                     masked: CloudMask.defaultClasses,
                     colormaps: Colormap.allCases.map { .init(name: $0.rawValue, colours: $0.ramp) }))
         }
-        // One field of a form at a time: whatever is wrong is wrong with that field.
+        // The form sends one field at a time, so any error belongs to that field.
         router.post("processes/mosaic/check") { request, _ in
             var inputs = try await self.inputs(request)
-            let isBare = inputs.scenes.isEmpty && inputs.found == nil && inputs.search == nil
-            if isBare { inputs.scenes = ["-"] }
+            let hasNoScenes = inputs.scenes.isEmpty && inputs.found == nil && inputs.search == nil
+            if hasNoScenes { inputs.scenes = ["-"] }  // Validation requires a scene.
             do {
                 try inputs.validateNew()
-                // Nothing says that there are bands under other names.
-                if isBare, inputs.product == nil { try inputs.checkWords(among: Set(inputs.bands.keys)) }
+                // Without scenes or a product, no further band names can exist.
+                if hasNoScenes, inputs.product == nil {
+                    try inputs.checkIdentifiers(among: Set(inputs.bands.keys))
+                }
             } catch { throw Problem(.badRequest, "\(error)") }
             return Response(status: .noContent)
         }
@@ -38,32 +41,32 @@ extension WebServer {
 
     private static func reflectances() throws -> [FormAnswer.Choice] {
         var request = MosaicRequest()
-        request.indices = SpectralIndex.reflectanceNames
-        return try SpectralIndex.resolve(request).map { .init(name: $0.name, title: $0.title) }
+        request.indices = OutputLayer.reflectanceNames
+        return try OutputLayer.resolve(request).map { .init(name: $0.name, title: $0.title) }
     }
 
     private struct FormAnswer: Encodable {
-        let indices: [IndexAnswer]
+        let indices: [LayerDescription]
         /// True colour first, then bands.
         let reflectances: [Choice]
         let selections: [Choice]
         let periods: [Choice]
-        /// Of a scene's classification, by number.
+        /// The classes of the scene classification, by number.
         let classes: [Choice]
-        /// The numbers of the classes that are hidden unless a request says otherwise.
+        /// The numbers of the classes that are masked by default.
         let masked: [Int]
         let colormaps: [Ramp]
 
         struct Choice: Encodable {
             let name: String
             let title: String
-            /// What it does, as a sentence.
+            /// A sentence that explains the choice.
             var hint: String?
         }
 
         struct Ramp: Encodable {
             let name: String
-            /// From low to high, evenly spaced: `#rrggbb`.
+            /// The colours as `#rrggbb`, evenly spaced from low to high values.
             let colours: [String]
         }
     }

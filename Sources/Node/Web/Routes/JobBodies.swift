@@ -1,38 +1,40 @@
+import Basics
 import Engine
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
 import NodeRuntime
 import Threads
 
+/// Decodes the JSON bodies of job requests within limits on size and memory.
 extension WebServer {
-    /// Values of a clip that is written as an object: more do not fit into its 4 MiB.
+    /// The maximum number of JSON values in an inline clip geometry; more do not fit into its 4 MiB.
     private static let maxClipValues = 800_000
-    /// Of any list among the inputs; the longest is that of the scenes.
+    /// The maximum length of any list among the inputs; the list of scenes is the longest.
     private static let maxListLength = 100_000
 
-    /// Reads a body whose `inputs` are a job's request, on a thread that may take its time.
+    /// Decodes a body whose `inputs` are a job's request, on a thread that may block.
     ///
     /// - Throws: `Problem` when it is too large or cannot be read.
     func jobBody<Body: Decodable & Sendable>(_ type: Body.Type, of request: Request) async throws -> Body {
         let bytes = try await collect(request, within: .job)
-        return try await decoding(JobContent.decodingMemory(bytes: bytes.count + 16 * JsonSize(bytes).values))
-        {
-            // What is no JSON, the decoder names.
+        return try await decodeWithinMemory(
+            JobContent.decodingMemory(bytes: bytes.count + 16 * JsonSize(bytes).values)
+        ) {
+            // Invalid JSON is ignored here, because the decoder below reports it.
             for (name, value) in (try? Json(bytes))?["inputs"]?.fields ?? [] { try Self.check(name, value) }
             do { return try JSONDecoder().decode(type, from: Data(bytes)) } catch {
-                throw Problem(.badRequest, "invalid request body: \(JSONFlaw.sentence(error))")
+                throw Problem(.badRequest, "invalid request body: \(DecodingErrorText.message(error))")
             }
         }
     }
 
     /// Decodes a body on a thread that may block, as soon as there is memory for it.
-    func decoding<Value: Sendable>(_ bytes: Int, _ decode: @escaping @Sendable () throws -> Value)
+    func decodeWithinMemory<Value: Sendable>(_ bytes: Int, _ decode: @escaping @Sendable () throws -> Value)
         async throws -> Value
     {
         do {
-            return try await node.questions.blocking {
+            return try await node.peerQueries.blocking {
                 try MemoryAccount.holding(bytes, for: "reading the request", decode)
             }
         } catch let shortage as MemoryShortage {
@@ -40,7 +42,7 @@ extension WebServer {
         }
     }
 
-    /// Refuses what decoding would take seconds for, and the request's own check then refuse.
+    /// Rejects oversized inputs early: decoding them would take seconds, and validation would then fail.
     private static func check(_ name: String, _ value: Json) throws {
         if let count = value.array?.count, count > maxListLength {
             throw Problem(

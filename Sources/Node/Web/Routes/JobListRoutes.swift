@@ -2,13 +2,15 @@ import API
 import Foundation
 import Hummingbird
 import NodeRuntime
+import NodeState
 
+/// The route `GET /jobs`, which lists the jobs that match its query parameters.
 extension WebServer {
     func addJobListRoutes(to router: Router<BasicRequestContext>) {
         router.get("jobs") { request, _ in
             let (jobs, matched) = await self.node.jobs(matching: try JobQuery(request))
             return try Self.json(
-                JobsReport(jobs: await self.answers(jobs), links: [], numberMatched: matched))
+                JobsReport(jobs: await self.reports(jobs), links: [], numberMatched: matched))
         }
     }
 }
@@ -37,7 +39,7 @@ extension JobQuery {
         }
         if let number = text("limit") {
             guard let count = Int(number), count > 0 else {
-                throw invalid("limit", number, "a number from 1")
+                throw invalid("limit", number, "an integer of at least 1")
             }
             limit = count
         }

@@ -4,11 +4,13 @@ import Engine
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
 import NodeRuntime
+import NodeState
+import Requests
+import Transfers
 import Wire
 
-// Jobs while they run: events, the grid of tasks, map tiles, single pixels.
+// The routes for following and viewing a job: its events, task grid, map tiles and pixel values.
 
 extension WebServer {
     func addLiveRoutes(to router: Router<BasicRequestContext>) {
@@ -23,7 +25,9 @@ extension WebServer {
                 return id
             }
             if request.headers[.accept]?.contains("application/json") == true {
-                let found = try await self.reaching { try await self.streams.events(of: job, after: last) }
+                let found = try await self.withGatewayErrors {
+                    try await self.streams.events(of: job, after: last)
+                }
                 var answer = try Self.json(EventsAnswer(job, found))
                 answer.headers[.vary] = "Accept"
                 return answer
@@ -33,21 +37,24 @@ extension WebServer {
         router.get("jobs/:id/tasks") { _, context in try await self.tasks(context) }
         router.get("jobs/:id/scenes") { _, context in
             let job = try await self.job(context)
-            let grid = try await self.reaching { try await self.node.plans.grid(of: job) }
+            let grid = try await self.withGatewayErrors { try await self.node.plans.grid(of: job) }
             return try Self.json(["scenes": grid?.scenes ?? []])
         }
         router.get("jobs/:id/warnings") { _, context in
             let job = try await self.job(context)
-            let grid = try await self.reaching { try await self.node.plans.grid(of: job) }
-            // The warnings of the plan are also given while the job runs, or its holders are away.
+            let grid = try await self.withGatewayErrors { try await self.node.plans.grid(of: job) }
+            // The plan's warnings are also served while the job runs, or its replica nodes are unreachable.
             let summary = try? await self.node.files.summary(of: job)
             let warnings = (grid?.warnings ?? []) + (summary?.resultWarnings ?? [])
             return try Self.json(WarningsReport(warnings.map { WarningReport($0) }))
         }
         router.get("jobs/:id/fields") { _, context in
             let job = try await self.job(context)
-            guard let fields = try await self.reaching({ try await self.node.plans.fields(of: job) }) else {
-                throw Problem(.notFound, "this job has no fields: it makes mosaics, or has no plan yet")
+            guard let fields = try await self.withGatewayErrors({ try await self.node.plans.fields(of: job) })
+            else {
+                throw Problem(
+                    .notFound,
+                    "this job has no fields: it makes mosaics instead of tables, or is not planned yet")
             }
             return Response(
                 status: .ok, headers: [.contentType: "application/geo+json"],
@@ -62,14 +69,15 @@ extension WebServer {
         router.get("jobs/:id/pixel") { request, context in try await self.pixel(request, context) }
     }
 
-    /// What maps, forms and programs need besides.
-    func addMapRoutes(to router: Router<BasicRequestContext>) {
+    /// Adds the routes for the OpenAPI document and for job estimates.
+    func addDocumentAndEstimateRoutes(to router: Router<BasicRequestContext>) {
         router.get("api") { _, _ in
             guard let document = self.files["openapi.json"] else {
                 throw Problem(.notFound, "the description of the API is missing; reinstall Arbutus")
             }
             return try Self.json(
-                try APIDocument.whole(document.bytes), type: "application/vnd.oai.openapi+json;version=3.1")
+                try APIDocument.completed(document.bytes),
+                type: "application/vnd.oai.openapi+json;version=3.1")
         }
         router.post("processes/mosaic/estimate") { request, _ in
             let inputs = try await self.inputs(request)
@@ -87,19 +95,19 @@ extension WebServer {
 
     private func tasks(_ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
-        guard let grid = try await reaching({ try await node.plans.grid(of: job) }) else {
+        guard let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }) else {
             return try Self.json(TaskGridAnswer(job))
         }
         let states: TaskStates?
-        var doubt: String?
+        var staleReason: String?
         do {
             states = try await node.monitor.taskStates(of: job)
         } catch let failure as BulkFailure {
-            (states, doubt) = (nil, "\(failure)")
+            (states, staleReason) = (nil, "\(failure)")
         }
         let missing = states == nil ? await node.monitor.missingTasks(of: job) : nil
         return try Self.json(
-            TaskGridAnswer(job, grid, states, missing: missing ?? TaskSet(), doubt: doubt))
+            TaskGridAnswer(job, grid, states, missing: missing ?? TaskSet(), doubt: staleReason))
     }
 
     // MARK: Tiles
@@ -114,58 +122,58 @@ extension WebServer {
         else {
             throw Problem(
                 .notFound,
-                "there is no such tile; use tiles/z/x/y.png with z from 0 to \(MapTileName.deepest)")
+                "there is no such tile; use tiles/z/x/y.png with z from 0 to \(MapTileName.maxZoom)")
         }
-        let index = try await place(of: request.uri.queryParameters["index"].map(String.init), job)
+        let index = try await findLayer(of: request.uri.queryParameters["index"].map(String.init), job)
         let colours = try await colours(request, index: index, job)
-        let look = colours.map { "-\($0.low),\($0.high),\($0.colormap)" } ?? ""
-        let tag = job.outputs.map { "\"\($0)-\(index)\(look)\"" }
+        let colourSuffix = colours.map { "-\($0.low),\($0.high),\($0.colormap)" } ?? ""
+        let tag = job.outputs.map { "\"\($0)-\(index)\(colourSuffix)\"" }
         if let tag, request.headers[.ifNoneMatch] == tag {
-            return Response(status: .notModified, headers: [.eTag: tag, .cacheControl: Self.aDay])
+            return Response(status: .notModified, headers: [.eTag: tag, .cacheControl: Self.cacheForOneDay])
         }
         guard
-            let bytes = try await reaching({
+            let bytes = try await withGatewayErrors({
                 try await node.pixels.tile(tile, index: index, colours, of: job)
             })
-        else { throw Self.lackOfPixels(job) }
+        else { throw Self.noPixelsError(job) }
         var headers: HTTPFields = [.contentType: "image/png"]
-        headers[.cacheControl] = tag == nil ? "no-store" : Self.aDay
+        headers[.cacheControl] = tag == nil ? "no-store" : Self.cacheForOneDay
         headers[.eTag] = tag
         return Response(
             status: .ok, headers: headers, body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
     }
 
     /// Why no node has pixels of a job, and what to do.
-    static func lackOfPixels(_ job: JobView) -> Problem {
+    static func noPixelsError(_ job: JobView) -> Problem {
         if job.state == .running, job.outputs == nil {
-            return Problem(.notFound, "job \(job.id) has no pixels yet; ask again when it is running")
+            return Problem(.notFound, "job \(job.id) has no pixels yet; try again when it is running")
         }
         return Problem(
             .notFound,
             "no node with the pixels of job \(job.id) can be reached; start one of them, or resume the job")
     }
 
-    static let aDay = "private, max-age=86400"
+    static let cacheForOneDay = "private, max-age=86400"
 
-    /// The place of an index in the plan: by its name, or by its number; the first one when nothing is said.
-    func place(of text: String?, _ job: JobView) async throws -> Int {
+    /// Finds an output layer's position in the plan by name or number. The default is the first layer.
+    func findLayer(of text: String?, _ job: JobView) async throws -> Int {
         guard let text else { return 0 }
-        guard let grid = try await reaching({ try await node.plans.grid(of: job) }) else { return 0 }
-        if let place = grid.indices.firstIndex(where: { $0.name == text }) { return place }
-        if let place = Int(text), grid.indices.indices.contains(place) { return place }
+        guard let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }) else { return 0 }
+        if let index = grid.indices.firstIndex(where: { $0.name == text }) { return index }
+        if let index = Int(text), grid.indices.indices.contains(index) { return index }
         let known = grid.indices.map(\.name).joined(separator: ", ")
         throw Problem(.notFound, "job \(job.id) has no index \(text.prefix(60)); it has \(known)")
     }
 
     private func tileJSON(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
-        guard let grid = try await reaching({ try await node.plans.grid(of: job) }) else {
-            throw Problem(.notFound, "job \(job.id) has no plan yet; ask again when it is running")
+        guard let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }) else {
+            throw Problem(.notFound, "job \(job.id) has no plan yet; try again when it is running")
         }
         guard !grid.indices.isEmpty else {
-            throw Problem(.notFound, "job \(job.id) makes tables, which no map can show")
+            throw Problem(.notFound, "job \(job.id) makes tables, which cannot be shown on a map")
         }
-        let index = try await place(of: request.uri.queryParameters["index"].map(String.init), job)
+        let index = try await findLayer(of: request.uri.queryParameters["index"].map(String.init), job)
         let colours = try await colours(request, index: index, job)
         let address = "\(Self.origin(request))/jobs/\(job.id)/tiles/{z}/{x}/{y}.png"
         return try Self.json(TileJSON(job, grid, index, colours, tiles: address))
@@ -177,13 +185,14 @@ extension WebServer {
         let job = try await job(context)
         let text = try context.parameters.require("place")
         let parts = text.removingPercentEncoding?.split(separator: ",").map(String.init) ?? []
-        guard parts.count == 2, let place = Self.place(parts[0], parts[1]) else {
+        guard parts.count == 2, let position = Self.position(parts[0], parts[1]) else {
             throw Problem(
-                .badRequest, "\(text.prefix(60)) is not a place; use longitude,latitude in degrees: 13.4,52.5"
+                .badRequest,
+                "\(text.prefix(60)) is not a valid position; use longitude,latitude in degrees: 13.4,52.5"
             )
         }
-        return try await answer(job) {
-            try await node.pixels.point(longitude: place.0, latitude: place.1, of: $0)
+        return try await pointResponse(job) {
+            try await node.pixels.point(longitude: position.longitude, latitude: position.latitude, of: $0)
         }
     }
 
@@ -191,29 +200,31 @@ extension WebServer {
         let job = try await job(context)
         let parameters = request.uri.queryParameters
         let (longitude, latitude) = (parameters["lon"].map(String.init), parameters["lat"].map(String.init))
-        guard let longitude, let latitude, let place = Self.place(longitude, latitude) else {
-            throw Problem(.badRequest, "add the place of the pixel in degrees: ?lon=13.4&lat=52.5")
+        guard let longitude, let latitude, let position = Self.position(longitude, latitude) else {
+            throw Problem(.badRequest, "add the position of the pixel in degrees: ?lon=13.4&lat=52.5")
         }
-        return try await answer(job) {
-            try await node.pixels.series(longitude: place.0, latitude: place.1, of: $0)
+        return try await pointResponse(job) {
+            try await node.pixels.series(longitude: position.longitude, latitude: position.latitude, of: $0)
         }
     }
 
-    /// Degrees; nil for what is no place on the globe.
-    private static func place(_ longitude: String, _ latitude: String) -> (Double, Double)? {
+    /// Parses coordinates in degrees; nil if they are invalid.
+    private static func position(
+        _ longitude: String, _ latitude: String
+    ) -> (longitude: Double, latitude: Double)? {
         guard let longitude = Double(longitude), let latitude = Double(latitude), abs(longitude) <= 360,
             abs(latitude) <= 90
         else { return nil }
         return (longitude, latitude)
     }
 
-    /// What `ask` finds out about a place in a job.
-    private func answer<Answer: Encodable>(
+    /// Responds with the result of a point query on a job.
+    private func pointResponse<Answer: Encodable>(
         _ job: JobView, _ ask: (JobView) async throws -> Answer?
     ) async throws -> Response {
         do {
-            guard let answer = try await reaching({ try await ask(job) }) else {
-                throw Self.lackOfPixels(job)
+            guard let answer = try await withGatewayErrors({ try await ask(job) }) else {
+                throw Self.noPixelsError(job)
             }
             return try Self.json(answer)
         } catch let outside as PointOutside {
@@ -221,12 +232,12 @@ extension WebServer {
         }
     }
 
-    /// Runs what asks other nodes; one that cannot be reached is the gateway's problem, not the client's.
-    func reaching<T>(_ work: () async throws -> T) async throws -> T {
+    /// Runs work that contacts other nodes, and reports its failures as 502 or 503, not as client errors.
+    func withGatewayErrors<T>(_ work: () async throws -> T) async throws -> T {
         do {
             return try await work()
         } catch let failure as BulkFailure {
-            throw Problem(.badGateway, "\(failure); try again, or ask another node")
+            throw Problem(.badGateway, "\(failure); try again, or use another node")
         } catch let error as RuntimeError {
             throw Problem(.serviceUnavailable, "\(error)")
         }

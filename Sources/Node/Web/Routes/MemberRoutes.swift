@@ -1,15 +1,23 @@
+import API
+import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import NodeState
 
+/// The routes that list the cluster's members and stream changes to them.
 extension WebServer {
     /// The members, with addresses that the client can use.
     func members(for request: Request) -> MemberCache {
-        Reader(request.head) == .here ? members : distantMembers
+        ClientLocation(request.head) == .here ? members : remoteMembers
     }
 
     func addMemberRoutes(to router: Router<BasicRequestContext>) {
         router.get("members") { request, _ in try Self.json(await self.members(for: request).list()) }
+        router.get("members/history") { _, _ in
+            try Self.json(
+                ClusterHistory(now: Date().timeIntervalSince1970, events: self.node.cluster.timeline.events))
+        }
         router.get("members/events") { request, _ in
             let text =
                 request.headers[.lastEventID] ?? request.uri.queryParameters["after"].map(String.init)

@@ -5,19 +5,20 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
-import Raster
+import NodeState
+import Platform
 import Threads
 
-// For those who watch over nodes: /readyz and /metrics.
+// The monitoring routes: the readiness probe `/readyz` and the Prometheus endpoint `/metrics`.
 
 extension WebServer {
     func addMetricsRoutes(to router: Router<BasicRequestContext>) {
         router.get("readyz") { [node] _, _ in
             let figures = await node.meter.figures()
             guard figures.isReady else {
-                throw Problem(.serviceUnavailable, figures.unreadiness)
+                throw Problem(.serviceUnavailable, figures.notReadyReason)
             }
-            // A first node serves its users before the others are there.
+            // Warnings leave the node ready, because the first node serves users before the others join.
             let lines = ["ready"] + figures.warnings.map(\.text)
             return Response(
                 status: .ok, headers: [.contentType: "text/plain; charset=utf-8"],
@@ -34,14 +35,14 @@ extension WebServer {
 
 extension NodeFigures {
     /// Why the node is not ready.
-    fileprivate var unreadiness: String {
+    fileprivate var notReadyReason: String {
         if isLeaving { return "draining: the node is moving its work to other nodes" }
-        if let solitude, solitude.isShutOut { return solitude.reason }
+        if let isolationReason, isolationReason.isShutOut { return isolationReason.reason }
         return "starting: the node has not tried all seeds yet"
     }
 }
 
-/// A node's figures as Prometheus reads them.
+/// Formats a node's metrics for Prometheus.
 enum Metrics {
     static func text(_ node: NodeFigures, _ process: ProcessFigures) -> String {
         var page = PrometheusText()
@@ -58,7 +59,7 @@ enum Metrics {
         let kinds = Dictionary(grouping: node.warnings, by: \.kind.rawValue).mapValues(\.count)
         page.add(
             "arbutus_warnings", .gauge,
-            "What is wrong with the cluster as seen by this node; /readyz says more.",
+            "Problems of the cluster as seen by this node; /readyz has the details.",
             by: "about",
             Dictionary(uniqueKeysWithValues: ClusterWarning.Kind.allCases.map { ($0.rawValue, 0) })
                 .merging(kinds) { $1 })
@@ -74,7 +75,8 @@ enum Metrics {
         page.add("arbutus_store_bytes", .gauge, "Size of the cache in bytes.", Double(node.store.bytes))
         page.add("arbutus_store_blobs", .gauge, "Results in the cache.", Double(node.store.blobs))
         page.add(
-            "arbutus_store_limit_bytes", .gauge, "Size limit of the cache, without results in use.",
+            "arbutus_store_limit_bytes", .gauge,
+            "Size limit of the cache in bytes, not counting results in use.",
             Double(node.store.limit))
         page.add(
             "arbutus_hung_reads", .gauge, "Reads that have not returned for 10 s, by path or host.",
@@ -92,21 +94,21 @@ enum Metrics {
             "Free space on the disk of the data folder and of the mosaics.",
             node.disks.map { ([("folder", $0.folder)], Double($0.free)) })
         page.add(
-            "arbutus_disk_bytes", .gauge, "Size of the same disks.",
+            "arbutus_disk_bytes", .gauge, "Size of the disk of the data folder and of the mosaics.",
             node.disks.map { ([("folder", $0.folder)], Double($0.bytes)) })
     }
 
     private static func addMosaics(_ node: NodeFigures, to page: inout PrometheusText) {
         page.add(
             "arbutus_mosaics", .gauge,
-            "Mosaics and sheets by their copies on reachable nodes; 2 includes more.",
+            "Mosaics and sheets by their number of replicas on reachable nodes; 2 means two or more.",
             by: "copies", ["0": node.mosaics[0], "1": node.mosaics[1], "2": node.mosaics[2]])
         page.add(
             "arbutus_checked_bytes_total", .counter,
             "Bytes of mosaics that this node has read to check them.",
             Double(node.checkedBytes))
         page.add(
-            "arbutus_damaged_copies_total", .counter, "Damaged copies of mosaics found on this node.",
+            "arbutus_damaged_copies_total", .counter, "Damaged replicas of mosaics found on this node.",
             by: "outcome", node.damagedCopies)
     }
 
@@ -116,13 +118,13 @@ enum Metrics {
             ["running": 0, "complete": 0, "partial": 0, "failed": 0, "cancelled": 0].merging(node.jobs) { $1 }
         )
         page.add(
-            "arbutus_jobs_waiting", .gauge, "Running jobs that wait, by what they wait for.", by: "reason",
+            "arbutus_jobs_waiting", .gauge, "Running jobs that are waiting, by reason.", by: "reason",
             ["turn": 0, "room": 0, "memory": 0, "input": 0, "engine": 0, "plan": 0].merging(node.waiting) {
                 $1
             })
         page.add(
             "arbutus_jobs_by_role", .gauge, "Running jobs in which this node has a role.", by: "role",
-            ["coordinator": node.coordinates, "keeper": node.keeps])
+            ["coordinator": node.coordinates, "keeper": node.recordReplicas])
         page.add("arbutus_slots", .gauge, "Maximum number of tasks at a time.", Double(node.slots))
         page.add(
             "arbutus_tasks_at_work", .gauge, "Tasks running or queued on this node.",
@@ -141,24 +143,24 @@ enum Metrics {
             Double(node.work.grants))
         page.add(
             histogram: "arbutus_grant_wait_seconds",
-            "Time without tasks until the next grant, while a job is running.",
+            "Time this node waits for new tasks while a job is running.",
             bounds: WorkTally.waitBounds.map(\.seconds), counts: node.work.waits,
             sum: node.work.waited.seconds)
         page.add(
             "arbutus_steals_total", .counter,
-            "Ranges of tasks stolen by this node (in), and from it in jobs of other coordinators (out).",
+            "Task ranges taken over by this node (in), or from it in other nodes' jobs (out).",
             by: "direction", ["in": node.work.steals, "out": node.stealsOut])
     }
 
     private static func addTraffic(_ node: NodeFigures, to page: inout PrometheusText) {
-        let both = [
+        let directions = [
             ("sent", node.sent + [node.datagramsSent]),
             ("received", node.received + [node.datagramsReceived]),
         ]
-        for (direction, traffic) in both {
+        for (direction, traffic) in directions {
             page.add(
                 "arbutus_\(direction)_bytes_total", .counter,
-                "Bytes \(direction) by kind: gossip is datagrams, the rest are frames and items on links.",
+                "Bytes \(direction) by kind: gossip uses UDP, all other kinds use TCP.",
                 traffic.map { ([("kind", $0.kind)], Double($0.bytes)) })
             page.add(
                 "arbutus_\(direction)_messages_total", .counter, "Messages and items \(direction) by kind.",
@@ -195,7 +197,7 @@ enum Metrics {
     }
 }
 
-/// What Linux says of this process (proc(5)); zeros where it does not.
+/// The resource usage of this process from proc(5); unavailable values are zero.
 struct ProcessFigures {
     private(set) var residentBytes = 0
     private(set) var cpuSeconds = 0.0
@@ -204,10 +206,11 @@ struct ProcessFigures {
     private(set) var startTime = 0.0
 
     init() {
-        // The name, in parentheses, may hold blanks: fields are counted from behind it.
+        // The process name, in parentheses, may contain spaces, so fields are counted from its end.
         if let name = ProcFile.text("/proc/self/stat").split(separator: ")").last {
             let fields = name.split(separator: " ").map { Double($0) ?? 0 }
             let ticks = Double(sysconf(Int32(_SC_CLK_TCK)))
+            // 11 and 12 are utime and stime, 17 is num_threads, 19 is starttime, and 21 is rss.
             if fields.count > 21 {
                 cpuSeconds = (fields[11] + fields[12]) / ticks
                 threads = Int(fields[17])

@@ -4,8 +4,10 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import NodeState
+import Transfers
 
-// What operators do over HTTP: keys, leaving.
+// The routes for operators: rotating cluster keys, verifying jobs, and draining or banning nodes.
 
 extension WebServer {
     func addOperationRoutes(to router: Router<BasicRequestContext>) {
@@ -14,11 +16,11 @@ extension WebServer {
         }
         router.post("keys") { request, _ in try await self.installKey(request) }
         router.post("keys/:key/use") { _, context in
-            try await self.decide(.use(try Self.key(context)))
+            try await self.changeAndListKeys(.use(try Self.key(context)))
         }
         router.delete("keys/:key") { request, context in
             let forced = request.uri.queryParameters["forced"] == "true"
-            return try await self.decide(.retire(try Self.key(context), forced: forced))
+            return try await self.changeAndListKeys(.retire(try Self.key(context), forced: forced))
         }
         router.post("jobs/:id/verify") { request, context in
             try await self.verify(request, context)
@@ -26,13 +28,13 @@ extension WebServer {
         router.post("jobs/:id/check") { _, context in
             let job = try await self.job(context)
             guard job.outputs != nil else { throw Problem(.conflict, job.lackOfOutputs) }
-            return Self.lines { [node = self.node] send in
+            return Self.jsonLinesResponse { [node = self.node] send in
                 for copy in await node.checker.check(job) { try send(copy) }
             }
         }
         router.post("members/:node/drain") { request, context in
             let (id, forced) = (try Self.node(context), request.uri.queryParameters["forced"] == "true")
-            var response = try await self.tell(id) {
+            var response = try await self.command(id) {
                 try await self.node.drains.begin(id, forced: forced).rawValue
             }
             response.status = .accepted
@@ -40,7 +42,7 @@ extension WebServer {
         }
         router.delete("members/:node/drain") { _, context in
             let id = try Self.node(context)
-            return try await self.tell(id) {
+            return try await self.command(id) {
                 try await self.node.drains.cancel(of: id)
                 return "alive"
             }
@@ -48,7 +50,7 @@ extension WebServer {
         router.post("members/:node/deny") { request, context in
             let id = try Self.node(context)
             let (name, secret) = try await self.key(in: request)
-            return try await self.decide(.deny(id, newKey: name, secret: secret))
+            return try await self.changeAndListKeys(.deny(id, newKey: name, secret: secret))
         }
     }
 
@@ -62,10 +64,10 @@ extension WebServer {
 
     private func installKey(_ request: Request) async throws -> Response {
         let (name, secret) = try await key(in: request)
-        return try await decide(.install(name, secret: secret), installed: "\(name)")
+        return try await changeAndListKeys(.install(name, secret: secret), installed: "\(name)")
     }
 
-    /// The secret in the body, and its name.
+    /// Reads a cluster key from the request body, and returns its id and its secret.
     private func key(in request: Request) async throws -> (name: KeyID, secret: [UInt8]) {
         struct Secret: Decodable {
             /// In hexadecimal.
@@ -83,18 +85,18 @@ extension WebServer {
         }
     }
 
-    private func decide(_ request: KeyRequest, installed: String? = nil) async throws -> Response {
+    private func changeAndListKeys(_ request: KeyRequest, installed: String? = nil) async throws -> Response {
         let unconfirmed = try await changeKeys(request)
         return try Self.json(
             KeysReport(keys: await node.keys.all(), installed: installed), unconfirmed: unconfirmed)
     }
 
-    /// Answers with a line for each task, as it comes.
+    /// Verifies a job, and streams one line of JSON for each task as it finishes.
     private func verify(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
         let text = request.uri.queryParameters["share"].map(String.init) ?? "0.01"
         guard let share = Double(text), share > 0, share <= 1 else {
-            throw Problem(.badRequest, "invalid share '\(text)'; use a number above 0, up to 1")
+            throw Problem(.badRequest, "invalid fraction '\(text)'; use a number above 0 and at most 1")
         }
         let verification: TaskVerifier.Verification
         do {
@@ -102,19 +104,19 @@ extension WebServer {
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         }
-        return Self.lines { [node] send in
+        return Self.jsonLinesResponse { [node] send in
             try send(["drawn": verification.tasks.count, "total": verification.total])
             try await node.verifier.verify(verification) { try send($0) }
         }
     }
 
     /// Answers with a line of JSON for each value that `work` sends, and with blank lines meanwhile.
-    private static func lines(
+    private static func jsonLinesResponse(
         _ work: @escaping @Sendable (_ send: (any Encodable) throws -> Void) async throws -> Void
     ) -> Response {
         let body = ResponseBody { writer in
             let lines = AsyncStream<ByteBuffer>.makeStream()
-            let pulse = Task {
+            let heartbeat = Task {
                 while !Task.isCancelled {
                     lines.continuation.yield(ByteBuffer(string: "\n"))
                     do { try await Task.sleep(for: .seconds(5)) } catch { return }
@@ -125,7 +127,7 @@ extension WebServer {
                 try await work { lines.continuation.yield(try Self.line($0)) }
             }
             defer {
-                pulse.cancel()
+                heartbeat.cancel()
                 sending.cancel()
             }
             for await line in lines.stream { try await writer.write(line) }
@@ -140,10 +142,10 @@ extension WebServer {
         return ByteBuffer(bytes: try encoder.encode(value) + [0x0A])
     }
 
-    /// Answers with the state that an order leaves a node in.
-    private func tell(_ id: NodeID, _ order: () async throws -> String) async throws -> Response {
+    /// Runs a command on a node, and responds with the node's resulting state.
+    private func command(_ id: NodeID, _ run: () async throws -> String) async throws -> Response {
         do {
-            return try Self.json(["node": "\(id)", "state": try await order()])
+            return try Self.json(["node": "\(id)", "state": try await run()])
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         } catch let error as BulkFailure {

@@ -2,20 +2,22 @@ import Blobs
 import Foundation
 import Hummingbird
 import NodeRuntime
+import NodeState
 
+/// Streams output files as response bodies, from the local disk or from a replica node.
 extension WebServer {
-    /// The bytes of a job's file: from this node's disk, or passed on from a node that has them. An answer
-    /// with all of a damaged file breaks off before its end, and has the file repaired.
+    /// Returns the body for an output file. If a whole file turns out to be damaged, the response is aborted
+    /// before its end and a repair starts.
     ///
-    /// - Parameter range: nil: all.
+    /// - Parameter range: the bytes to send; nil for the whole file.
     func body(
         of file: JobOutput, of job: JobView, _ range: ClosedRange<Int>?, _ context: some RequestContext
     ) async throws -> ResponseBody {
-        let body = try await reaching { try await uncheckedBody(of: file, of: job, range, context) }
+        let body = try await withGatewayErrors { try await uncheckedBody(of: file, of: job, range, context) }
         guard (range?.count ?? file.bytes) == file.bytes else { return body }
         return ResponseBody(contentLength: file.bytes) { [node] writer in
-            do { try await body.write(CheckingWriter(file: file, whole: writer)) } catch is DamagedBody {
-                // The reader is likely to ask again at once, and gets a whole copy then.
+            do { try await body.write(CheckingWriter(file: file, response: writer)) } catch is DamagedBody {
+                // The client is likely to retry at once, so the repair gets time to finish first.
                 let timeout = Task { try await Task.sleep(for: .seconds(10)) }
                 Task {
                     _ = await node.checker.check(job)
@@ -35,16 +37,16 @@ extension WebServer {
             return try await FileIO().loadFile(path: path, range: range, context: context)
         }
         let wanted = range.map { Range($0) } ?? 0..<file.bytes
-        // What fails at once is still an answer of its own.
+        // The first chunk is fetched early, so that an immediate failure still gets an error status.
         let first =
             wanted.isEmpty
             ? [] : try await node.files.bytes(wanted.prefix(Self.pieceBytes), of: file, of: job)
         return ResponseBody(contentLength: wanted.count) { [node] writer in
-            var (piece, place) = (first, wanted.lowerBound)
+            var (piece, offset) = (first, wanted.lowerBound)
             while true {
-                place += piece.count
-                let next = (place..<wanted.upperBound).prefix(Self.pieceBytes)
-                // The next piece is on its way while the reader takes this one.
+                offset += piece.count
+                let next = (offset..<wanted.upperBound).prefix(Self.pieceBytes)
+                // Prefetch the next chunk while the client receives this one.
                 async let following = next.isEmpty ? [] : node.files.bytes(next, of: file, of: job)
                 try await writer.write(ByteBuffer(bytes: piece))
                 piece = try await following
@@ -54,7 +56,7 @@ extension WebServer {
         }
     }
 
-    /// Works on a job's file on this node's disk; one that other nodes have is there for as long.
+    /// Calls `work` with a local path of an output. A remote file is copied to a temporary file first.
     func withFile<Result: Sendable>(
         _ file: JobOutput, of job: JobView, _ work: (_ path: String) async throws -> Result
     ) async throws -> Result {
@@ -81,7 +83,7 @@ private struct DamagedBody: Error {}
 /// Hashes a whole file on its way out, and holds back the last piece of a damaged one.
 private struct CheckingWriter: ResponseBodyWriter {
     let file: JobOutput
-    var whole: any ResponseBodyWriter
+    var response: any ResponseBodyWriter
     let hasher = ContentHasher()
     var count = 0
 
@@ -90,10 +92,10 @@ private struct CheckingWriter: ResponseBodyWriter {
         buffer.withUnsafeReadableBytes { hasher.update($0) }
         count += buffer.readableBytes
         if count >= file.bytes, hasher.finish().description != file.digest { throw DamagedBody() }
-        try await whole.write(buffer)
+        try await response.write(buffer)
     }
 
     consuming func finish(_ trailingHeaders: HTTPFields?) async throws {
-        try await whole.finish(trailingHeaders)
+        try await response.finish(trailingHeaders)
     }
 }

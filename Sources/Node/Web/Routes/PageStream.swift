@@ -3,49 +3,49 @@ import HTTPTypes
 import Hummingbird
 import NIOCore
 import NodeRuntime
+import NodeState
 
+/// The route `/events`, which combines member and job events into one stream for the web UI.
 extension WebServer {
-    /// What a browser's tabs ask for together. Browsers open six connections to a host, whatever their tabs
-    /// show.
-    func addPageRoutes(to router: Router<BasicRequestContext>) {
+    /// All tabs share one stream, because browsers open at most six connections to a host.
+    func addPageStreamRoute(to router: Router<BasicRequestContext>) {
         router.get("events") { request, _ in
-            let wishes = try request.uri.queryParameters[values: "job"].map { text in
-                guard let wish = JobWish(text) else {
+            let subscriptions = try request.uri.queryParameters[values: "job"].map { text in
+                guard let subscription = JobSubscription(text) else {
                     throw Problem(
                         .badRequest,
-                        "job=\(text.prefix(60)) is not a job; send job=ID, or job=ID:TERM.NUMBER to "
-                            + "get the events after that one")
+                        "job=\(text.prefix(60)) is not a job id; send job=ID, or job=ID:TERM.NUMBER to "
+                            + "resume after that event")
                 }
-                return wish
+                return subscription
             }
-            return ServerSentEvent.response(self.pageStream(of: wishes, self.members(for: request)))
+            return ServerSentEvent.response(self.pageStream(of: subscriptions, self.members(for: request)))
         }
     }
 
-    /// One stream of the members and of what happens to some jobs. A sign of life each second tells a page
-    /// that its node is well.
-    func pageStream(of wishes: [JobWish], _ members: MemberCache) -> EventClient {
+    /// Streams the members and the events of some jobs. A heartbeat each second shows that the node is alive.
+    func pageStream(of subscriptions: [JobSubscription], _ members: MemberCache) -> EventClient {
         let client = EventClient()
-        client.tell(ServerSentEvent.alive)
+        client.publish(ServerSentEvent.alive)
         let tasks = [
             Task {
                 while !Task.isCancelled {
                     do { try await Task.sleep(for: .seconds(1)) } catch { return }
-                    client.tell(ServerSentEvent.alive)
+                    client.publish(ServerSentEvent.alive)
                 }
             },
             Task { _ = await members.join(after: nil, as: client) },
         ]
         // A coordinator that is slow to answer keeps only its own job waiting.
-        let joining = wishes.map { wish in
+        let joining = subscriptions.map { subscription in
             Task { [node, streams] in
-                // Who knows a job's events may have yet to hear of its end. For others, a job that has ended
-                // has no news until somebody resumes it.
-                var job = wish.last == nil ? nil : await node.job(wish.job)
+                // A client with earlier events may have missed the job's end. For other clients, an ended job
+                // has no new events until it is resumed.
+                var job = subscription.last == nil ? nil : await node.job(subscription.job)
                 if job == nil {
-                    do { job = try await node.start(of: wish.job) } catch { return }
+                    do { job = try await node.start(of: subscription.job) } catch { return }
                 }
-                if let job { _ = await streams.join(job, after: wish.last, as: client) }
+                if let job { _ = await streams.join(job, after: subscription.last, as: client) }
             }
         }
         client.onEnd { for task in tasks + joining { task.cancel() } }
@@ -54,9 +54,9 @@ extension WebServer {
 }
 
 /// A job whose events a page wants.
-struct JobWish: Equatable {
+struct JobSubscription: Equatable {
     let job: JobID
-    /// The last event that it has; nil: it begins with the job as it stands.
+    /// The page's last event; nil to start with the job's current state.
     let last: LiveEventID?
 
     /// Reads `ID` or `ID:TERM.NUMBER`; nil for anything else.
@@ -70,6 +70,6 @@ struct JobWish: Equatable {
 }
 
 extension ServerSentEvent {
-    /// The node is well. Pages cannot see comments, such as `heartbeat`.
+    /// A heartbeat as a real event, because scripts cannot see comment lines such as `heartbeat`.
     static let alive = ByteBuffer(string: "event: alive\ndata: {}\n\n")
 }

@@ -1,26 +1,31 @@
+import Basics
 import Engine
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
 import NIOPosix
 import NodeRuntime
-import Raster
+import NodeState
+import Requests
+import Tables
 
-// What explains a result: its request, the land below it, and the areas of its classes.
+// The routes that give context for a job's result: its request, its summary, a true-colour background image,
+// and the area of each class.
 
 extension WebServer {
     func addResultRoutes(to router: Router<BasicRequestContext>) {
         router.get("jobs/:id/request") { _, context in
             let job = try await self.job(context)
-            var request = try await self.reaching { try await self.node.plans.request(of: job) }
+            var request = try await self.withGatewayErrors { try await self.node.plans.request(of: job) }
             if request.search != nil { request.found = nil }
             return try Self.json(["inputs": request.withoutSecrets])
         }
         router.get("jobs/:id/summary") { _, context in
             let job = try await self.job(context)
             guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
-            guard let summary = try await self.reaching({ try await self.node.files.summary(of: job) }) else {
+            guard
+                let summary = try await self.withGatewayErrors({ try await self.node.files.summary(of: job) })
+            else {
                 throw Problem(.notFound, "job \(job.id) has no summary, because an earlier release made it")
             }
             return try Self.json(summary)
@@ -31,12 +36,12 @@ extension WebServer {
                 throw Problem(.badRequest, "add the area in degrees: ?bbox=west,south,east,north")
             }
             let area = Area(west: sides[0], south: sides[1], east: sides[2], north: sides[3])
-            // Many scenes have no true colour, and a map does without.
-            guard let png = try? await self.node.previews.land(of: job, in: area) else {
+            // Many scenes have no true colour, and the map works without a background.
+            guard let png = try? await self.node.previews.backdrop(of: job, in: area) else {
                 return Response(status: .noContent)
             }
             return Response(
-                status: .ok, headers: [.contentType: "image/png", .cacheControl: Self.aDay],
+                status: .ok, headers: [.contentType: "image/png", .cacheControl: Self.cacheForOneDay],
                 body: ResponseBody(byteBuffer: ByteBuffer(bytes: png)))
         }
         router.get("jobs/:id/classes") { request, context in try await self.classes(request, context) }
@@ -44,11 +49,11 @@ extension WebServer {
 
     private func classes(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
-        let place = try await place(of: request.uri.queryParameters["index"].map(String.init), job)
+        let layerIndex = try await findLayer(of: request.uri.queryParameters["index"].map(String.init), job)
         guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
-        let files = try await reaching { try await node.outputs(of: job) }
-        guard let plan = try await reaching({ try await node.plans.grid(of: job) }),
-            let index = plan.indices.dropFirst(place).first,
+        let files = try await withGatewayErrors { try await node.outputs(of: job) }
+        guard let plan = try await withGatewayErrors({ try await node.plans.grid(of: job) }),
+            let index = plan.indices.dropFirst(layerIndex).first,
             index.hasAreas,
             let file = files.first(where: { $0.name == "\(index.name).tif" })
         else { throw Problem(.notFound, "this output of job \(job.id) has no classes") }

@@ -1,8 +1,10 @@
+import Basics
 import Hummingbird
-import Mosaic
 import NodeRuntime
+import NodeScenes
+import Requests
 
-// The scenes on the nodes' disks for commands, in the form in which jobs keep them.
+// The route that lists the scenes on the nodes' disks for the command line, in the format that jobs store.
 
 extension WebServer {
     func addSceneRoutes(to router: Router<BasicRequestContext>) {

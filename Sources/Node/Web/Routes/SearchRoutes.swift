@@ -1,13 +1,14 @@
+import Basics
+import Catalogues
 import Engine
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
 import NodeRuntime
-import Scenes
+import Requests
 
-// Scenes to choose from before a job. A search makes the node ask other servers: whoever may not start a job
-// may not have it search, nor fetch pictures, which is why both are POST.
+// The routes for searching and previewing scenes before a job. They make the node contact other servers, so
+// they use POST, which requires the same permission as submitting a job.
 
 extension WebServer {
     func addSearchRoutes(to router: Router<BasicRequestContext>) {
@@ -16,7 +17,7 @@ extension WebServer {
         }
         router.post("search") { request, _ in
             let inputs = try await self.inputs(request)
-            let text = try await Self.asking {
+            let text = try await Self.withCatalogueErrors {
                 let found = try await self.node.previews.choices(for: inputs)
                 let request = try JSONSerialization.jsonObject(with: JSONEncoder().encode(found.request))
                 return try FoundItems.geoJSON(
@@ -28,20 +29,21 @@ extension WebServer {
         }
         router.post("processes/mosaic/picture") { request, _ in
             let inputs = try await self.inputs(request)
-            let png = try await Self.asking { try await self.node.previews.picture(of: inputs) }
+            let png = try await Self.withCatalogueErrors { try await self.node.previews.image(of: inputs) }
             return Response(
                 status: .ok, headers: [.contentType: "image/png"],
                 body: ResponseBody(byteBuffer: ByteBuffer(bytes: png)))
         }
         router.post("search/quicklook") { request, _ in
             let body = Data(try await self.collect(request))
-            let look = try await Self.asking {
+            let quickLook = try await Self.withCatalogueErrors {
                 try await self.node.previews.quickLook(
                     of: try JSONDecoder().decode(SceneName.self, from: body))
             }
             return Response(
-                status: .ok, headers: [.contentType: look.type, .cacheControl: "private, max-age=86400"],
-                body: ResponseBody(byteBuffer: ByteBuffer(bytes: look.bytes)))
+                status: .ok,
+                headers: [.contentType: quickLook.type, .cacheControl: "private, max-age=86400"],
+                body: ResponseBody(byteBuffer: ByteBuffer(bytes: quickLook.bytes)))
         }
     }
 
@@ -51,14 +53,14 @@ extension WebServer {
         return try await jobBody(Body.self, of: request).inputs
     }
 
-    /// Runs what asks services: the request is wrong, or the service fails.
-    private static func asking<T>(_ work: () async throws -> T) async throws -> T {
+    /// Runs a catalogue query, and reports an invalid request as 400 and a failing service as 502.
+    private static func withCatalogueErrors<T>(_ work: () async throws -> T) async throws -> T {
         do { return try await work() } catch let error as RequestError {
             throw Problem(.badRequest, "\(error)")
         } catch let error as DecodingError {
             throw Problem(
                 .badRequest,
-                "invalid request body: \(JSONFlaw.sentence(error)); identify a scene by "
+                "invalid request body: \(DecodingErrorText.message(error)); identify a scene by "
                     + "{\"service\": …, \"collection\": …, \"id\": …}")
         } catch {
             throw Problem(.badGateway, "\(error)")

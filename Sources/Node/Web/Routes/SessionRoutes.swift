@@ -2,20 +2,22 @@ import Cluster
 import HTTPTypes
 import Hummingbird
 
+/// The routes with which the web UI signs in and out.
 extension WebServer {
-    /// Pages exchange the token, which POST demands as each write does, for the cookie that only reads.
+    /// POST requires the token, like every write, and exchanges it for a read-only cookie.
     func addSessionRoutes(to router: Router<BasicRequestContext>) {
-        router.get("session") { [access] _, _ in
+        router.get("session") { [access, viewedJob] _, _ in
             let user = SessionReport.user
             let role = user?.role ?? (access.token == nil ? .admin : .read)
             var response = try Self.json(
-                SessionReport(name: user?.name, role: "\(role)", isPrivate: access.isPrivate))
+                SessionReport(
+                    name: user?.name, role: "\(role)", isPrivate: access.isPrivate, viewedJob: viewedJob))
             response.headers[.cacheControl] = "no-store"
             return response
         }
         router.post("session") { [access] request, _ in
             Self.response(
-                to: request, cookie: access.token == nil ? nil : WebToken(shownIn: request.headers)?.cookie)
+                to: request, cookie: access.token == nil ? nil : WebToken(bearerIn: request.headers)?.cookie)
         }
         router.delete("session") { request, _ in Self.response(to: request, cookie: "") }
     }

@@ -1,23 +1,26 @@
+import Basics
 import Hummingbird
-import Mosaic
-import Raster
+import Plans
+import Projection
+import Requests
 import Vectors
 
-// A browser has files, and a request takes GeoJSON: the node reads the one and answers with the other.
+// The routes that convert an uploaded vector file into the GeoJSON that a job request takes as fields or
+// clip.
 
 extension WebServer {
     func addShapeRoutes(to router: Router<BasicRequestContext>) {
         router.post("processes/mosaic/fields") { request, _ in
-            var choice = MosaicRequest()
+            var options = MosaicRequest()
             let query = { request.uri.queryParameters.get($0) as String? }
-            (choice.fieldLayer, choice.fieldCRS, choice.fieldID) = (
+            (options.fieldLayer, options.fieldCRS, options.fieldID) = (
                 query("field_layer"), query("field_crs"), query("field_id")
             )
-            (choice.fieldPlace, choice.radius) = (
+            (options.fieldPlace, options.radius) = (
                 query("field_place").map(ArgumentText.list), query("radius").flatMap { Double($0) }
             )
-            return try await self.shapes(request) { [choice] bytes in
-                let file = try FieldFile.read(uploaded: bytes, for: choice)
+            return try await self.shapes(request) { [options] bytes in
+                let file = try FieldFile.read(uploaded: bytes, for: options)
                 return ShapesAnswer(
                     geojson: try file.geoJSON(), degrees: try file.geoJSONInDegrees(),
                     columns: [file.nameProperty] + file.kept.map(\.name).filter { $0 != file.nameProperty },
@@ -33,23 +36,23 @@ extension WebServer {
     private func shapes(
         _ request: Request, read: @escaping @Sendable ([UInt8]) throws -> ShapesAnswer
     ) async throws -> Response {
-        let bytes = try await collect(request, within: .file(bytes: MosaicRequest.largestFields))
+        let bytes = try await collect(request, within: .file(bytes: MosaicRequest.maxFieldsBytes))
         do {
-            return try Self.json(try await decoding(0) { try read(bytes) })
+            return try Self.json(try await decodeWithinMemory(0) { try read(bytes) })
         } catch let error as RasterError {
             throw Problem(.badRequest, "cannot read the file: \(error)")
         }
     }
 
     private struct ShapesAnswer: Encodable {
-        /// What a request takes.
+        /// The geometry for the job request.
         let geojson: String
-        /// The same for a map, where that is in another system.
+        /// The geometry in degrees for display, if `geojson` is in another CRS.
         var degrees: String?
-        /// Those of fields; the first has their names.
+        /// The attribute columns; the first holds the fields' names.
         var columns: [String] = []
         var warnings: [String] = []
-        /// What was chosen in reading fields.
+        /// Messages about the choices made in reading the file, such as its layer and CRS.
         var notes: [String]?
     }
 }

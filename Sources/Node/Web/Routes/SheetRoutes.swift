@@ -1,29 +1,31 @@
 import API
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
 import NodeRuntime
+import NodeState
 
+/// The routes that list and serve sheets, the separate files into which a large mosaic is cut.
 extension WebServer {
-    /// The sheets of mosaics that are cut into some.
     func addSheetRoutes(to router: Router<BasicRequestContext>) {
         router.get("jobs/:id/sheets") { _, context in
             let job = try await self.job(context)
-            let sheets = try await self.reaching { try await self.node.sheets.all(of: job) }.map { sheet in
+            let sheets = try await self.withGatewayErrors { try await self.node.sheets.all(of: job) }.map {
+                sheet in
                 SheetReport(
                     jobID: "\(sheet.job.id)", column: sheet.column, row: sheet.row,
                     state: sheet.job.state.rawValue,
                     message: sheet.job.reason.isEmpty ? nil : sheet.job.reason)
             }
-            // Files can be fetched whose plan was lost.
+            // The bounds are optional, so that files can be fetched even if the plan was lost.
             let whole = await self.gridIfAny(of: job)?.mosaicGrid.bounds
             return try Self.json(
                 SheetsReport(sheets: sheets, bounds: whole.map { [$0.left, $0.bottom, $0.right, $0.top] }))
         }
         router.get("artifacts/:id/sheets/:place/:file") { request, context in
             let (job, place) = (try await self.job(context), try context.parameters.require("place"))
-            let sheets = try await self.reaching { try await self.node.sheets.all(of: job) }
+            let sheets = try await self.withGatewayErrors { try await self.node.sheets.all(of: job) }
             guard let sheet = sheets.first(where: { "\($0.column)-\($0.row)" == place }) else {
                 throw Problem(.notFound, "job \(job.id) has no sheet \(place.prefix(20))")
             }
@@ -31,13 +33,13 @@ extension WebServer {
         }
     }
 
-    /// A job's grid; nil also when its plan cannot be had.
+    /// Returns a job's grid, or nil if the job has no plan or the plan is unavailable.
     func gridIfAny(of job: JobView) async -> JobGrid? {
         do { return try await node.plans.grid(of: job) } catch { return nil }
     }
 
-    /// A file that joins the sheets of a finished mosaic; nil when no file has that name.
-    func joinedFile(_ name: String, of job: JobView) async throws -> Response? {
+    /// Serves a VRT or STAC item that combines a mosaic's sheets, or returns nil if none has that name.
+    func combinedSheetsFile(_ name: String, of job: JobView) async throws -> Response? {
         guard name == SheetFiles.itemName || name.hasSuffix(".vrt") else { return nil }
         let sheets = try await node.sheets.all(of: job)
         guard !sheets.isEmpty, let grid = try await node.plans.grid(of: job), let side = grid.sheetSide,
@@ -49,7 +51,7 @@ extension WebServer {
         let raster = String(name.dropLast(3)) + "tif"
         guard let bands = files.bands(of: raster) else { return nil }
         var sources: [SheetView] = []
-        // Only a period may have no file in a sheet.
+        // A sheet can lack a raster only in a job with periods, so only then are its files listed.
         for sheet in sheets where sheet.job.outputs != nil {
             let names = grid.periods.isEmpty ? [raster] : try await node.outputs(of: sheet.job).map(\.name)
             if names.contains(raster) { sources.append(sheet) }

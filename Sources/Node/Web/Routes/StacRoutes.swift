@@ -1,27 +1,32 @@
+import Basics
 import Cluster
 import Foundation
 import HTTPTypes
 import Hummingbird
 import Logging
-import Mosaic
+import NodeDisk
 import NodeRuntime
+import NodeScenes
+import NodeState
+import Requests
+import Transfers
 
-// Finished mosaics and the nodes' scenes as a STAC API 1.0 (core, collections, features, item search). Each
-// job with outputs is an item of the collection `mosaics`, with the item that its assembly wrote; one
-// with a mosaic for each date is a collection, too.
+// These routes serve finished mosaics and the nodes' scenes as a STAC API 1.0 (core, collections, features,
+// item search). Each job with outputs is an item of the collection `mosaics`, with the item that its assembly
+// wrote; one with a mosaic for each date is a collection, too.
 
 extension WebServer {
     func addStacRoutes(to router: Router<BasicRequestContext>) {
         router.get("stac") { request, _ in try Self.json(StacDocument.landing(Self.origin(request))) }
         router.get("stac/conformance") { _, _ in
-            try Self.json(StacDocument.object(["conformsTo": .list(StacDocument.conformance)]))
+            try Self.json(JSONValue.object(["conformsTo": .list(StacDocument.conformance)]))
         }
         router.get("stac/collections") { request, _ in
             let origin = Self.origin(request)
             let items = try await self.items(origin)
             let scenes = StacScenes(try await self.node.previews.scenes(), origin)
             return try Self.json(
-                StacDocument.object([
+                JSONValue.object([
                     "collections": .list(
                         [StacDocument.collection(origin, items), scenes.document]
                             + items.compactMap { StacSeries($0, origin)?.document(origin) }),
@@ -71,8 +76,8 @@ extension WebServer {
         router.post("stac/search") { request, _ in
             let body = try await self.collect(request)
             let query: StacQuery
-            do { query = try StacQuery(parsing: body) } catch let fault as JsonFault {
-                throw Problem(.badRequest, "invalid request body: it is not valid JSON (\(fault))")
+            do { query = try StacQuery(parsing: body) } catch let error as JsonSyntaxError {
+                throw Problem(.badRequest, "invalid request body: it is not valid JSON (\(error))")
             }
             return try await self.find(query, request, "/stac/search", isPost: true)
         }
@@ -108,13 +113,13 @@ extension WebServer {
 
     // MARK: Items
 
-    private func finished() async throws -> [JobView] {
+    private func jobsWithOutputs() async throws -> [JobView] {
         await node.jobs().filter { $0.outputs != nil }
     }
 
     private func items(_ origin: String) async throws -> [JSONValue] {
         var items: [JSONValue] = []
-        for job in try await finished() {
+        for job in try await jobsWithOutputs() {
             if let item = try await item(of: job, origin) { items.append(item) }
         }
         return items
@@ -122,21 +127,21 @@ extension WebServer {
 
     /// The item of a job by its id; nil when it has no mosaic.
     private func mosaic(_ id: String, _ origin: String) async throws -> JSONValue? {
-        guard let job = try await finished().first(where: { "\($0.id)" == id }) else { return nil }
+        guard let job = try await jobsWithOutputs().first(where: { "\($0.id)" == id }) else { return nil }
         return try await item(of: job, origin)
     }
 
-    /// The item that the assembly wrote, with addresses of this server; nil when no holder can be reached.
+    /// Returns the job's item with this server's URLs; nil if no replica node is reachable.
     private func item(of job: JobView, _ origin: String) async throws -> JSONValue? {
         guard let outputs = job.outputs else { return nil }
         let key = "\(outputs)"
         let copy = node.copies.known(of: job.id)?.address
-        if let known = stac.item(key) { return StacDocument.item(known, job, origin, copy: copy) }
+        if let cached = stac.item(key) { return StacDocument.item(cached, job, origin, copy: copy) }
         do {
             guard let bytes = try await node.smallOutput("mosaic.json", of: job) else { return nil }
             var item = try JSONValue(parsing: bytes)
             if await node.sheets.exist(for: job) {
-                // Without the plan there is only the overview to offer, and that is not the data.
+                // Without the plan, the item could list only the low-resolution overview, so it is omitted.
                 guard let grid = await gridIfAny(of: job) else { return nil }
                 let files = SheetFiles(overview: item, grid: grid.mosaicGrid)
                 if grid.finestScale > 1 { item = files.item(keepsOverview: true) }
@@ -149,28 +154,29 @@ extension WebServer {
         }
     }
 
-    /// A page of what matches: mosaics first, then scenes.
+    /// Returns one page of search results, with mosaics before scenes.
     ///
-    /// - Parameter collection: the only one that is looked through; nil: those that the query names, else
-    ///   `mosaics` and `scenes`; the others repeat what `mosaics` has.
+    /// - Parameter collection: the only collection to search. If nil, those that the query names are
+    ///   searched, or else `mosaics` and `scenes`, since the other collections duplicate `mosaics`.
     private func find(
         _ query: StacQuery, _ request: Request, _ path: String, in collection: String? = nil,
         isPost: Bool = false
     ) async throws -> Response {
         let origin = Self.origin(request)
         let named = query.collections ?? []
-        var wanted = Set(named.isEmpty ? [StacDocument.mosaics, StacScenes.collection] : named)
-        if let collection { wanted = named.isEmpty || named.contains(collection) ? [collection] : [] }
-        var mosaics = wanted.contains(StacDocument.mosaics) ? try await items(origin) : []
-        for name in wanted.sorted() where JobID(name) != nil {
+        var collections = Set(named.isEmpty ? [StacDocument.mosaics, StacScenes.collection] : named)
+        if let collection { collections = named.isEmpty || named.contains(collection) ? [collection] : [] }
+        var mosaics = collections.contains(StacDocument.mosaics) ? try await items(origin) : []
+        for name in collections.sorted() where JobID(name) != nil {
             mosaics += try await mosaic(name, origin).flatMap { StacSeries($0, origin) }?.items ?? []
         }
         var time = SearchTime()
         mosaics = try await time.filter(mosaics, query.matches)
         let scenes = StacScenes(
-            wanted.contains(StacScenes.collection) ? try await node.previews.scenes() : NodesScenes(), origin)
+            collections.contains(StacScenes.collection) ? try await node.previews.scenes() : NodesScenes(),
+            origin)
         let found = try await Matches(mosaics: mosaics, scenes: scenes, query, &time)
-        let features = found.page.map(query.form.cut)
+        let features = found.page.map(query.resultOptions.selectingFields)
         var links = [
             StacDocument.link("root", "\(origin)/stac"),
             StacDocument.link("self", "\(origin)\(path)", "application/geo+json"),
@@ -180,7 +186,7 @@ extension WebServer {
             links.append(try query.next(after: next, "\(origin)\(path)", isPost: isPost))
         }
         return try Self.json(
-            StacDocument.object([
+            JSONValue.object([
                 "type": .text("FeatureCollection"), "features": .list(features), "links": .list(links),
                 "numberMatched": .number(Double(found.count)),
                 "numberReturned": .number(Double(features.count)),
@@ -193,23 +199,26 @@ private struct Matches {
     let page: [JSONValue]
     let count: Int
 
-    /// - Parameter mosaics: those that match.
+    /// - Parameter mosaics: the mosaic items that match the query.
     init(mosaics: [JSONValue], scenes: StacScenes, _ query: StacQuery, _ time: inout SearchTime) async throws
     {
         let found = try await scenes.matching(query, &time)
-        guard query.filter == nil, !query.form.isOrdered else {
-            let known = mosaics.map { (item: $0, scene: FoundScene?.none) }
+        guard query.filters.isEmpty, !query.resultOptions.isOrdered else {
+            // Filters and sorting need the properties of all scenes, which their cheap outlines have.
+            let mosaicItems = mosaics.map { (item: $0, scene: FoundScene?.none) }
             let outlines = found.map { (item: scenes.outline(of: $0), scene: Optional($0)) }
-            let more = try await time.filter(outlines) { try query.isFiltered(in: $0.item) }
-            let all = known + more
-            page = try query.form.order(of: all.map(\.item)).dropFirst(query.start).prefix(query.limit).map {
-                let (item, scene) = all[$0]
+            let matchingScenes = try await time.filter(outlines) { query.passesFilters($0.item) }
+            let candidates = mosaicItems + matchingScenes
+            page = try query.resultOptions.order(of: candidates.map(\.item)).dropFirst(query.start).prefix(
+                query.limit
+            ).map {
+                let (item, scene) = candidates[$0]
                 return try scene.flatMap { try scenes.items([$0]).first } ?? item
             }
-            count = all.count
+            count = candidates.count
             return
         }
-        // Items are long: of thousands of scenes, only those of the page become some.
+        // Items are large, so only the scenes on this page are converted, out of possibly thousands.
         let first = Array(mosaics.dropFirst(query.start).prefix(query.limit))
         let rest = found.dropFirst(max(0, query.start - mosaics.count)).prefix(query.limit - first.count)
         (page, count) = (first + (try scenes.items(Array(rest))), mosaics.count + found.count)

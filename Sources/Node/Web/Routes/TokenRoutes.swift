@@ -1,18 +1,20 @@
 import API
 import Cluster
+import Files
 import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
-import Raster
+import NodeState
 
+/// The admin routes that manage named tokens and the hosts to which nodes send credentials.
 extension WebServer {
     func addTokenRoutes(to router: Router<BasicRequestContext>) {
         router.get("tokens") { _, _ in try await self.tokens() }
         router.post("tokens") { request, _ in try await self.issue(request) }
         router.delete("tokens/:name") { _, context in
             let name = try context.parameters.require("name")
-            let admin = name == WebToken.owner ? self.access.token?.asAdmin(isRevoked: true) : nil
+            let admin = name == WebToken.adminName ? self.access.token?.asAdmin(isRevoked: true) : nil
             let request = admin.map(KeyRequest.issue) ?? .revoke(name.removingPercentEncoding ?? name)
             return try await self.tokens(unconfirmed: self.changeKeys(request, refusing: .notFound))
         }
@@ -40,7 +42,10 @@ extension WebServer {
     private func tokens(unconfirmed: [UnconfirmedNode] = []) async throws -> Response {
         let valid = await node.keys.tokens().filter { !$0.isRevoked }.sorted { $0.name < $1.name }
         return try Self.json(
-            TokensReport(tokens: valid.map { TokenReport(name: $0.name, role: "\($0.role)") }),
+            TokensReport(
+                tokens: valid.map {
+                    TokenReport(name: $0.name, role: "\($0.role)", functions: $0.runsFunctions)
+                }),
             unconfirmed: unconfirmed)
     }
 
@@ -49,15 +54,22 @@ extension WebServer {
         guard var report = try? JSONDecoder().decode(TokenReport.self, from: body),
             let role = NamedToken.Role.allCases.first(where: { "\($0)" == report.role })
         else { throw Problem(.badRequest, "a token needs a name, and the role read, submit or admin") }
-        guard NamedToken.isName(report.name), report.name.lowercased() != WebToken.owner else {
+        guard NamedToken.isName(report.name), report.name.lowercased() != WebToken.adminName else {
             throw Problem(
                 .badRequest,
-                "invalid name for a token; use up to 64 letters, digits and ._@-, but not \(WebToken.owner)")
+                "invalid name for a token; use up to 64 letters, digits and ._@-, "
+                    + "but not \(WebToken.adminName)"
+            )
+        }
+        guard role != .read || report.functions != true else {
+            throw Problem(
+                .badRequest, "a token with the role read cannot submit functions; use the role submit")
         }
         let secret =
             "arb_" + (0..<32).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined()
         let token = NamedToken(
-            hash: WebToken.hash(ofCookie: WebToken(secret).cookie), name: report.name, role: role)
+            hash: WebToken.hash(ofCookie: WebToken(secret).cookie), name: report.name, role: role,
+            runsFunctions: report.functions == true)
         report.token = secret
         var response = try Self.json(report, unconfirmed: await changeKeys(.issue(token)))
         response.status = .created
@@ -65,16 +77,18 @@ extension WebServer {
         return response
     }
 
-    /// The job of a route that cancels, resumes or deletes it.
+    /// Returns the job that a request wants to cancel, resume or delete.
     ///
-    /// - Throws: `Problem` unless its owner asks, or an admin.
-    func ownJob(_ context: some RequestContext) async throws -> JobView {
+    /// - Throws: `Problem` unless the client is the job's owner or an admin.
+    func modifiableJob(_ context: some RequestContext, to action: String = "change it") async throws
+        -> JobView
+    {
         let job = try await job(context)
-        if let token = Asker.token, token.role < .admin, token.name != job.owner {
+        if let token = CurrentClient.token, token.role < .admin, token.name != job.owner {
             throw Problem(
                 .forbidden,
-                "job \(job.id) belongs to \(job.owner ?? WebToken.owner); "
-                    + "only its owner or an admin can change it"
+                "job \(job.id) belongs to \(job.owner ?? WebToken.adminName); "
+                    + "only its owner or an admin can \(action)"
             )
         }
         return job

@@ -1,9 +1,9 @@
 package import Hummingbird
 
-/// A further part of a node's HTTP API, with the pages that belong to it: the data share is one.
+/// A plug-in that adds routes and pages to a node's web server, as the data share does.
 package protocol WebExtension: Sendable {
-    /// The module whose `Resources` have its pages. A file there takes the place of one of this module that
-    /// has its name, such as `parts.js`.
+    /// The module whose `Resources` hold the pages. They override built-in files of the same name, such as
+    /// `parts.js`.
     var module: String { get }
 
     func addRoutes(to router: Router<BasicRequestContext>, of server: WebServer)

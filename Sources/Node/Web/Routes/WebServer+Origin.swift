@@ -1,9 +1,9 @@
 import HTTPTypes
 import Hummingbird
 
+/// Reconstructs the URL by which a client reached the server, for absolute links in responses.
 extension WebServer {
-    /// How the client reached this server: `http://host:port/path`. A Host header that is no name of a host
-    /// counts for nothing.
+    /// Returns the base URL as `http://host:port/path`. An invalid `Host` header is ignored.
     static func origin(_ request: Request) -> String {
         let authority = request.head.authority ?? ""
         let isName =
@@ -17,6 +17,6 @@ extension WebServer {
 
     /// Whether the client reached this server, or a proxy before it, by TLS.
     static func isEncrypted(_ request: Request) -> Bool {
-        (request.headers[.forwardedProto] ?? request.headers[.ownScheme])?.lowercased() == "https"
+        (request.headers[.forwardedProto] ?? request.headers[.connectionScheme])?.lowercased() == "https"
     }
 }

@@ -6,25 +6,25 @@ import HTTPTypes
 package import Hummingbird
 import HummingbirdCore
 package import Logging
-import Mosaic
 import NIOCore
+import NodeDisk
 package import NodeRuntime
-import Raster
+import NodeState
+import Requests
 
-/// The HTTP API of a node (HttpApi.md): any node answers for every job of the cluster.
+/// The HTTP server of a node, with its API (HttpApi.md) and web UI. Any node serves every job of the cluster.
 public struct WebServer: Sendable {
     package let node: ClusterNode
     private let host: String
     private let port: Int
     let logger: Logger
-    /// Who may ask.
     package let access: AccessRules
     let streams: JobStreams
-    private let shares: TaskProgress
-    /// For readers on this machine.
+    private let taskProgress: TaskProgress
+    /// The member list for clients on this machine.
     let members: MemberCache
-    /// For all others.
-    let distantMembers: MemberCache
+    /// The member list for remote clients.
+    let remoteMembers: MemberCache
     let files: WebFiles
     private let parts: [any WebExtension]
     let stac = StacCache()
@@ -32,16 +32,17 @@ public struct WebServer: Sendable {
     let fineCoast = MapCache<[UInt8]>()
     let places = MapCache<Atlas>()
     private let bodies = RequestBodies()
-    /// Connections at a time.
-    var maxConnections = ConnectionLimit.usual
-    /// nil: it speaks plain HTTP.
+    var maxConnections = ConnectionLimit.defaultLimit
+    /// The certificate and key; nil for plain HTTP.
     package var tls: TLSFiles?
-    /// Where browsers reach it, as a URL.
+    /// The configured public URL of the server.
     package var advertised: String?
+    /// The job that `arbutus view` shows from a folder. The results of all other jobs are then temporary.
+    package var viewedJob: String?
 
     /// - Parameters:
     ///   - host: the address to listen at; without a token it has to be a loopback one.
-    ///   - parts: what this program has besides.
+    ///   - parts: the plug-ins that add routes and pages.
     package init(
         _ node: ClusterNode, host: String, port: Int, access: AccessRules, parts: [any WebExtension] = [],
         logger: Logger
@@ -49,8 +50,8 @@ public struct WebServer: Sendable {
         (self.node, self.host, self.port, self.parts) = (node, host, port, parts)
         (self.access, self.logger) = (access, logger)
         streams = JobStreams(node)
-        (members, distantMembers) = (MemberCache(node, for: .here), MemberCache(node, for: .elsewhere))
-        shares = TaskProgress(node)
+        (members, remoteMembers) = (MemberCache(node, for: .here), MemberCache(node, for: .elsewhere))
+        taskProgress = TaskProgress(node)
         files = WebFiles(parts: parts.map(\.module), logger: logger)
     }
 
@@ -59,11 +60,11 @@ public struct WebServer: Sendable {
     /// - Parameter listening: called with the port when the server listens.
     /// - Throws: when the address cannot be bound.
     public func run(listening: @escaping @Sendable (Int) async -> Void = { _ in }) async throws {
-        let (limit, access) = (ConnectionLimit(most: maxConnections), access)
-        let base = (advertised ?? "").split(separator: "/").dropFirst(2).map { "/" + $0 }.joined()
+        let (limit, access) = (ConnectionLimit(capacity: maxConnections), access)
+        let basePath = (advertised ?? "").split(separator: "/").dropFirst(2).map { "/" + $0 }.joined()
         let http = HTTP1Channel.Configuration(
             additionalChannelHandlers: [
-                ConnectionHandlers(limit: limit, access: access, base: base, isEncrypted: tls != nil)
+                ConnectionHandlers(limit: limit, access: access, base: basePath, isEncrypted: tls != nil)
             ],
             idleTimeout: .seconds(Self.idleSeconds),
             httpDecoderConfiguration: .init(
@@ -87,10 +88,10 @@ public struct WebServer: Sendable {
             do { try await application.run() } catch let error as IOError {
                 throw RuntimeError(String(cString: strerror(error.errnoCode)))
             }
-        } onCancel: { [streams, members, distantMembers] in
+        } onCancel: { [streams, members, remoteMembers] in
             streams.finish()
             members.finish()
-            distantMembers.finish()
+            remoteMembers.finish()
         }
     }
 
@@ -102,35 +103,36 @@ public struct WebServer: Sendable {
         router.middlewares.add(MethodProbe())
         router.middlewares.add(SafetyMiddleware(access: access))
         router.middlewares.add(ProblemMiddleware())
-        router.middlewares.add(AskerMiddleware())
+        router.middlewares.add(RequesterMiddleware())
         router.middlewares.add(AccessMiddleware(rules: access, pages: files.paths, keys: node.keys))
         router.get("healthz") { _, _ in "ok\n" }
         addJobListRoutes(to: router)
         router.get("jobs/:id") { _, context in
             let job = try await self.job(context)
-            var report = await self.answers([job], copy: self.node.copies.standing(of: job))[0]
-            // Clients resume a job without holders, which makes the lost files again.
+            var report = await self.reports([job], copy: self.node.copies.status(of: job))[0]
+            // Clients resume a job that has no replicas, which recomputes the lost files.
             if await self.node.files.lacksPartition(of: job) { report.holders = [] }
             return try Self.json(report)
         }
         router.get("jobs/:id/results") { _, context in try await self.results(context) }
         router.post("processes/mosaic/execution") { request, _ in try await self.execute(request) }
-        router.delete("jobs/:id") { _, context in try await self.ask(.cancel, context) }
-        router.post("jobs/:id/resume") { _, context in try await self.ask(.resume, context) }
+        router.delete("jobs/:id") { _, context in try await self.change(.cancel, context) }
+        router.post("jobs/:id/resume") { _, context in try await self.change(.resume, context) }
         addSheetRoutes(to: router)
         addArtifactRoutes(to: router)
         addZipRoutes(to: router)
         addResultRoutes(to: router)
+        addFunctionRoutes(to: router)
         addCopyRoutes(to: router)
         addSessionRoutes(to: router)
         addTokenRoutes(to: router)
         addLiveRoutes(to: router)
-        addPageRoutes(to: router)
+        addPageStreamRoute(to: router)
         addHistoryRoutes(to: router)
         addMemberRoutes(to: router)
         addStacRoutes(to: router)
         addSceneRoutes(to: router)
-        addMapRoutes(to: router)
+        addDocumentAndEstimateRoutes(to: router)
         addBasemapRoutes(to: router)
         addSearchRoutes(to: router)
         addIndexRoutes(to: router)
@@ -145,7 +147,7 @@ public struct WebServer: Sendable {
 
     // MARK: Jobs
 
-    /// The body of an execution: OGC's `inputs` are the request.
+    /// The body of a job submission (an execution in OGC API Processes). `inputs` is the job's request.
     private struct Execution: Decodable {
         let inputs: MosaicRequest
         /// Chosen by the client, so that a retry is the same job.
@@ -154,6 +156,7 @@ public struct WebServer: Sendable {
 
     private func execute(_ request: Request) async throws -> Response {
         let execution = try await jobBody(Execution.self, of: request)
+        if execution.inputs.function != nil { try checkFunctionPermission() }
         let id = try execution.jobID.map { text in
             guard let id = JobID(text) else {
                 throw Problem(.badRequest, "`jobID` is \(text), but must have 32 hexadecimal digits")
@@ -176,32 +179,32 @@ public struct WebServer: Sendable {
                 case .notNow, .unconfirmed: .serviceUnavailable
                 }
             var response = try Problem(status, "\(refusal)").response()
-            // Clients repeat it by themselves (RFC 9110, section 10.2.3).
+            // `Retry-After` makes clients repeat the submission automatically (RFC 9110, section 10.2.3).
             if case .unconfirmed = refusal { response.headers[.retryAfter] = "1" }
             return response
         }
     }
 
-    /// The answer to an execution.
+    /// The response to a job submission.
     private struct Accepted: Codable {
         let jobID: String
         let type: String
         let status: String
-        /// Disks that hold the job's record.
+        /// The number of nodes that have stored the job's record.
         let copies: Int
     }
 
-    /// Jobs with their times and sizes, and how far the running ones are.
-    func answers(_ jobs: [JobView], copy: CopyStanding? = nil) async -> [JobReport] {
+    /// Returns the reports of jobs, with their times, sizes and progress.
+    func reports(_ jobs: [JobView], copy: StorageCopyStatus? = nil) async -> [JobReport] {
         async let times = node.facts.times(of: jobs)
         async let sizes = node.facts.sizes(of: jobs)
-        let shares = await self.shares.shares(of: jobs)
-        let (known, bytes) = await (times, sizes)
-        let admin = access.token.map { _ in WebToken.owner }
+        let fractions = await self.taskProgress.fractionsDone(of: jobs)
+        let (timesByJob, bytes) = await (times, sizes)
+        let admin = access.token.map { _ in WebToken.adminName }
         return jobs.map { job in
             var report = JobReport(
-                job, copy: copy, size: bytes[job.id], times: known[job.id],
-                share: job.sheetShare ?? shares[job.id])
+                job, copy: copy, size: bytes[job.id], times: timesByJob[job.id],
+                share: job.sheetFraction ?? fractions[job.id])
             report.owner = job.owner ?? admin
             return report
         }
@@ -221,19 +224,20 @@ public struct WebServer: Sendable {
     private func results(_ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
         guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
-        let files = try await reaching { try await node.outputs(of: job) }
+        let files = try await withGatewayErrors { try await node.outputs(of: job) }
         let named = files.map { ($0.name, OutputReport(job: job.id, file: $0)) }
         return try Self.json(Dictionary(named) { first, _ in first })
     }
 
-    private func ask(_ kind: UserRequest, _ context: some RequestContext) async throws -> Response {
-        let job = try await ownJob(context)
+    /// Asks the coordinator to cancel or resume a job, and responds with the updated job.
+    private func change(_ kind: UserRequest, _ context: some RequestContext) async throws -> Response {
+        let job = try await modifiableJob(context)
         switch await node.request(kind, job) {
         case .accepted?:
             let unconfirmed = try await node.confirmations.of(kind, job)
-            return try Self.json(await answers([node.job(job.id) ?? job])[0], unconfirmed: unconfirmed)
+            return try Self.json(await reports([node.job(job.id) ?? job])[0], unconfirmed: unconfirmed)
         case .superseded(let run)?:
-            throw Problem(.conflict, "job \(job.id) is in \(run) now; repeat the request for that run")
+            throw Problem(.conflict, "job \(job.id) is now in \(run); repeat the request for that run")
         case .refused(let reason)?: throw Problem(.conflict, reason)
         case nil:
             throw Problem(
@@ -246,7 +250,7 @@ public struct WebServer: Sendable {
     /// The body of a request.
     ///
     /// - Throws: `Problem` when it is too large.
-    package func collect(_ request: Request, within limit: BodyLimit = .usual) async throws -> [UInt8] {
+    package func collect(_ request: Request, within limit: BodyLimit = .standard) async throws -> [UInt8] {
         try await bodies.collect(request, within: limit)
     }
 

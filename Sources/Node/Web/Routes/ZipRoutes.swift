@@ -2,24 +2,25 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
-import Raster
+import NodeState
+import Platform
 import Synchronization
 
-// All files of a finished job as one download.
+// The route that serves all outputs of a finished job as one ZIP archive.
 
 extension WebServer {
     func addZipRoutes(to router: Router<BasicRequestContext>) {
         router.get("jobs/:id/results.zip") { _, context in
             let job = try await self.job(context)
             guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
-            let files = try await self.reaching { try await self.node.outputs(of: job) }
+            let files = try await self.withGatewayErrors { try await self.node.outputs(of: job) }
             return Response(
                 status: .ok, headers: [.contentType: "application/zip"],
                 body: self.archive(of: files, of: job, context))
         }
     }
 
-    /// The archive is written while the files are read: it is nowhere as a whole.
+    /// Streams the archive while the files are read, without storing it.
     private func archive(
         of files: [JobOutput], of job: JobView, _ context: some RequestContext
     ) -> ResponseBody {
@@ -29,8 +30,8 @@ extension WebServer {
             for (file, output) in zip(archive.files, files) {
                 try await writer.write(ByteBuffer(bytes: archive.header(of: file)))
                 let body = try await body(of: output, of: job, nil, context)
-                let sum = FileSum()
-                try await body.write(SummingWriter(whole: writer, sum: sum))
+                let sum = RunningChecksum()
+                try await body.write(SummingWriter(response: writer, sum: sum))
                 sums.append(sum.value)
                 try await writer.write(ByteBuffer(bytes: archive.trailer(of: file, sum: sum.value)))
             }
@@ -41,7 +42,7 @@ extension WebServer {
 }
 
 /// The CRC-32 of a file that is being sent.
-private final class FileSum: Sendable {
+private final class RunningChecksum: Sendable {
     private let sum = Mutex(CRC32())
 
     var value: UInt32 { sum.withLock { $0.value } }
@@ -51,16 +52,16 @@ private final class FileSum: Sendable {
     }
 }
 
-/// Passes a file's bytes on to the answer that they are a part of.
+/// Forwards a file's bytes to the response, and computes their CRC-32.
 private struct SummingWriter: ResponseBodyWriter {
-    var whole: any ResponseBodyWriter
-    let sum: FileSum
+    var response: any ResponseBodyWriter
+    let sum: RunningChecksum
 
     mutating func write(_ buffer: ByteBuffer) async throws {
         sum.add(buffer)
-        try await whole.write(buffer)
+        try await response.write(buffer)
     }
 
-    /// The answer goes on.
+    /// Does nothing, because the enclosing response continues.
     consuming func finish(_ trailingHeaders: HTTPFields?) async throws {}
 }
