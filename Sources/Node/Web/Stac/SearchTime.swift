@@ -1,27 +1,27 @@
 import HTTPTypes
 
-/// The time that a search may compute. Its cost is that of its terms times the items, and no limit on either
-/// bounds it; anybody may search.
+/// Limits the computing time of a STAC search, which anybody may send. The cost is the number of terms times
+/// the number of items, so separate limits on these do not bound it.
 struct SearchTime {
-    private let most: Duration
+    private let limit: Duration
     private var used = Duration.zero
 
-    init(most: Duration = .seconds(10)) { self.most = most }
+    init(limit: Duration = .seconds(10)) { self.limit = limit }
 
-    /// The items that pass a test. Other requests get their turn in between.
+    /// Filters items, and yields regularly so that other requests can run.
     ///
     /// - Throws: `Problem` when the time is used up; what `test` throws.
     mutating func filter<Item>(_ items: [Item], _ test: (Item) throws -> Bool) async throws -> [Item] {
         var (found, start) = ([Item](), ContinuousClock.now)
         for item in items {
             if try test(item) { found.append(item) }
-            let turn = start.duration(to: .now)
-            guard turn > .milliseconds(10) else { continue }
-            used += turn
-            guard used <= most else {
+            let sinceYield = start.duration(to: .now)
+            guard sinceYield > .milliseconds(10) else { continue }
+            used += sinceYield
+            guard used <= limit else {
                 throw Problem(
                     .badRequest,
-                    "the search takes more than \(most.components.seconds) s; simplify its filter or "
+                    "the search takes more than \(limit.components.seconds) s; simplify its filter or "
                         + "geometry, or narrow it by bbox and datetime")
             }
             await Task.yield()

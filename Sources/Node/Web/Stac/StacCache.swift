@@ -1,6 +1,7 @@
+import Basics
 import Synchronization
 
-/// Items by the outputs that they describe: equal outputs have equal items.
+/// A bounded cache of parsed STAC items, keyed by the digest of the outputs that they describe.
 final class StacCache: Sendable {
     private let items = Mutex<[String: JSONValue]>([:])
 

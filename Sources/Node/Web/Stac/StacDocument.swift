@@ -1,7 +1,8 @@
+import Basics
 import Foundation
-import NodeRuntime
+import NodeState
 
-/// The documents of a STAC API (https://github.com/radiantearth/stac-api-spec, v1.0.0).
+/// Builds the documents of a STAC API (https://github.com/radiantearth/stac-api-spec, v1.0.0).
 enum StacDocument {
     /// The collection of the cluster's mosaics.
     static let mosaics = "mosaics"
@@ -19,8 +20,6 @@ enum StacDocument {
         "http://www.opengis.net/spec/ogcapi-features-1/1.0/conf/core",
         "http://www.opengis.net/spec/ogcapi-features-1/1.0/conf/geojson",
     ].map { .text($0) }
-
-    static func object(_ fields: [String: JSONValue]) -> JSONValue { .object(fields) }
 
     static func link(
         _ relation: String, _ address: String, _ type: String = "application/json", method: String? = nil
@@ -70,7 +69,7 @@ enum StacDocument {
         ]
         return .object([
             "$schema": .text("https://json-schema.org/draft/2019-09/schema"), "$id": .text(address),
-            "type": .text("object"), "title": .text("Properties to search by"),
+            "type": .text("object"), "title": .text("Searchable properties"),
             "properties": .object(names.mapValues { .object($0) }), "additionalProperties": .flag(true),
         ])
     }
@@ -101,7 +100,7 @@ enum StacDocument {
         let box = boxes.reduce(into: boxes.first ?? [-180, -90, 180, 90]) { all, box in
             all = [min(all[0], box[0]), min(all[1], box[1]), max(all[2], box[2]), max(all[3], box[3])]
         }
-        let own = "\(origin)/stac/collections/\(name)"
+        let collectionURL = "\(origin)/stac/collections/\(name)"
         let times = [from, to].map { $0.map { JSONValue.text($0) } ?? JSONValue.none }
         return .object([
             "type": .text("Collection"), "stac_version": .text("1.0.0"), "id": .text(name),
@@ -111,14 +110,14 @@ enum StacDocument {
                 "temporal": .object(["interval": .list([.list(times)])]),
             ]),
             "links": .list([
-                link("self", own), link("root", "\(origin)/stac"), link("parent", "\(origin)/stac"),
-                link("items", "\(own)/items", "application/geo+json"),
-                link(queryables, "\(own)/queryables", "application/schema+json"),
+                link("self", collectionURL), link("root", "\(origin)/stac"), link("parent", "\(origin)/stac"),
+                link("items", "\(collectionURL)/items", "application/geo+json"),
+                link(queryables, "\(collectionURL)/queryables", "application/schema+json"),
             ]),
         ])
     }
 
-    /// The item of a job, with addresses of this server.
+    /// Returns a job's STAC item with URLs that point to this server.
     ///
     /// - Parameter copy: the folder in object storage that has the files, too.
     static func item(_ item: JSONValue, _ job: JobView, _ origin: String, copy: String? = nil) -> JSONValue {
@@ -158,13 +157,13 @@ enum StacDocument {
         return .object(fields)
     }
 
-    /// A picture's roles: by `overview`, tools that load data know it from data.
+    /// Adds the role `overview` to preview images, so that tools do not load them as data.
     private static func roles(of asset: [String: JSONValue]) -> JSONValue? {
         guard let roles = asset["roles"]?.list, roles == [.text("visual")] else { return asset["roles"] }
         return .list(roles + [.text("overview")])
     }
 
-    /// The extension by which an asset names other places of its file.
+    /// The STAC extension with which an asset lists alternative URLs of its file.
     private static let alternates = "https://stac-extensions.github.io/alternate-assets/v1.2.0/schema.json"
 
     private static func alternate(_ address: String) -> JSONValue {

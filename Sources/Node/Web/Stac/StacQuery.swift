@@ -1,10 +1,10 @@
+import Basics
 import Foundation
 import HTTPTypes
-import Mosaic
+import Requests
 
-/// What a STAC search asks for: the parameters of item search, and those of STAC's extensions `query`,
-/// `filter`, `sortby` and `fields`. Any other is refused by its name, because whoever sent it would take the
-/// answer for something else.
+/// A parsed STAC item search, with the extensions `query`, `filter`, `sortby` and `fields`. Unknown
+/// parameters are rejected by name, because ignoring them would give misleading results.
 struct StacQuery {
     private(set) var bbox: [Double]?
     private(set) var datetime: String?
@@ -13,21 +13,22 @@ struct StacQuery {
     /// A GeoJSON geometry.
     private(set) var intersects: JSONValue?
     private(set) var limit = 10
+    /// The number of matches to skip, which the paging parameter `token` carries.
     private(set) var start = 0
-    private(set) var filter: StacFilter?
-    private(set) var form = StacForm()
+    private(set) var filters: [ItemFilter] = []
+    private(set) var resultOptions = StacResultOptions()
     /// The area that `bbox` or `intersects` draws.
     let shape: GeoShape?
     private var times: ClosedRange<Date>?
-    /// As it was asked, for the link to the rest.
-    private let asked: [String: JSONValue]
+    /// The original parameters, for the link to the next page.
+    private let parameters: [String: JSONValue]
 
     private static let maxItems = 1000
-    /// Of collections, of fields, and of properties to sort by.
+    /// The maximum number of collections, of fields, and of properties to sort by.
     static let maxNames = 256
 
-    /// The parameters, and how a text becomes the value of each.
-    private static let known: [(name: String, kind: Kind)] = [
+    /// The supported parameters, each with the type to which its text in a URL is converted.
+    private static let supported: [(name: String, kind: Kind)] = [
         ("bbox", .numbers), ("datetime", .text), ("intersects", .json), ("ids", .texts),
         ("collections", .texts), ("limit", .number), ("token", .text), ("query", .json),
         ("filter", .jsonOrText),
@@ -36,7 +37,7 @@ struct StacQuery {
 
     private enum Kind { case text, number, numbers, texts, json, jsonOrText }
 
-    /// - Throws: `JsonFault`, or a `Problem` with what is asked.
+    /// - Throws: `JsonSyntaxError`, or a `Problem` for an invalid parameter.
     init(parsing body: some Sequence<UInt8>) throws {
         guard case .object(let fields) = try JSONValue(parsing: body) else {
             throw Problem(.badRequest, "a search must be an object, such as {\"collections\": [\"mosaics\"]}")
@@ -44,7 +45,7 @@ struct StacQuery {
         try self.init(fields)
     }
 
-    /// - Parameter query: of an address, as it was sent: `%2B` is a plus sign, and `+` mostly is not.
+    /// - Parameter query: the raw query string, in which `%2B` is a plus sign and `+` is usually a space.
     init(query: String) throws {
         var fields: [String: JSONValue] = [:]
         for pair in query.split(separator: "&") {
@@ -52,7 +53,7 @@ struct StacQuery {
                 String($0)
             }
             let (name, text) = (sides[0].removingPercentEncoding ?? sides[0], sides.count > 1 ? sides[1] : "")
-            guard let kind = Self.known.first(where: { $0.name == name })?.kind else {
+            guard let kind = Self.supported.first(where: { $0.name == name })?.kind else {
                 throw Self.unknown(name)
             }
             let new = try Self.value(of: name, text, kind)
@@ -66,14 +67,15 @@ struct StacQuery {
     private static func unknown(_ name: String) -> Problem {
         Problem(
             .badRequest,
-            "unknown parameter `\(name.prefix(80))`; use one of " + known.map(\.name).joined(separator: ", "))
+            "unknown parameter `\(name.prefix(80))`; use one of "
+                + supported.map(\.name).joined(separator: ", "))
     }
 
-    /// What a parameter in an address means in JSON.
+    /// Converts a URL parameter to its JSON form.
     private static func value(of name: String, _ sent: String, _ kind: Kind) throws -> JSONValue {
         let text = sent.removingPercentEncoding ?? sent
         let parts = text.split(separator: ",").map(String.init)
-        // Forms write spaces as plus signs; one before a time zone is a plus sign.
+        // A plus sign encodes a space, as in HTML forms, except before a time zone offset.
         let plain = sent.replacing(/\+(?![0-9]{2}:[0-9]{2})/, with: " ").removingPercentEncoding ?? text
         let isJSON = plain.drop { $0 == " " }.first.map { "{[".contains($0) } ?? false
         switch kind {
@@ -81,7 +83,7 @@ struct StacQuery {
         case .number:
             guard let number = Int(text) else {
                 throw Problem(
-                    .badRequest, "invalid value \(text.prefix(20)) for \(name); use a whole number from 1")
+                    .badRequest, "invalid value \(text.prefix(20)) for \(name); use an integer of at least 1")
             }
             return .number(Double(number))
         case .numbers:
@@ -98,15 +100,15 @@ struct StacQuery {
         case .jsonOrText where !isJSON: return .text(name == "filter" ? plain : text)
         case .json, .jsonOrText:
             do { return try JSONValue(parsing: plain.utf8) } catch {
-                throw Problem(.badRequest, "`\(name)` is not valid JSON: \(JSONFlaw.sentence(error))")
+                throw Problem(.badRequest, "`\(name)` is not valid JSON: \(DecodingErrorText.message(error))")
             }
         }
     }
 
     private init(_ fields: [String: JSONValue]) throws {
         let fields = fields.filter { $0.value != .none }
-        if let name = fields.keys.sorted().first(where: { name in !Self.known.contains { $0.name == name } })
-        {
+        if let name = fields.keys.sorted().first(where: { key in !Self.supported.contains { $0.name == key } }
+        ) {
             throw Self.unknown(name)
         }
         func texts(_ name: String) throws -> [String]? {
@@ -121,16 +123,16 @@ struct StacQuery {
             guard let text = value.text else { throw Problem(.badRequest, "`\(name)` must be a string") }
             return text
         }
-        asked = fields
+        parameters = fields
         (ids, collections) = (try texts("ids").map(Set.init), try texts("collections"))
         datetime = try text("datetime")
         start = min(max(0, Int(try text("token") ?? "0") ?? 0), .max / 2)
         guard collections?.count ?? 0 <= Self.maxNames else {
-            throw Problem(.badRequest, "`collections` has more than \(Self.maxNames) names; name fewer")
+            throw Problem(.badRequest, "`collections` has more than \(Self.maxNames) names; use fewer")
         }
         if let value = fields["limit"] {
             guard let number = value.number.flatMap({ Int(exactly: $0) }), number >= 1 else {
-                throw Problem(.badRequest, "invalid value for limit; use a whole number from 1")
+                throw Problem(.badRequest, "invalid value for limit; use an integer of at least 1")
             }
             limit = min(number, Self.maxItems)
         }
@@ -140,16 +142,23 @@ struct StacQuery {
             throw Problem(.badRequest, "use bbox or intersects, not both")
         }
         let rectangle = bbox.map { GeoShape(west: $0[0], south: $0[1], east: $0[2], north: $0[3]) }
-        shape = try rectangle ?? intersects.map { try GeoShape($0) }
+        shape = try rectangle ?? intersects.map { json in try Self.checked { try GeoShape(json) } }
         times = try datetime.map(Self.interval)
-        form = try StacForm(order: fields["sortby"], fields: fields["fields"])
-        var filters: [StacFilter] = []
-        if let query = fields["query"] { filters.append(try .reading(query: query)) }
+        resultOptions = try StacResultOptions(order: fields["sortby"], fields: fields["fields"])
+        if let query = fields["query"] {
+            filters.append(try Self.checked { try ItemFilter(json: StacFilter.cql(query: query)) })
+        }
         if let filter = fields["filter"] {
             filters.append(
                 try Self.filter(filter, language: try text("filter-lang"), in: try text("filter-crs")))
         }
-        if !filters.isEmpty { filter = .all(filters) }
+    }
+
+    /// Reports an invalid geometry or filter as a bad request.
+    private static func checked<Parsed>(_ parse: () throws -> Parsed) throws -> Parsed {
+        do { return try parse() } catch let error as RequestError {
+            throw Problem(.badRequest, error.description)
+        }
     }
 
     private static func box(_ value: JSONValue) throws -> [Double] {
@@ -157,6 +166,7 @@ struct StacQuery {
         guard numbers.count == 4 || numbers.count == 6, numbers.count == value.list?.count,
             numbers.allSatisfy(\.isFinite)
         else { throw Problem(.badRequest, "bbox has \(numbers.count) numbers; use west,south,east,north") }
+        // A box of six numbers also has the lowest and the highest elevation, which are dropped.
         let flat = numbers.count == 6 ? [numbers[0], numbers[1], numbers[3], numbers[4]] : numbers
         guard flat[1] <= flat[3] else {
             throw Problem(.badRequest, "south is above north in bbox; use west,south,east,north")
@@ -164,14 +174,14 @@ struct StacQuery {
         return flat
     }
 
-    private static func filter(_ filter: JSONValue, language: String?, in crs: String?) throws -> StacFilter {
+    private static func filter(_ filter: JSONValue, language: String?, in crs: String?) throws -> ItemFilter {
         if let crs, !crs.hasSuffix("CRS84") {
             throw Problem(
                 .badRequest, "`filter-crs` \(crs.prefix(80)) is not supported; use longitude, latitude")
         }
         switch language?.lowercased() {
         case nil, "cql2-json", "cql2-text":
-            return try StacFilter(try filter.text.map { try CqlText.json($0) } ?? filter)
+            return try checked { try ItemFilter(json: filter) }
         case let other?:
             throw Problem(
                 .badRequest, "`filter-lang` \(other.prefix(40)) is not supported; use cql2-text or cql2-json")
@@ -183,16 +193,17 @@ struct StacQuery {
     /// Whether an item has the ids, place, time and properties that are asked for.
     func matches(_ item: JSONValue) throws -> Bool {
         if let ids, !ids.isEmpty, !ids.contains(item["id"]?.text ?? "") { return false }
-        if let shape, let geometry = item["geometry"], geometry != .none, try !shape.meets(GeoShape(geometry))
+        if let shape, let geometry = item["geometry"], geometry != .none,
+            try !shape.intersects(Self.checked { try GeoShape(geometry) })
         {
             return false
         }
-        return try isInTime(item) && isFiltered(in: item)
+        return isInTime(item) && passesFilters(item)
     }
 
     /// Whether an item has the properties that are asked for.
-    func isFiltered(in item: JSONValue) throws -> Bool {
-        try filter.map { try $0.holds(for: item) == true } ?? true
+    func passesFilters(_ item: JSONValue) -> Bool {
+        filters.allSatisfy { $0.holds(forItem: item) == true }
     }
 
     private func isInTime(_ item: JSONValue) -> Bool {
@@ -204,13 +215,13 @@ struct StacQuery {
         return begin <= times.upperBound && end >= times.lowerBound
     }
 
-    /// Whether an instant, in seconds since 1970, is asked for; nil: it has none.
+    /// Returns whether a time, in seconds since 1970, matches the query. Nil matches only without `datetime`.
     func isInTime(_ seconds: Double?) -> Bool {
         guard let times else { return true }
         return seconds.map { times.contains(Date(timeIntervalSince1970: $0)) } ?? false
     }
 
-    /// RFC 3339 times: one, or from/to with `..` or nothing for an open end.
+    /// Parses an RFC 3339 time, or an interval `from/to` in which `..` or an empty text is an open end.
     private static func interval(_ text: String) throws -> ClosedRange<Date> {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         let wrong = Problem(
@@ -230,7 +241,7 @@ struct StacQuery {
         return from...to
     }
 
-    /// RFC 3339, section 5.6, and nothing that only looks like it.
+    /// Parses a time strictly by RFC 3339, section 5.6.
     private static func time(_ text: String) -> Date? {
         let upper = text.uppercased()
         let form = /\d{4}-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d)/
@@ -245,11 +256,11 @@ struct StacQuery {
         return nil
     }
 
-    // MARK: The rest
+    // MARK: Paging
 
-    /// The link to the rest.
+    /// Returns the link to the next page.
     func next(after start: Int, _ address: String, isPost: Bool) throws -> JSONValue {
-        var body = asked
+        var body = parameters
         (body["limit"], body["token"]) = (.number(Double(limit)), .text("\(start)"))
         let geo = JSONValue.text("application/geo+json")
         guard !isPost else {

@@ -1,51 +1,52 @@
+import Basics
 import HTTPTypes
+import Requests
 
-/// How a search wants its items: in which order (STAC's extension `sortby`), and with which fields
-/// (`fields`).
-struct StacForm {
-    private var order: [(property: String, isFalling: Bool)] = []
-    /// nil: all.
+/// Sorts the results of a STAC search and selects their fields (the extensions `sortby` and `fields`).
+struct StacResultOptions {
+    private var order: [(property: String, isDescending: Bool)] = []
+    /// The key paths to include; nil includes all.
     private var included: [[String]]?
     private var excluded: [[String]] = []
 
     /// Fields without which no client can read an item.
-    private static let least = [
+    private static let requiredFields = [
         "id", "type", "geometry", "bbox", "links", "assets", "properties.datetime",
         "properties.start_datetime", "properties.end_datetime",
     ]
 
     init() {}
 
-    /// - Throws: `Problem` when one of them has another form.
+    /// - Throws: `Problem` if either parameter is malformed.
     init(order: JSONValue?, fields: JSONValue?) throws {
         if let order { self.order = try Self.order(order) }
         let tooMany = Problem(
-            .badRequest, "`sortby` or `fields` has more than \(StacQuery.maxNames) names; name fewer")
+            .badRequest, "`sortby` or `fields` has more than \(StacQuery.maxNames) names; use fewer")
         guard self.order.count <= StacQuery.maxNames else { throw tooMany }
         guard let fields else { return }
-        var (more, less) = ([String](), [String]())
+        var (includes, excludes) = ([String](), [String]())
         if let text = fields.text {
             for part in text.split(separator: ",") {
                 let name = part.drop { "+ ".contains($0) }
                 if name.hasPrefix("-") {
-                    less.append(String(name.dropFirst()))
+                    excludes.append(String(name.dropFirst()))
                 } else {
-                    more.append(String(name))
+                    includes.append(String(name))
                 }
             }
         } else if case .object(let lists) = fields, lists.keys.allSatisfy(["include", "exclude"].contains) {
-            more = lists["include"]?.list?.compactMap(\.text) ?? []
-            less = lists["exclude"]?.list?.compactMap(\.text) ?? []
+            includes = lists["include"]?.list?.compactMap(\.text) ?? []
+            excludes = lists["exclude"]?.list?.compactMap(\.text) ?? []
         } else {
             throw Problem(.badRequest, "`fields` must be an object, such as {\"include\": [\"properties\"]}")
         }
-        guard more.count + less.count <= StacQuery.maxNames else { throw tooMany }
-        included = (Self.least + ["stac_version", "collection"] + more).map(Self.path)
-        excluded = less.map(Self.path)
+        guard includes.count + excludes.count <= StacQuery.maxNames else { throw tooMany }
+        included = (Self.requiredFields + ["stac_version", "collection"] + includes).map(Self.path)
+        excluded = excludes.map(Self.path)
     }
 
-    /// `-properties.datetime,id`, or a list of fields with their directions.
-    private static func order(_ value: JSONValue) throws -> [(property: String, isFalling: Bool)] {
+    /// Parses `sortby`: a text such as `-properties.datetime,id`, or a list of fields with directions.
+    private static func order(_ value: JSONValue) throws -> [(property: String, isDescending: Bool)] {
         if let text = value.text {
             return text.split(separator: ",").map { part in
                 let name = part.drop { "+- ".contains($0) }
@@ -66,18 +67,18 @@ struct StacForm {
     }
 
     private static func path(_ name: String) -> [String] {
-        // Names of properties have dots of their own at times.
+        // Property names may themselves contain dots.
         name.hasPrefix("properties.")
             ? ["properties", String(name.dropFirst("properties.".count))]
             : name.split(separator: ".", maxSplits: 1).map(String.init)
     }
 
-    /// Whether items have an order of their own.
+    /// Whether the search specifies an order.
     var isOrdered: Bool { !order.isEmpty }
 
-    /// The places of items in the order that is wanted; those without the property come last.
+    /// Returns the items' indices in sorted order; items without the property come last.
     func order(of items: [JSONValue]) -> [Int] {
-        let keys = items.map { item in order.map { StacFilter.Value.property($0.property, of: item) } }
+        let keys = items.map { item in order.map { ItemFilter.Value(property: $0.property, of: item) } }
         return items.indices.sorted { a, b in
             for (number, term) in order.enumerated() {
                 guard let left = keys[a][number] else {
@@ -85,15 +86,15 @@ struct StacForm {
                     return false
                 }
                 guard let right = keys[b][number] else { return true }
-                let found = StacFilter.compare(left, right) ?? 0
-                if found != 0 { return (found < 0) != term.isFalling }
+                let found = left.compared(to: right) ?? 0
+                if found != 0 { return (found < 0) != term.isDescending }
             }
             return a < b
         }
     }
 
     /// An item with the fields that are wanted.
-    func cut(_ item: JSONValue) -> JSONValue {
+    func selectingFields(_ item: JSONValue) -> JSONValue {
         guard let included else { return item }
         return item.keeping(included).dropping(excluded)
     }
@@ -104,10 +105,11 @@ extension JSONValue {
         guard case .object(let fields) = self else { return self }
         var kept: [String: JSONValue] = [:]
         for (name, value) in fields {
-            let own = paths.filter { $0.first == name }
-            guard !own.isEmpty else { continue }
+            let matching = paths.filter { $0.first == name }
+            guard !matching.isEmpty else { continue }
             kept[name] =
-                own.contains { $0.count == 1 } ? value : value.keeping(own.map { Array($0.dropFirst()) })
+                matching.contains { $0.count == 1 }
+                ? value : value.keeping(matching.map { Array($0.dropFirst()) })
         }
         return .object(kept)
     }

@@ -1,26 +1,27 @@
+import Basics
+import Catalogues
 import Foundation
-import Mosaic
-import NodeRuntime
-import Scenes
+import NodeScenes
+import Requests
 
-/// The scenes on the nodes' disks as the collection `scenes`.
+/// Presents the scenes on the nodes' disks as the STAC collection `scenes`.
 struct StacScenes {
     static let collection = "scenes"
 
-    private let all: NodesScenes
+    private let listing: NodesScenes
     private let origin: String
-    /// Names that several scenes have, as folders of equal names do.
-    private let shared: Set<String>
+    /// The ids that several scenes share, for example because their folders have the same name.
+    private let duplicateIDs: Set<String>
 
-    init(_ all: NodesScenes, _ origin: String) {
-        (self.all, self.origin) = (all, origin)
+    init(_ listing: NodesScenes, _ origin: String) {
+        (self.listing, self.origin) = (listing, origin)
         var known: Set<String> = []
-        shared = Set(all.scenes.map(\.id).filter { !known.insert($0).inserted })
+        duplicateIDs = Set(listing.scenes.map(\.id).filter { !known.insert($0).inserted })
     }
 
     /// The collection; its extent is that of all scenes.
     var document: JSONValue {
-        let boxes = all.scenes.compactMap { scene -> [Double]? in
+        let boxes = listing.scenes.compactMap { scene -> [Double]? in
             let corners = (scene.footprint?.rings ?? []).joined()
             let x = corners.enumerated().filter { $0.offset.isMultiple(of: 2) }.map(\.element)
             let y = corners.enumerated().filter { !$0.offset.isMultiple(of: 2) }.map(\.element)
@@ -29,35 +30,35 @@ struct StacScenes {
             }
             return [west, south, east, north]
         }
-        let times = all.scenes.compactMap(\.acquired)
+        let times = listing.scenes.compactMap(\.acquired)
         return StacDocument.collection(
             Self.collection, origin, title: "Scenes", about: "Scenes on the nodes of the cluster.",
             boxes: boxes, from: times.min().map(Timestamp.text), to: times.max().map(Timestamp.text))
     }
 
-    /// Those of the ids, the time and the place that a search asks for.
+    /// Returns the scenes that match a search's ids, time and area.
     func matching(_ query: StacQuery, _ time: inout SearchTime) async throws -> [FoundScene] {
         let ids = query.ids ?? []
-        return try await time.filter(all.scenes) { scene in
+        return try await time.filter(listing.scenes) { scene in
             (ids.isEmpty || ids.contains(id(of: scene))) && query.isInTime(scene.acquired)
-                && query.shape.map { scene.footprint.map(GeoShape.init)?.meets($0) ?? true } ?? true
+                && query.shape.map { scene.footprint.map(GeoShape.init)?.intersects($0) ?? true } ?? true
         }
     }
 
     /// The item with that id.
     func item(_ id: String) throws -> JSONValue? {
-        try items(all.scenes.first { self.id(of: $0) == id }.map { [$0] } ?? []).first
+        try items(listing.scenes.first { self.id(of: $0) == id }.map { [$0] } ?? []).first
     }
 
-    /// Scenes as items, with addresses of this server.
+    /// Converts scenes to STAC items with URLs that point to this server.
     func items(_ scenes: [FoundScene]) throws -> [JSONValue] {
         guard !scenes.isEmpty else { return [] }
-        let text = try FoundItems.geoJSON(scenes, nodes: all.names)
+        let text = try FoundItems.geoJSON(scenes, nodes: listing.names)
         let features = try JSONValue(parsing: text.utf8)["features"]?.list ?? []
         return zip(scenes, features).map { item($0, $1) }
     }
 
-    /// What searches ask of a scene's item, which costs far less than the item.
+    /// Returns only the searchable parts of a scene's item, which is far cheaper than the full item.
     func outline(of scene: FoundScene) -> JSONValue {
         let properties = FoundItems.properties(scene).compactMapValues { value -> JSONValue? in
             switch value {
@@ -89,27 +90,29 @@ struct StacScenes {
         fields["id"] = .text(id)
         fields["collection"] = .text(Self.collection)
         if scene.acquired == nil, case .object(var properties)? = fields["properties"] {
-            // An item without a time has to say between which times it lies.
+            // STAC requires an item without `datetime` to have a start and an end time.
             properties["start_datetime"] = .text("1970-01-01T00:00:00Z")
             properties["end_datetime"] = .text("9999-12-31T23:59:59Z")
             fields["properties"] = .object(properties)
         }
-        let place = id.addingPercentEncoding(withAllowedCharacters: .urlPathAllowed.subtracting(["/"])) ?? id
+        let escapedID =
+            id.addingPercentEncoding(withAllowedCharacters: .urlPathAllowed.subtracting(["/"])) ?? id
         fields["links"] = .list([
-            StacDocument.link("self", "\(collection)/items/\(place)", "application/geo+json"),
+            StacDocument.link("self", "\(collection)/items/\(escapedID)", "application/geo+json"),
             StacDocument.link("collection", collection), StacDocument.link("parent", collection),
             StacDocument.link("root", "\(origin)/stac"),
         ])
         return .object(fields)
     }
 
-    /// The scene's name; with a number made of its path where others have the same.
+    /// Returns the scene's name, with a hash of its path appended if the name is not unique.
     private func id(of scene: FoundScene) -> String {
-        guard shared.contains(scene.id), let address = scene.address else { return scene.id }
-        let number = (address + (scene.nodes?.first ?? "")).utf8.reduce(UInt32(2_166_136_261)) {
+        guard duplicateIDs.contains(scene.id), let address = scene.address else { return scene.id }
+        // The hash is FNV-1a with 32 bits.
+        let hash = (address + (scene.nodes?.first ?? "")).utf8.reduce(UInt32(2_166_136_261)) {
             ($0 ^ UInt32($1)) &* 16_777_619
         }
-        return "\(scene.id)-\(String(number, radix: 16))"
+        return "\(scene.id)-\(String(hash, radix: 16))"
     }
 }
 
@@ -117,7 +120,7 @@ extension GeoShape {
     fileprivate init(_ footprint: Footprint) {
         self.init(
             rings: footprint.rings.map { ring in
-                stride(from: 0, to: ring.count - 1, by: 2).map { Place(ring[$0], ring[$0 + 1]) }
+                stride(from: 0, to: ring.count - 1, by: 2).map { LonLatPoint(ring[$0], ring[$0 + 1]) }
             })
     }
 }

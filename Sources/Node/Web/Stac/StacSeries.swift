@@ -1,64 +1,65 @@
-/// The mosaics of a job that made one for each date, month or year, as a collection of their own: an item for
-/// each, its assets named after the indices, as tools want it that make a time series of items. In `mosaics`
-/// the same job is one item.
+import Basics
+
+/// Presents a job with one mosaic per date, month or year as a STAC collection. Each period is an item with
+/// assets named after the indices, as time series tools expect. In the collection `mosaics`, the job is one
+/// item.
 struct StacSeries {
     /// The job's id.
     let name: String
     private let title: String
     let items: [JSONValue]
 
-    /// - Parameter mosaic: the job's item of the collection `mosaics`, with addresses.
+    /// - Parameter mosaic: the job's item in the collection `mosaics`, with this server's URLs.
     /// - Returns: nil for a job with one mosaic.
     init?(_ mosaic: JSONValue, _ origin: String) {
         guard let fields = mosaic.fields, let name = fields["id"]?.text,
-            let parts = fields["properties"]?["arbutus:mosaics"]?.list
+            let records = fields["properties"]?["arbutus:mosaics"]?.list
         else { return nil }
         self.name = name
         title = fields["properties"]?["title"]?.text ?? name
-        var (periods, members) = ([String](), [String: [JSONValue]]())
-        // Those without a pixel that has a value have no files.
-        for part in parts where part["href"] != nil {
-            let period = part["period"]?.text ?? ""
-            if members[period] == nil { periods.append(period) }
-            members[period, default: []].append(part)
+        var (periods, recordsByPeriod) = ([String](), [String: [JSONValue]]())
+        // A mosaic without valid pixels has no files.
+        for record in records where record["href"] != nil {
+            let period = record["period"]?.text ?? ""
+            if recordsByPeriod[period] == nil { periods.append(period) }
+            recordsByPeriod[period, default: []].append(record)
         }
-        let own = "\(origin)/stac/collections/\(name)"
-        items = periods.map { Self.item(fields, name, $0, members[$0] ?? [], own) }
+        let collectionURL = "\(origin)/stac/collections/\(name)"
+        items = periods.map { Self.item(fields, name, $0, recordsByPeriod[$0] ?? [], collectionURL) }
     }
 
     /// The collection; its extent is that of its items.
     func document(_ origin: String) -> JSONValue {
         StacDocument.collection(
-            name, origin, title: title, about: "The mosaics of job \(name), an item for each date.", items)
+            name, origin, title: title, about: "The mosaics of job \(name), with one item per date.", items)
     }
 
-    /// - Parameters:
-    ///   - parts: what the job's item says of the mosaics of the period, one for each index.
-    ///   - own: the address of the collection.
+    /// - Parameter records: the job item's records of the period's mosaics, one for each index.
     private static func item(
-        _ mosaic: [String: JSONValue], _ job: String, _ period: String, _ parts: [JSONValue], _ own: String
+        _ mosaic: [String: JSONValue], _ job: String, _ period: String, _ records: [JSONValue],
+        _ collectionURL: String
     ) -> JSONValue {
         var fields = mosaic
         var properties = mosaic["properties"]?.fields ?? [:]
         let id = "\(job)-\(period)"
         (fields["id"], fields["collection"]) = (.text(id), .text(job))
-        // Those of the job are of all its scenes.
+        // These properties describe all scenes of the job, not this period.
         for name in ["arbutus:mosaics", "arbutus:radiometry", "eo:cloud_cover"] { properties[name] = nil }
         properties["arbutus:period"] = .text(period)
         properties["title"] = .text(
             [properties["title"]?.text, period].compactMap { $0 }.joined(separator: ", "))
-        let times = parts.flatMap { part in
-            ["datetime", "start_datetime", "end_datetime"].compactMap { part[$0]?.text }
+        let times = records.flatMap { record in
+            ["datetime", "start_datetime", "end_datetime"].compactMap { record[$0]?.text }
         }
         if let first = times.min(), let last = times.max() {
-            // Many tools want one time even where there is a period.
+            // Many tools require `datetime` even if the item has a time range.
             properties["datetime"] = .text(first)
             (properties["start_datetime"], properties["end_datetime"]) = (.text(first), .text(last))
         }
         fields["properties"] = .object(properties)
         fields["assets"] = .object(
-            assets(mosaic["assets"]?.fields ?? [:], parts).mapValues { placed($0, properties) })
-        let scenes = Set(parts.flatMap { $0["scenes"]?.list ?? [] }.compactMap(\.text))
+            assets(mosaic["assets"]?.fields ?? [:], records).mapValues { withProjection($0, properties) })
+        let scenes = Set(records.flatMap { $0["scenes"]?.list ?? [] }.compactMap(\.text))
         let links = (mosaic["links"]?.list ?? []).filter { link in
             let relation = link["rel"]?.text ?? ""
             return relation == "root"
@@ -66,25 +67,25 @@ struct StacSeries {
         }
         fields["links"] = .list(
             [
-                StacDocument.link("self", "\(own)/items/\(id)", "application/geo+json"),
-                StacDocument.link("collection", own), StacDocument.link("parent", own),
+                StacDocument.link("self", "\(collectionURL)/items/\(id)", "application/geo+json"),
+                StacDocument.link("collection", collectionURL), StacDocument.link("parent", collectionURL),
             ] + links)
         return .object(fields)
     }
 
-    /// The assets of a period, `ndvi_2024-07` as `ndvi`.
-    private static func assets(_ all: [String: JSONValue], _ parts: [JSONValue]) -> [String: JSONValue] {
+    /// Returns the assets of one period, renamed without the period: `ndvi_2024-07` becomes `ndvi`.
+    private static func assets(_ source: [String: JSONValue], _ records: [JSONValue]) -> [String: JSONValue] {
         var assets: [String: JSONValue] = [:]
-        for part in parts {
-            guard let name = part["name"]?.text, let index = part["index"]?.text else { continue }
-            assets[index] = all[name]
-            assets["\(index)-png"] = all["\(name)-png"]
+        for record in records {
+            guard let name = record["name"]?.text, let index = record["index"]?.text else { continue }
+            assets[index] = source[name]
+            assets["\(index)-png"] = source["\(name)-png"]
         }
         return assets
     }
 
-    /// A raster with its grid: some tools look for it there alone.
-    private static func placed(_ asset: JSONValue, _ properties: [String: JSONValue]) -> JSONValue {
+    /// Copies the projection fields into a raster asset, because some tools look only there.
+    private static func withProjection(_ asset: JSONValue, _ properties: [String: JSONValue]) -> JSONValue {
         guard case .object(var fields) = asset, asset["roles"]?.list?.contains(.text("data")) == true else {
             return asset
         }
