@@ -2,21 +2,21 @@ public import Cluster
 import Foundation
 import Logging
 
-/// Where the files of a job lie in object storage.
+/// The location of the copy of a job's output files in object storage.
 public struct StoredCopy: Equatable, Sendable {
     /// The folder, without a slash at the end: `s3://bucket/mosaics/JOB/CONTENT`.
     public let address: String
-    /// The same folder for browsers, which need no signature there; nil: there is none.
+    /// The folder's public URL, which needs no signature; nil if there is none.
     public let url: String?
 
     public init(address: String, url: String?) { (self.address, self.url) = (address, url) }
 }
 
-/// The mosaics in object storage, as a node knows them.
+/// Looks up the copies of mosaics in object storage.
 public struct StoredCopies: Sendable {
-    /// How the addresses of all copies begin.
+    /// The common prefix of the URLs of all copies.
     let start: String
-    /// The copy of a job's files; nil until it is whole.
+    /// Returns the copy of a job's files; nil until it is complete.
     let copy: @Sendable (JobID) -> StoredCopy?
 
     public init(start: String, copy: @escaping @Sendable (JobID) -> StoredCopy?) {
@@ -24,50 +24,50 @@ public struct StoredCopies: Sendable {
     }
 }
 
-/// Names the copies of mosaics in the database as soon as they are whole. An answer does not wait for its
-/// copy: until then it names the files on the nodes.
-struct CopyNames: Sendable {
+/// Writes the object storage URLs of mosaics into the database once they are copied. Results are published
+/// without waiting for the copy, and link to the nodes until then.
+struct CopyURLUpdater: Sendable {
     let copies: StoredCopies
     let database: DatabaseThread
     let logger: Logger
 
     private static let interval = Duration.seconds(5)
 
-    /// A mosaic that names files on the nodes.
+    /// A row of `mosaic` that still links to files on the nodes.
     struct Row: Equatable, Sendable {
         let mosaic: UUID
         let job: UUID
-        /// The row in `overlays` that it answers.
+        /// The row in `overlays` that requested the mosaic.
         let overlay: Int?
     }
 
-    /// Goes on until the task is cancelled.
+    /// Polls until the task is cancelled.
     func run() async {
-        var complaint: String?
+        var lastError: String?
         while !Task.isCancelled {
             do {
-                if database.standing == .connected { try await look() }
-                complaint = nil
+                if database.connectionState == .connected { try await updateRows() }
+                lastError = nil
             } catch {
                 let reason = "\(error)"
-                if complaint != reason {
-                    logger.warning("cannot add the addresses of copies to the database: \(reason)")
+                if lastError != reason {
+                    logger.warning("cannot add the URLs of copies to the database: \(reason)")
                 }
-                complaint = reason
+                lastError = reason
             }
             do { try await Task.sleep(for: Self.interval) } catch { return }
         }
     }
 
-    private func look() async throws {
+    private func updateRows() async throws {
         let start = copies.start
         for row in try await database.perform({ try Self.rows(withoutCopyAt: start, $0) }) {
             guard let copy = copies.copy(JobID(row.job)) else { continue }
-            try await database.perform { try Self.name(copy, in: row, $0) }
+            try await database.perform { try Self.record(copy, in: row, $0) }
         }
     }
 
-    /// The latest mosaics whose files are named elsewhere; old ones may have no copy, and are let be.
+    /// Returns the recent mosaics that do not link to a copy yet. Old ones may have none, and are skipped.
     static func rows(withoutCopyAt start: String, _ session: PostgresSession) throws -> [Row] {
         try session.run(
             """
@@ -83,9 +83,9 @@ struct CopyNames: Sendable {
         }
     }
 
-    /// The nodes' addresses stay in the item, which names the copy beside them. A row of `overlays` gets an
-    /// address that browsers can open, when it still has the one that we gave it.
-    static func name(_ copy: StoredCopy, in row: Row, _ session: PostgresSession) throws {
+    /// Records a copy. The STAC item keeps the nodes' URLs and gains alternates. A row of `overlays` gets the
+    /// public URL, unless somebody else has changed its path.
+    static func record(_ copy: StoredCopy, in row: Row, _ session: PostgresSession) throws {
         try session.transaction {
             if let overlay = row.overlay, let url = copy.url {
                 try session.run(

@@ -1,10 +1,9 @@
 import Foundation
 
-/// Why there is no connection, in words that help: libpq's and the server's own, and what to do.
+/// Turns the connection errors of libpq and PostgreSQL into messages that include a remedy.
 enum ConnectionFailure {
-    /// What the messages of libpq and of servers have in common for each reason, and the remedy. The first
-    /// that fits counts.
-    private static let remedies: [(words: [String], remedy: String)] = [
+    /// Maps fragments of error messages to remedies. The first match wins.
+    private static let remedies: [(fragments: [String], remedy: String)] = [
         (
             ["could not translate host name", "could not resolve"],
             "check the host name in share.postgres"
@@ -47,7 +46,7 @@ enum ConnectionFailure {
         (
             ["certificate", "SSL error"],
             "use the host name from the server's certificate, and set sslrootcert=FILE to the "
-                + "certificate of its authority"
+                + "CA certificate"
         ),
         (
             ["database \"", "no such database"],
@@ -69,14 +68,14 @@ enum ConnectionFailure {
     ]
 
     /// - Parameters:
-    ///   - message: libpq's, which may have a line for each host that was tried.
-    ///   - user: who asked; nil: not known.
+    ///   - message: libpq's error message, which may have a line for each host that was tried.
+    ///   - user: the database role that tried to connect, or nil if it is unknown.
     static func sentence(_ message: String, user: String?) -> String {
         let lines = message.split(whereSeparator: \.isNewline).map { $0.drop { $0 == " " || $0 == "\t" } }
-        let told = lines.filter { !$0.isEmpty }.joined(separator: " ")
-        let reason = told.isEmpty ? "libpq gives no reason" : told.replacing("FATAL:  ", with: "")
-        let fitting = remedies.first { remedy in remedy.words.contains { reason.contains($0) } }
-        var remedy = fitting?.remedy ?? "check share.postgres"
+        let joined = lines.filter { !$0.isEmpty }.joined(separator: " ")
+        let reason = joined.isEmpty ? "libpq gives no reason" : joined.replacing("FATAL:  ", with: "")
+        let match = remedies.first { remedy in remedy.fragments.contains { reason.contains($0) } }
+        var remedy = match?.remedy ?? "check share.postgres"
         if let user, user.contains("@"), reason.contains("authentication failed") {
             let name = user.prefix { $0 != "@" }
             remedy =

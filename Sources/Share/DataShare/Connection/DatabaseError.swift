@@ -1,14 +1,14 @@
-/// What went wrong with the database, as a sentence: what failed, why, what to do.
+/// An error from the data share's PostgreSQL database, with a message that gives the cause and the remedy.
 public struct DatabaseError: Error, Equatable, Sendable, CustomStringConvertible {
     /// What the failure means for the connection.
     public enum Kind: Equatable, Sendable {
-        /// No server can be meant by the address.
+        /// The connection string is invalid.
         case address
         /// There is no connection, or it broke: another try may succeed.
         case disconnected
         /// The server refused a statement, with its code (SQLSTATE).
         case refused(String)
-        /// The database holds what this version does not know.
+        /// The database has a schema or content that this version does not support.
         case schema
     }
 
@@ -17,9 +17,9 @@ public struct DatabaseError: Error, Equatable, Sendable, CustomStringConvertible
 
     init(_ kind: Kind, _ description: String) { (self.kind, self.description) = (kind, description) }
 
-    /// The statement may succeed when it is sent again: locks, deadlocks, and a server that is busy or ends
-    /// (classes 40, 53, 55 and 57 of the server's codes).
-    var mayPass: Bool {
+    /// Whether a retry may succeed, as after a lock timeout or deadlock, or if the server is busy or shutting
+    /// down (SQLSTATE classes 40, 53, 55 and 57).
+    var isTransient: Bool {
         guard case .refused(let code) = kind else { return kind == .disconnected }
         return ["40", "53", "55", "57"].contains(where: code.hasPrefix)
     }

@@ -1,38 +1,37 @@
 import Foundation
 import Synchronization
 
-/// Keeps one connection open for ever, on a thread of its own: it connects again when the connection breaks,
-/// runs what others leave it, and rings when something was told, when a connection stands, and each second.
+/// Maintains one PostgreSQL connection on a dedicated thread, reconnects when it breaks, and runs queued work
+/// on it. It wakes its consumer after a notification, after connecting, and every second.
 final class DatabaseThread: Sendable {
-    /// How the connection is.
     enum ConnectionState: Equatable, Sendable {
         case connecting
         case connected
-        /// Why, and since when there is none.
-        case away(String, since: ContinuousClock.Instant)
+        /// The connection is down, with the reason and the start of the outage.
+        case disconnected(String, since: ContinuousClock.Instant)
     }
 
     private struct Work: Sendable {
         let run: @Sendable (PostgresSession) throws -> Void
-        let refuse: @Sendable (DatabaseError) -> Void
+        let fail: @Sendable (DatabaseError) -> Void
     }
 
     private struct State {
         var work: [Work] = []
-        var standing = ConnectionState.connecting
+        var connectionState = ConnectionState.connecting
         var isStopped = false
         var notices: [PostgresSession.Notice] = []
     }
 
     private let address: PostgresAddress
     private let name: String
-    /// Run on each new connection: what has to be there before anything else.
+    /// Runs on each new connection before any other work.
     private let prepare: @Sendable (PostgresSession) throws -> Void
     private let state = Mutex(State())
     private let wakePipe = WakePipe()
-    /// Rings; several rings at once are one.
-    let bell: AsyncStream<Void>
-    private let ring: AsyncStream<Void>.Continuation
+    /// Signals the consumer to check for changes. Pending signals are coalesced.
+    let wakeUps: AsyncStream<Void>
+    private let wakeUpSource: AsyncStream<Void>.Continuation
 
     /// The longest pause between two tries.
     private static let longestPause = 10.0
@@ -42,7 +41,7 @@ final class DatabaseThread: Sendable {
         prepare: @escaping @Sendable (PostgresSession) throws -> Void
     ) {
         (self.address, self.name, self.prepare) = (address, name, prepare)
-        (bell, ring) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+        (wakeUps, wakeUpSource) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
     func start() {
@@ -51,23 +50,23 @@ final class DatabaseThread: Sendable {
         thread.start()
     }
 
-    /// Ends the thread after the work that it has; `bell` ends, too.
+    /// Stops the thread after its queued work, and ends the stream of wake-ups.
     func stop() {
         state.withLock { $0.isStopped = true }
         wakePipe.wake()
     }
 
-    /// Rings after a moment.
-    func ringAgain(after pause: Duration) {
-        Task { [ring] in
+    /// Wakes the consumer after a delay.
+    func scheduleWakeUp(after pause: Duration) {
+        Task { [wakeUpSource] in
             try await Task.sleep(for: pause)
-            ring.yield()
+            wakeUpSource.yield()
         }
     }
 
-    var standing: ConnectionState { state.withLock { $0.standing } }
+    var connectionState: ConnectionState { state.withLock { $0.connectionState } }
 
-    /// What was told since the last call.
+    /// Returns the notifications received since the last call.
     func takeNotices() -> [PostgresSession.Notice] {
         state.withLock { state in
             defer { state.notices = [] }
@@ -86,14 +85,16 @@ final class DatabaseThread: Sendable {
                         continuation.resume(throwing: error)
                         throw error
                     }
-                }, refuse: { continuation.resume(throwing: $0) })
-            let refusal = state.withLock { state -> DatabaseError? in
+                }, fail: { continuation.resume(throwing: $0) })
+            let failure = state.withLock { state -> DatabaseError? in
                 if state.isStopped { return DatabaseError(.disconnected, "the data share has stopped") }
-                if case .away(let reason, _) = state.standing { return DatabaseError(.disconnected, reason) }
+                if case .disconnected(let reason, _) = state.connectionState {
+                    return DatabaseError(.disconnected, reason)
+                }
                 state.work.append(work)
                 return nil
             }
-            if let refusal { work.refuse(refusal) } else { wakePipe.wake() }
+            if let failure { work.fail(failure) } else { wakePipe.wake() }
         }
     }
 
@@ -106,19 +107,19 @@ final class DatabaseThread: Sendable {
                 let session = try PostgresSession(address, name: name)
                 try prepare(session)
                 failures = 0
-                state.withLock { $0.standing = .connected }
-                ring.yield()
+                state.withLock { $0.connectionState = .connected }
+                wakeUpSource.yield()
                 try serve(session)
             } catch {
                 failures += 1
-                leave("\(error)")
-                ring.yield()
+                markDisconnected("\(error)")
+                wakeUpSource.yield()
                 let pause = min(Self.longestPause, pow(2, Double(min(failures, 10))) / 4)
                 pauseUnlessStopped(.seconds(pause * Double.random(in: 0.7...1)))
             }
         }
-        leave("the data share has stopped")
-        ring.finish()
+        markDisconnected("the data share has stopped")
+        wakeUpSource.finish()
     }
 
     /// Returns when the thread is to end.
@@ -128,13 +129,13 @@ final class DatabaseThread: Sendable {
                 do { try work.run(session) } catch let error as DatabaseError
                     where error.kind == .disconnected
                 { throw error } catch {
-                    // Who left the work was told.
+                    // The caller of `perform` has already received the error.
                     continue
                 }
             }
             let notices = try session.takeNotices()
             state.withLock { $0.notices += notices }
-            ring.yield()
+            wakeUpSource.yield()
             if state.withLock({ $0.isStopped && $0.work.isEmpty }) { return }
             if state.withLock({ $0.work.isEmpty }) {
                 wakePipe.wait(with: session.socket, atMost: .seconds(1))
@@ -142,25 +143,25 @@ final class DatabaseThread: Sendable {
         }
     }
 
-    /// There is no connection any more: nobody waits for one.
-    private func leave(_ reason: String) {
+    /// Records that the connection is down, and fails all queued work.
+    private func markDisconnected(_ reason: String) {
         let work = state.withLock { state in
-            if case .away(_, let since) = state.standing {
-                state.standing = .away(reason, since: since)
+            if case .disconnected(_, let since) = state.connectionState {
+                state.connectionState = .disconnected(reason, since: since)
             } else {
-                state.standing = .away(reason, since: .now)
+                state.connectionState = .disconnected(reason, since: .now)
             }
             defer { state.work = [] }
             return state.work
         }
-        for item in work { item.refuse(DatabaseError(.disconnected, reason)) }
+        for item in work { item.fail(DatabaseError(.disconnected, reason)) }
     }
 
     private func pauseUnlessStopped(_ span: Duration) {
         let end = ContinuousClock.now + span
         while ContinuousClock.now < end, !state.withLock({ $0.isStopped }) {
             wakePipe.wait(with: -1, atMost: min(.seconds(1), end - .now))
-            ring.yield()
+            wakeUpSource.yield()
         }
     }
 }
@@ -187,11 +188,11 @@ private final class WakePipe: Sendable {
 
     func wake() {
         var byte: UInt8 = 0
-        // A full pipe wakes as well.
+        // A failed write does not matter, because a full pipe also wakes the thread.
         _ = write(ends.write, &byte, 1)
     }
 
-    /// Returns when it was woken, `descriptor` can be read (-1: none), or the time is over.
+    /// Waits for a wake-up, for `descriptor` to become readable (pass -1 for none), or for the timeout.
     func wait(with descriptor: Int32, atMost span: Duration) {
         var items = [ends.read, descriptor].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         guard poll(&items, 2, Int32(max(1, span / .milliseconds(1)))) > 0, items[0].revents != 0 else {

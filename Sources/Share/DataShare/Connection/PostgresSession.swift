@@ -1,31 +1,31 @@
 import CPostgres
 import Foundation
-import Raster
+import Platform
 
-/// An open connection. Used on one thread, which waits for the server.
+/// A blocking libpq connection to PostgreSQL. It must be used from one thread only.
 final class PostgresSession {
-    /// Something that was told on a channel.
+    /// A notification sent with `NOTIFY`.
     struct Notice: Equatable, Sendable {
         let channel: String
         let payload: String
     }
 
     private let handle: OpaquePointer
-    /// What was told since it was asked for last.
+    /// The notifications received since the last `takeNotices()`.
     private var notices: [Notice] = []
 
-    /// The system's list of authorities. libpq looks for a file of the user's own, and refuses `verify-full`
-    /// without one.
-    private static let authorities = ProgramFiles.trusted
+    /// The system's CA bundle. By default libpq looks only in the user's home folder, and refuses
+    /// `verify-full` without a file there.
+    private static let caBundle = ProgramFiles.trustedCertificates
 
     /// Connects; waits for the server.
     ///
     /// - Throws: `DatabaseError` with the reason and what to do.
     init(_ address: PostgresAddress, name: String) throws(DatabaseError) {
         var handle = Self.connect(address.parameters(name: name))
-        if PQstatus(handle) != CONNECTION_OK, Self.lacksAuthorities(handle) {
+        if PQstatus(handle) != CONNECTION_OK, Self.lacksCABundle(handle) {
             PQfinish(handle)
-            handle = Self.connect(address.parameters(name: name, certificates: Self.authorities))
+            handle = Self.connect(address.parameters(name: name, certificates: Self.caBundle))
         }
         guard let handle else { throw DatabaseError(.disconnected, "cannot connect: out of memory") }
         guard PQstatus(handle) == CONNECTION_OK else {
@@ -35,20 +35,20 @@ final class PostgresSession {
             throw DatabaseError(.disconnected, ConnectionFailure.sentence(message, user: user))
         }
         self.handle = handle
-        // Notices such as "relation exists already" belong to nobody's terminal.
+        // Server notices such as "relation already exists" must not be printed to the terminal.
         PQsetNoticeProcessor(handle, { _, _ in }, nil)
     }
 
     deinit { PQfinish(handle) }
 
     private static func connect(_ parameters: [(key: String, value: String)]) -> OpaquePointer? {
-        withTexts(parameters.map { $0.key } + [nil]) { keys in
-            withTexts(parameters.map { $0.value } + [nil]) { values in PQconnectdbParams(keys, values, 1) }
+        withCStrings(parameters.map { $0.key } + [nil]) { keys in
+            withCStrings(parameters.map { $0.value } + [nil]) { values in PQconnectdbParams(keys, values, 1) }
         }
     }
 
-    /// Whether the server's certificate was to be checked and nobody said against what.
-    private static func lacksAuthorities(_ handle: OpaquePointer?) -> Bool {
+    /// Whether certificate verification is requested, but no CA file is configured.
+    private static func lacksCABundle(_ handle: OpaquePointer?) -> Bool {
         guard let handle, let options = PQconninfo(handle) else { return false }
         defer { PQconninfoFree(options) }
         var values: [String: String] = [:]
@@ -60,20 +60,20 @@ final class PostgresSession {
         let home = ProcessInfo.processInfo.environment["HOME"] ?? ""
         return values["sslmode"]?.hasPrefix("verify-") == true && (values["sslrootcert"] ?? "").isEmpty
             && !FileManager.default.fileExists(atPath: home + "/.postgresql/root.crt")
-            && FileManager.default.fileExists(atPath: authorities)
+            && FileManager.default.fileExists(atPath: caBundle)
     }
 
-    // MARK: What it is
+    // MARK: Properties
 
-    /// Becomes readable when the server says something.
+    /// The connection's socket, which becomes readable when the server sends data.
     var socket: Int32 { PQsocket(handle) }
 
-    /// `150018` is 15.18.
+    /// The server's version as an integer: `150018` means 15.18.
     var serverVersion: Int { Int(PQserverVersion(handle)) }
 
     var isEncrypted: Bool { PQsslInUse(handle) == 1 }
 
-    /// `team on db.example.org:5432`
+    /// The database, host and port for messages, such as `team on db.example.org, port 5432`.
     var place: String {
         let parts = [PQdb(handle), PQhost(handle), PQport(handle)].map {
             $0.map { String(cString: $0) } ?? ""
@@ -85,29 +85,29 @@ final class PostgresSession {
 
     // MARK: Statements
 
-    /// Runs one statement. Values have places in it (`$1`) and never become part of its text, which is
-    /// therefore known when the program is built.
+    /// Runs one statement. Values are bound to placeholders (`$1`) and never become part of the SQL, which is
+    /// therefore a compile-time constant.
     ///
     /// - Throws: `DatabaseError`; the connection is of no more use when that says `disconnected`.
     @discardableResult
     func run(_ statement: StaticString, _ values: [Parameter] = [], within span: Duration = .seconds(20))
         throws(DatabaseError) -> [ResultRow]
     {
-        let isSent = Self.withTexts(values) { texts in
+        let isSent = Self.withCStrings(values) { texts in
             PQsendQueryParams(handle, statement.text, Int32(values.count), nil, texts, nil, nil, 0)
         }
-        guard isSent == 1 else { throw broken() }
+        guard isSent == 1 else { throw connectionLostError() }
         return try rows(until: .now + span)
     }
 
-    /// Runs several statements without values, as a file of them has.
+    /// Runs an SQL script of several statements without parameters.
     func run(script: String, within span: Duration = .seconds(60)) throws(DatabaseError) {
-        guard PQsendQuery(handle, script) == 1 else { throw broken() }
+        guard PQsendQuery(handle, script) == 1 else { throw connectionLostError() }
         _ = try rows(until: .now + span)
     }
 
-    /// Runs `body` so that all of it happens or nothing. Locks of others are waited for shortly: somebody may
-    /// hold one for hours.
+    /// Runs `body` in a transaction. The lock timeout is short, because another client may hold a lock for
+    /// hours.
     func transaction<T>(_ body: () throws -> T) throws -> T {
         try run(script: "BEGIN; SET LOCAL lock_timeout = '5s'; SET LOCAL statement_timeout = '15s'")
         do {
@@ -120,7 +120,7 @@ final class PostgresSession {
         }
     }
 
-    /// The rows of the last result, once all have come.
+    /// Waits for all results of a statement, and returns the rows of the last one.
     private func rows(until end: ContinuousClock.Instant) throws(DatabaseError) -> [ResultRow] {
         var rows: [ResultRow] = []
         var failure: DatabaseError?
@@ -131,19 +131,19 @@ final class PostgresSession {
                         .disconnected, "the database did not answer in time; reconnecting")
                 }
                 _ = Self.wait(socket, for: end - .now)
-                guard PQconsumeInput(handle) == 1 else { throw broken() }
+                guard PQconsumeInput(handle) == 1 else { throw connectionLostError() }
             }
             guard let result = PQgetResult(handle) else { break }
             defer { PQclear(result) }
-            // A copy would go on for ever: no statement of ours begins one.
+            // A COPY would never leave this loop, but no statement here starts one.
             switch PQresultStatus(result) {
             case PGRES_TUPLES_OK: rows = Self.rows(of: result)
             case PGRES_COMMAND_OK, PGRES_EMPTY_QUERY: rows = []
-            default: failure = failure ?? refusal(result)
+            default: failure = failure ?? statementError(result)
             }
         }
         collectNotices()
-        if PQstatus(handle) != CONNECTION_OK { throw broken() }
+        if PQstatus(handle) != CONNECTION_OK { throw connectionLostError() }
         if let failure { throw failure }
         return rows
     }
@@ -163,17 +163,17 @@ final class PostgresSession {
 
     // MARK: Notices
 
-    /// What was told since the last call; does not wait.
+    /// Returns the notifications received since the last call, without blocking.
     ///
     /// - Throws: `DatabaseError` when the connection broke.
     func takeNotices() throws(DatabaseError) -> [Notice] {
-        guard PQconsumeInput(handle) == 1 else { throw broken() }
+        guard PQconsumeInput(handle) == 1 else { throw connectionLostError() }
         collectNotices()
         defer { notices = [] }
         return notices
     }
 
-    /// libpq reads notices together with results: after each of these they are taken out.
+    /// Drains the notifications that libpq reads along with each result.
     private func collectNotices() {
         while let notice = PQnotifies(handle) {
             notices.append(
@@ -186,13 +186,13 @@ final class PostgresSession {
 
     // MARK: Failures
 
-    private func broken() -> DatabaseError {
+    private func connectionLostError() -> DatabaseError {
         let message = PQerrorMessage(handle).map { String(cString: $0) } ?? ""
         let reason = message.split(whereSeparator: \.isNewline).first.map(String.init) ?? "no reason given"
         return DatabaseError(.disconnected, "lost the connection to the database: \(reason)")
     }
 
-    private func refusal(_ result: OpaquePointer) -> DatabaseError {
+    private func statementError(_ result: OpaquePointer) -> DatabaseError {
         func field(_ letter: Character) -> String? {
             PQresultErrorField(result, Int32(letter.asciiValue ?? 0)).map { String(cString: $0) }
         }
@@ -219,7 +219,7 @@ final class PostgresSession {
         return poll(&item, 1, Int32(max(1, min(time / .milliseconds(1), 60_000)))) > 0
     }
 
-    private static func withTexts<T>(
+    private static func withCStrings<T>(
         _ texts: [String?], _ body: (UnsafePointer<UnsafePointer<CChar>?>?) -> T
     ) -> T {
         let copies = texts.map { $0.flatMap { strdup($0) } }

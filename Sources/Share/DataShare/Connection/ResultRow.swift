@@ -1,6 +1,6 @@
 import Foundation
 
-/// A row of a result: texts by column, as the server writes them.
+/// One row of a PostgreSQL query result, with its values in text format and accessible by column name.
 struct ResultRow: Sendable {
     let columns: [String: Int]
     let texts: [String?]
@@ -8,7 +8,7 @@ struct ResultRow: Sendable {
     /// The text of a column; nil for NULL.
     subscript(_ name: String) -> String? { columns[name].flatMap { texts[$0] } }
 
-    /// - Throws: `DatabaseError` for NULL, or another text.
+    /// - Throws: `DatabaseError` if the value is NULL or cannot be parsed.
     func value<T: LosslessStringConvertible>(_ name: String, as type: T.Type = T.self) throws -> T {
         guard let text = self[name], let value = T(text) else {
             throw DatabaseError(
@@ -32,11 +32,10 @@ struct ResultRow: Sendable {
     func flag(_ name: String) -> Bool { self[name] == "t" }
 }
 
-/// A value for a place (`$1`) in a statement; nil is NULL. Its type is the one that the statement gives the
-/// place.
+/// A value for a placeholder (`$1`); nil is NULL. The statement determines its type.
 typealias Parameter = String?
 
 extension UUID {
-    /// As PostgreSQL writes it.
+    /// The UUID in lower case, as PostgreSQL writes it.
     var text: String { uuidString.lowercased() }
 }

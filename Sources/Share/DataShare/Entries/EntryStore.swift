@@ -1,35 +1,35 @@
 public import Entries
 import Foundation
 
-/// What the data share needs of the entries that a cluster keeps.
-public protocol EntryDesk: Sendable {
-    /// Another number whenever a version came or went.
-    func mark() async throws -> UInt64
+/// The interface to a cluster's map entries through which they are synchronised with the team's database.
+public protocol EntryStore: Sendable {
+    /// Returns a checksum that changes whenever a version is added or removed.
+    func checksum() async throws -> UInt64
 
     /// All current versions, deletions among them.
     func versions() async throws -> [SharedVersion]
 
-    /// Keeps versions that another cluster wrote. Those whose place a later one has taken change nothing.
-    func keep(_ versions: [SharedVersion]) async throws
+    /// Stores versions that another cluster wrote. Superseded versions are ignored.
+    func store(_ versions: [SharedVersion]) async throws
 
-    /// Keeps what a person wrote with SQL.
+    /// Stores an edit that a user made with SQL.
     ///
-    /// - Parameter former: the version that it was written over; nil: none.
+    /// - Parameter former: the version that the edit replaces, if any.
     /// - Returns: the name of the new version.
-    /// - Throws: `EntryError` when it is no entry.
-    func take(_ record: EntryRecord, over former: String?) async throws -> String
+    /// - Throws: `EntryError` if the entry is invalid.
+    func importEdit(_ record: EntryRecord, over former: String?) async throws -> String
 
-    /// Those of some files that no node of the cluster has.
-    func lacking(_ digests: [String]) async throws -> [String]
+    /// Returns the digests, among those given, of files that no node has.
+    func missingFiles(_ digests: [String]) async throws -> [String]
 
     /// A photo or an overlay; nil when no node that can be reached has it.
     func file(_ digest: String) async throws -> [UInt8]?
 
-    /// Keeps a photo or an overlay.
-    func keepFile(_ bytes: [UInt8]) async throws
+    /// Stores a photo or an overlay.
+    func storeFile(_ bytes: [UInt8]) async throws
 }
 
-/// A version of an entry with the bytes that its name is the hash of.
+/// A version of an entry with its JSON encoding. The version's name is the hash of that JSON.
 public struct SharedVersion: Equatable, Sendable {
     public let name: String
     public let record: EntryRecord

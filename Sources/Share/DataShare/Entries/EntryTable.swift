@@ -1,24 +1,24 @@
 import Entries
 import Foundation
 
-/// The tables of entries: `entry_version` has what clusters write for each other, `entry` what is shown to
-/// people and what they write.
+/// The SQL statements for shared map entries. Clusters exchange versions through the table `entry_version`,
+/// while users read and edit the table `entry`.
 enum EntryTable {
     /// A row that a person wrote or changed.
     struct Edit: Sendable {
         let id: UUID
-        /// When the row was written, as the server says it.
+        /// The row's modification time, in the server's text format.
         let stamp: String
         /// The version that was there before.
         let former: String?
-        /// The failure says why the row is no entry. Without an entry it asks for a deletion.
+        /// The parsed row, or why it is invalid. A record without an entry is a deletion.
         let record: Result<EntryRecord, any Error>
     }
 
-    /// Versions or rows in one statement.
-    private static let batch = 200
+    /// The maximum number of versions or rows per statement.
+    private static let batchSize = 200
 
-    // MARK: What people write
+    // MARK: Edits made with SQL
 
     /// Rows that no cluster has seen yet.
     static func edits(_ session: PostgresSession) throws -> [Edit] {
@@ -43,10 +43,12 @@ enum EntryTable {
         }
     }
 
-    /// Notes which version a row became, unless it was changed again.
+    /// Records the version that an edited row was imported as, unless the row has changed again.
     ///
-    /// - Parameter error: why it became none.
-    static func settle(_ edit: Edit, as version: String, error: String?, _ session: PostgresSession) throws {
+    /// - Parameter error: why the row was rejected, if it was.
+    static func markImported(_ edit: Edit, as version: String, error: String?, _ session: PostgresSession)
+        throws
+    {
         try session.run(
             """
             UPDATE entry SET version = $3, error = $4, replaces = NULL
@@ -54,16 +56,16 @@ enum EntryTable {
             """, [edit.id.text, edit.stamp, version, error])
     }
 
-    // MARK: What clusters write
+    // MARK: Versions from clusters
 
-    /// Changes, most likely, whenever a version comes or goes.
-    static func mark(_ session: PostgresSession) throws -> String {
+    /// Returns a checksum that most likely changes whenever a version is added or removed.
+    static func checksum(_ session: PostgresSession) throws -> String {
         let rows = try session.run(
             "SELECT count(*) || ' ' || coalesce(sum(hashtext(version)), 0) AS mark FROM entry_version")
         return try rows[0].value("mark")
     }
 
-    /// The names of all versions with their entries.
+    /// Returns the entry id of every version, keyed by the version's name.
     static func names(_ session: PostgresSession) throws -> [String: UUID] {
         let rows = try session.run("SELECT version, entry FROM entry_version", within: .seconds(60))
         let named = try rows.map { (try $0.value("version", as: String.self), try $0.uuid("entry")) }
@@ -71,13 +73,14 @@ enum EntryTable {
     }
 
     static func versions(_ names: [String], _ session: PostgresSession) throws -> [SharedVersion] {
-        try names.batches(of: batch).flatMap { names in
+        try names.batches(of: batchSize).flatMap { names in
             try session.run(
-                "SELECT version, record FROM entry_version WHERE version = ANY ($1::text[])", [list(names)],
+                "SELECT version, record FROM entry_version WHERE version = ANY ($1::text[])",
+                [sqlArray(names)],
                 within: .seconds(60)
             ).compactMap { row -> SharedVersion? in
                 let json = Array((row["record"] ?? "").utf8)
-                // A form of a later version of Arbutus is its clusters' alone.
+                // Records in the format of a later Arbutus release are skipped.
                 guard let record = try? EntryRecord(json) else {
                     return nil
                 }
@@ -86,9 +89,9 @@ enum EntryTable {
         }
     }
 
-    /// Adds versions, and removes those whose place they take.
+    /// Adds versions, and removes those that they supersede.
     static func add(_ versions: [SharedVersion], _ session: PostgresSession) throws {
-        for part in versions.batches(of: batch) {
+        for part in versions.batches(of: batchSize) {
             let rows = part.map { version in
                 [
                     "version": version.name, "entry": version.record.id.text,
@@ -112,12 +115,13 @@ enum EntryTable {
     static func remove(_ names: [String], _ session: PostgresSession) throws {
         guard !names.isEmpty else { return }
         try session.run(
-            "DELETE FROM entry_version WHERE version = ANY ($1::text[])", [list(names)], within: .seconds(60))
+            "DELETE FROM entry_version WHERE version = ANY ($1::text[])", [sqlArray(names)],
+            within: .seconds(60))
     }
 
-    /// Shows versions to people. What a person has changed and no cluster has seen stays.
-    static func show(_ names: [String], _ session: PostgresSession) throws {
-        for names in names.batches(of: batch) {
+    /// Publishes versions in `entry`, without overwriting edits that no cluster has imported yet.
+    static func publish(_ names: [String], _ session: PostgresSession) throws {
+        for names in names.batches(of: batchSize) {
             try session.run(
                 """
                 INSERT INTO entry (id, name, note, date, creator, geometry, photos, created, updated, version)
@@ -131,24 +135,25 @@ enum EntryTable {
                     photos = excluded.photos, updated = excluded.updated, version = excluded.version,
                     error = NULL, deleted = false
                 WHERE entry.version IS NOT NULL AND entry.version <> excluded.version
-                """, [list(names)], within: .seconds(60))
+                """, [sqlArray(names)], within: .seconds(60))
         }
     }
 
-    /// Shows these entries no more.
-    static func hide(_ ids: [UUID], _ session: PostgresSession) throws {
+    /// Removes entries from the table `entry`.
+    static func unpublish(_ ids: [UUID], _ session: PostgresSession) throws {
         guard !ids.isEmpty else { return }
         try session.run(
-            "DELETE FROM entry WHERE version IS NOT NULL AND id = ANY ($1::uuid[])", [list(ids.map(\.text))])
+            "DELETE FROM entry WHERE version IS NOT NULL AND id = ANY ($1::uuid[])",
+            [sqlArray(ids.map(\.text))])
     }
 
     // MARK: Photos and overlays
 
-    /// Those of some files that the database has.
+    /// Returns the digests, among those given, of files that the database has.
     static func files(_ digests: [String], _ session: PostgresSession) throws -> Set<String> {
         guard !digests.isEmpty else { return [] }
         let rows = try session.run(
-            "SELECT digest FROM entry_file WHERE digest = ANY ($1::text[])", [list(digests)])
+            "SELECT digest FROM entry_file WHERE digest = ANY ($1::text[])", [sqlArray(digests)])
         return Set(try rows.map { try $0.value("digest") })
     }
 
@@ -162,7 +167,7 @@ enum EntryTable {
         }
     }
 
-    static func keep(_ bytes: [UInt8], of file: Entry.File, _ session: PostgresSession) throws {
+    static func store(_ bytes: [UInt8], of file: Entry.File, _ session: PostgresSession) throws {
         try session.run(
             """
             INSERT INTO entry_file (digest, type, bytes) VALUES ($1, $2, decode($3::text, 'base64'))
@@ -179,12 +184,12 @@ enum EntryTable {
             """, within: .seconds(60))
     }
 
-    /// Names of plain characters as an array of the server.
-    private static func list(_ names: [String]) -> String { "{\(names.joined(separator: ","))}" }
+    /// Formats names that need no escaping as a PostgreSQL array.
+    private static func sqlArray(_ names: [String]) -> String { "{\(names.joined(separator: ","))}" }
 }
 
 extension Array {
-    /// The same in parts.
+    /// Splits the array into chunks of at most `count` elements.
     func batches(of count: Int) -> [[Element]] {
         stride(from: 0, to: self.count, by: count).map { start in
             Array(self[start..<Swift.min(self.count, start + count)])

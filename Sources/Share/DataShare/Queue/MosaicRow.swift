@@ -1,77 +1,62 @@
 import Foundation
+import Requests
 
-/// The outputs of a job.
+/// The outputs of a finished job, from which the rows of the database table `mosaic` are built.
 struct FinishedMosaic: Equatable, Sendable {
-    /// Some tasks failed; why. Nil: it is complete.
-    let lack: String?
+    /// Why some tasks failed; nil if the mosaic is complete.
+    let partialReason: String?
     /// `mosaic.json`: a STAC item, whose assets are the files.
     let item: [UInt8]
     /// The http address of the folder that has the files, without a slash at the end.
     let address: String
 }
 
-/// A mosaic as the table `mosaic` has it: one for each index, and period, of a job.
+/// A row of the table `mosaic`. A job has one for each index and period.
 struct MosaicRow: Equatable {
     let index: String
     let title: String
-    /// The rest as JSON.
+    /// This column and the following ones hold JSON text.
     let footprint: String
     let stac: String
     let outputs: String
     let statistics: String?
 
-    /// The rows of a finished job.
+    /// Returns the rows of a finished job.
     ///
-    /// - Throws: `DatabaseError` when its STAC item is none.
+    /// - Throws: `DatabaseError` if its STAC item is invalid.
     static func all(of mosaic: FinishedMosaic) throws -> [MosaicRow] {
-        guard let item = try JSONSerialization.jsonObject(with: Data(mosaic.item)) as? [String: Any],
-            let assets = item["assets"] as? [String: [String: Any]]
-        else {
-            throw DatabaseError(
-                .schema, "mosaic.json at \(mosaic.address) is not a STAC item; run the job again")
-        }
-        let placed = assets.mapValues { asset in
-            asset.merging(["href": address(of: asset, in: mosaic) ?? ""]) { $1 }
-        }
-        let stac = try json(item.merging(["assets": placed]) { $1 })
-        let footprint = try json(item["geometry"] ?? [:])
-        return try assets.keys.sorted().compactMap { name in
-            guard let asset = assets[name], (asset["roles"] as? [String])?.contains("data") == true else {
-                return nil
-            }
+        let item = try item(of: mosaic)
+        // The table stores the whole document, including the members that are not decoded.
+        let document = try JSONSerialization.jsonObject(with: Data(mosaic.item)) as? [String: Any] ?? [:]
+        var assets = document["assets"] as? [String: [String: Any]] ?? [:]
+        for (name, asset) in item.assets { assets[name]?["href"] = "\(mosaic.address)/\(asset.file)" }
+        let stac = try json(document.merging(["assets": assets]) { $1 })
+        let footprint = try json(document["geometry"] ?? [:])
+        let names = item.assets.values.map(\.file)
+        return try item.assets.sorted { $0.key < $1.key }.compactMap { name, asset in
+            guard asset.roles?.contains("data") == true else { return nil }
             // The files of an index begin with its name: ndvi.tif, ndvi.png, ndvi.3857.png.
-            let files = assets.values.compactMap { asset -> (String, String)? in
-                guard let file = Self.file(of: asset), file.hasPrefix(name + "."),
-                    let address = Self.address(of: asset, in: mosaic)
-                else { return nil }
-                return (file, address)
-            }
-            let band = (asset["bands"] as? [[String: Any]])?.first
-            let title = (item["properties"] as? [String: Any])?["title"] as? String
+            let files = names.filter { $0.hasPrefix(name + ".") }.map { ($0, "\(mosaic.address)/\($0)") }
+            let band = (assets[name]?["bands"] as? [[String: Any]])?.first
             return MosaicRow(
-                index: name, title: title ?? asset["title"] as? String ?? name, footprint: footprint,
-                stac: stac,
+                index: name, title: item.title ?? asset.title ?? name, footprint: footprint, stac: stac,
                 outputs: try json(Dictionary(files) { first, _ in first }),
                 statistics: try band?["statistics"].map(json))
         }
     }
 
-    /// The address of the picture that browsers put between two corners; nil when the job made none.
+    /// Returns the URL of the Web Mercator image for map overlays; nil if the job made none.
     static func overlay(of mosaic: FinishedMosaic) throws -> String? {
-        let item = try JSONSerialization.jsonObject(with: Data(mosaic.item)) as? [String: Any]
-        let assets = item?["assets"] as? [String: [String: Any]] ?? [:]
-        return assets.values.first { file(of: $0)?.hasSuffix(".3857.png") == true }.flatMap {
-            address(of: $0, in: mosaic)
+        let asset = try item(of: mosaic).assets.values.first { $0.href.hasSuffix(".3857.png") }
+        return asset.map { "\(mosaic.address)/\($0.file)" }
+    }
+
+    private static func item(of mosaic: FinishedMosaic) throws -> ResultItem {
+        guard let item = ResultItem(parsing: mosaic.item) else {
+            throw DatabaseError(
+                .schema, "mosaic.json at \(mosaic.address) is not a STAC item; run the job again")
         }
-    }
-
-    /// The item names its files beside itself: `./ndvi.tif`.
-    private static func file(of asset: [String: Any]) -> String? {
-        (asset["href"] as? String).map { String($0.hasPrefix("./") ? $0.dropFirst(2) : $0[...]) }
-    }
-
-    private static func address(of asset: [String: Any], in mosaic: FinishedMosaic) -> String? {
-        file(of: asset).map { "\(mosaic.address)/\($0)" }
+        return item
     }
 
     private static func json(_ value: Any) throws -> String {

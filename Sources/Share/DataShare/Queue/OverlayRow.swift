@@ -1,9 +1,11 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 
-/// A row of the first system's table `overlays` that asks for a picture of the box between its corners.
+/// A row of the legacy table `overlays`, with which clients of the predecessor system request an image of a
+/// bounding box.
 struct OverlayRow {
-    /// Of the request that it becomes: the same as long as the row asks for the same.
+    /// The id of the resulting request. It changes only when the row's corners or resolution do.
     let id: UUID
     let overlay: Int
     let creator: String?
@@ -11,7 +13,7 @@ struct OverlayRow {
     let description: String?
     /// Latitudes and longitudes of two opposite corners, in whichever order they were typed.
     let corners: [Double?]
-    /// Metres: 10 or 20.
+    /// The pixel size in metres: 10 or 20.
     let resolution: Int?
 
     init(_ row: ResultRow) throws {
@@ -22,10 +24,10 @@ struct OverlayRow {
         resolution = row["resolution"].flatMap(Int.init)
     }
 
-    /// The request that answers the row.
+    /// Converts the row into a mosaic request.
     ///
     /// - Parameter catalogue: where scenes are looked for.
-    /// - Throws: `RequestError` when there is no box between the corners.
+    /// - Throws: `RequestError` if the corners do not form a bounding box.
     func request(from catalogue: String) throws(RequestError) -> MosaicRequest {
         let given = corners.compactMap(\.self)
         guard given.count == 4 else {
@@ -48,10 +50,10 @@ struct OverlayRow {
         return request
     }
 
-    /// The index that the row's name or description speaks of, else NDVI.
+    /// The index that the row's name or description mentions, or else NDVI.
     private var index: String {
         let words = [name, description].compactMap(\.self).joined(separator: " ").lowercased()
             .split { !$0.isLetter && !$0.isNumber }.map(String.init)
-        return words.first(where: SpectralIndex.builtInNames.contains) ?? "ndvi"
+        return words.first(where: OutputLayer.builtInNames.contains) ?? "ndvi"
     }
 }

@@ -1,24 +1,25 @@
+import Basics
 import Foundation
-import Mosaic
 
+/// Sanitises the `fields` (geometries for zonal statistics) of a request from the database.
 extension RequestRules {
-    /// The fields of a request as a job has them, and the box around them. Only names and the corners of
-    /// polygons are taken: no path of a file, and no `crs`, which GDAL may look up on a server.
+    /// Returns the fields as GeoJSON, and their bounding box. Only ids, properties and coordinates are kept:
+    /// no file path, and no `crs`, which GDAL may look up on a server.
     ///
     /// - Parameter value: a GeoJSON object, or its text.
     static func table(_ value: Any) throws(RequestError) -> (text: String, area: Area) {
-        var whole = value
+        var geoJSON = value
         if let text = value as? String,
             let read = try? JSONSerialization.jsonObject(with: Data(text.utf8))
         {
-            whole = read
+            geoJSON = read
         }
-        // A collection, a single feature, or a geometry without one.
-        let object = whole as? [String: Any] ?? [:]
+        // The input may be a collection, a single feature, or a bare geometry.
+        let object = geoJSON as? [String: Any] ?? [:]
         let features = object["features"] as? [[String: Any]] ?? [object]
-        // A square of a metre gives points an area.
-        let dots = features.flatMap(points).flatMap { [$0, $0.map { $0 + 1e-5 }] }
-        guard let area = area(of: polygons(of: whole) + dots),
+        // Each point is widened by about a metre, so that the bounding box is not empty.
+        let pointBoxes = features.flatMap(points).flatMap { [$0, $0.map { $0 + 1e-5 }] }
+        guard let area = area(of: polygons(of: geoJSON) + pointBoxes),
             let text = try? JSONSerialization.data(
                 withJSONObject: ["type": "FeatureCollection", "features": features.map(feature)],
                 options: .sortedKeys)
@@ -40,7 +41,7 @@ extension RequestRules {
         return feature
     }
 
-    /// The coordinates of a feature or a geometry that is a point, or several.
+    /// Returns the coordinates of the points in a GeoJSON feature or geometry.
     private static func points(of given: [String: Any]) -> [[Double]] {
         let geometry = given["geometry"] as? [String: Any] ?? given
         switch geometry["type"] as? String {

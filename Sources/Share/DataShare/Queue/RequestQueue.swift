@@ -1,18 +1,19 @@
 import Foundation
 
-/// A request that this node answers.
+/// A row of the database table `mosaic_request` that this node has claimed and must process.
 struct ClaimedRequest: Equatable, Sendable {
     let id: UUID
-    /// The job that makes its mosaic; named by the request, so that whoever claims it starts the same one.
+    /// The job's id. It derives from the request, so any node that claims the request starts the same job.
     let job: UUID
     let text: String
-    /// The row in `overlays` that it answers.
+    /// The row in `overlays` from which the request was made, if any.
     let overlay: Int?
 }
 
 /// How a request ends.
 enum RequestEnd: Equatable, Sendable {
-    case answered([MosaicRow], lack: String?, overlay: String?)
+    /// `partialReason` says why the outputs are partial, if they are. `overlay` is the map image URL.
+    case answered([MosaicRow], partialReason: String?, overlay: String?)
     case failed(String)
     case cancelled
 }
@@ -22,16 +23,16 @@ enum RequestEnd: Equatable, Sendable {
 /// A node holds requests as long as its lease in `share_node` is valid, by the server's clock; then others
 /// take them. Transactions are short: nothing is locked while a mosaic is made.
 struct RequestQueue: Sendable {
-    /// This node.
+    /// This node's id.
     let node: String
-    /// For people.
+    /// This node's display name.
     let name: String
 
     /// How long a lease holds after it was renewed, in seconds.
     static let lease = 15
-    /// Requests that a node answers at the same time.
+    /// The maximum number of requests that a node processes at a time.
     static let maxHeld = 100
-    /// How often a row of `overlays` is tried; who wrote it cannot ask anew.
+    /// How often a row of `overlays` is tried, since its author has no way to retry.
     private static let overlayAttempts = 3
 
     /// Renews this node's lease.
@@ -44,15 +45,15 @@ struct RequestQueue: Sendable {
         try session.run("DELETE FROM share_node WHERE until < now() - interval '1 day'")
     }
 
-    /// Gives all requests to the other nodes.
+    /// Gives up this node's lease, so that other nodes take over its requests.
     func leave(_ session: PostgresSession) throws {
         try session.run("DELETE FROM share_node WHERE node = $1", [node])
     }
 
-    /// Takes requests that nobody works on, and those that an earlier start of this node had.
+    /// Claims the requests that no node holds, and those that this node held before a restart.
     ///
-    /// - Parameter held: what this node works on.
-    func claim(beside held: [UUID], _ session: PostgresSession) throws -> [ClaimedRequest] {
+    /// - Parameter held: the ids of the requests that this node is already processing.
+    func claim(excluding held: [UUID], _ session: PostgresSession) throws -> [ClaimedRequest] {
         let rows = try session.transaction {
             try session.run(
                 """
@@ -86,19 +87,20 @@ struct RequestQueue: Sendable {
             """, [request.id.text, node, reason])
     }
 
-    /// Writes a request's answer, once: not when another node holds the request meanwhile.
+    /// Records a request's result, unless another node has taken over the request.
     ///
-    /// - Returns: whether this node's answer counts.
+    /// - Returns: whether the result was recorded.
     @discardableResult
     func finish(_ request: ClaimedRequest, _ end: RequestEnd, _ session: PostgresSession) throws -> Bool {
         try session.transaction {
             let (state, error): (String, String?) =
                 switch end {
-                case .answered(_, let lack, _): (lack == nil ? "complete" : "partial", lack)
+                case .answered(_, let partialReason, _):
+                    (partialReason == nil ? "complete" : "partial", partialReason)
                 case .failed(let reason): ("failed", reason)
                 case .cancelled: ("cancelled", nil)
                 }
-            let mine = try session.run(
+            let updatedRows = try session.run(
                 """
                 UPDATE mosaic_request SET node = NULL, error = $4,
                     state = CASE WHEN $3 = 'failed' AND overlay IS NOT NULL AND attempt < $5::integer
@@ -106,14 +108,14 @@ struct RequestQueue: Sendable {
                     due = now() + attempt * interval '10 minutes'
                 WHERE id = $1::uuid AND node = $2 AND state = 'running' RETURNING id
                 """, [request.id.text, node, state, error, "\(Self.overlayAttempts)"])
-            guard !mine.isEmpty, case .answered(let mosaics, _, let picture) = end else {
-                return !mine.isEmpty
+            guard !updatedRows.isEmpty, case .answered(let mosaics, _, let imageURL) = end else {
+                return !updatedRows.isEmpty
             }
             for mosaic in mosaics { try add(mosaic, of: request, session) }
-            if let overlay = request.overlay, let picture {
+            if let overlay = request.overlay, let imageURL {
                 try session.run(
                     "UPDATE overlays SET file_path = $2 WHERE overlay_id = $1::integer AND file_path IS NULL",
-                    ["\(overlay)", picture])
+                    ["\(overlay)", imageURL])
             }
             return true
         }
@@ -133,20 +135,20 @@ struct RequestQueue: Sendable {
             ])
     }
 
-    // MARK: The first system's table
+    // MARK: The legacy table `overlays`
 
-    /// Makes requests of the rows of `overlays` that ask for a picture. The table itself is only read.
+    /// Creates requests for the rows of `overlays` that need an image. The table itself is only read.
     ///
-    /// A row's request has an id made of what it asks for: found twice, it is one request; corrected,
-    /// another. A row whose answer was deleted asks again.
-    func takeOverlays(from catalogue: String, _ session: PostgresSession) throws {
+    /// A request's id is a hash of the row's parameters, so a row yields one request until it is corrected. A
+    /// row whose result was deleted is processed again.
+    func enqueueOverlayRequests(from catalogue: String, _ session: PostgresSession) throws {
         guard try session.run("SELECT to_regclass('overlays') IS NOT NULL AS here")[0].flag("here") else {
             return
         }
-        try session.transaction { try takeRows(from: catalogue, session) }
+        try session.transaction { try enqueueOverlayRows(from: catalogue, session) }
     }
 
-    private func takeRows(from catalogue: String, _ session: PostgresSession) throws {
+    private func enqueueOverlayRows(from catalogue: String, _ session: PostgresSession) throws {
         let rows = try session.run(
             """
             SELECT * FROM (
@@ -160,11 +162,11 @@ struct RequestQueue: Sendable {
             ORDER BY created LIMIT 100
             """)
         for row in rows {
-            let asked = try OverlayRow(row)
+            let overlayRow = try OverlayRow(row)
             var (text, state, reason) = ("{}", "waiting", String?.none)
             do {
                 text = String(
-                    decoding: try JSONEncoder().encode(asked.request(from: catalogue)), as: UTF8.self)
+                    decoding: try JSONEncoder().encode(overlayRow.request(from: catalogue)), as: UTF8.self)
             } catch { (state, reason) = ("failed", "\(error)") }
             try session.run(
                 """
@@ -172,7 +174,7 @@ struct RequestQueue: Sendable {
                 VALUES ($1::uuid, coalesce($2::text, session_user), $3::jsonb, $4::integer, $5, $6)
                 ON CONFLICT (id) DO UPDATE SET state = 'waiting', due = now()
                 WHERE r.state IN ('complete', 'partial')
-                """, [asked.id.text, asked.creator, text, "\(asked.overlay)", state, reason])
+                """, [overlayRow.id.text, overlayRow.creator, text, "\(overlayRow.overlay)", state, reason])
         }
     }
 

@@ -1,15 +1,16 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 
-/// What a request from the database may ask for. Whoever may insert a row is not the operator of the nodes:
-/// such a request reads scenes that the nodes share (the node looks after it) and configured catalogues.
+/// Validates mosaic requests from the database. Users who can insert rows are less trusted than operators, so
+/// they may read only configured catalogues and the scenes that nodes share (which the node enforces).
 public struct RequestRules: Sendable {
-    /// Catalogues by name.
+    /// The names of the allowed catalogues.
     public var catalogues: [String]
-    /// Square kilometres.
+    /// The largest allowed area, in square kilometres.
     public var largestArea: Double
 
-    /// Rules as an operator sets them.
+    /// Creates the rules from the operator's settings.
     public init(catalogues: [String], largestArea: Double) {
         (self.catalogues, self.largestArea) = (catalogues, largestArea)
     }
@@ -24,15 +25,15 @@ public struct RequestRules: Sendable {
         var fields = try Self.fields(text)
         let geometry = fields.removeValue(forKey: "clip").flatMap { $0 is NSNull ? nil : $0 }
         let table = fields.removeValue(forKey: "fields").flatMap { $0 is NSNull ? nil : $0 }
-        let isWhole = geometry == nil && table == nil
-        var request = try Self.decoded(isWhole ? Data(text.utf8) : Self.json(fields))
-        var clipped: Area?
-        if let table { (request.fields, clipped) = try Self.table(table) }
-        if let geometry { (request.clip, clipped) = try Self.clip(geometry) }
+        let hasNoGeometry = geometry == nil && table == nil
+        var request = try Self.decoded(hasNoGeometry ? Data(text.utf8) : Self.json(fields))
+        var geometryBounds: Area?
+        if let table { (request.fields, geometryBounds) = try Self.table(table) }
+        if let geometry { (request.clip, geometryBounds) = try Self.clip(geometry) }
         do { try request.validateNew() } catch let error as RequestError { throw error } catch {
             throw RequestError("\(error)")
         }
-        try check(request, clipped)
+        try check(request, geometryBounds)
         return request
     }
 
@@ -57,31 +58,34 @@ public struct RequestRules: Sendable {
         } catch let error as RequestError {
             throw error
         } catch {
-            throw RequestError("invalid request: \(JSONFlaw.sentence(error))")
+            throw RequestError("invalid request: \(DecodingErrorText.message(error))")
         }
     }
 
-    private func check(_ request: MosaicRequest, _ clipped: Area?) throws(RequestError) {
+    private func check(_ request: MosaicRequest, _ geometryBounds: Area?) throws(RequestError) {
+        guard request.function == nil else {
+            throw RequestError("a database request cannot have a `function`; use arbutus submit")
+        }
         guard request.found == nil, request.items == nil else {
             throw RequestError(
-                "`\(request.found == nil ? "items" : "found")` refers to files on servers, which is not "
+                "`\(request.found == nil ? "items" : "found")` refers to remote files, which is not "
                     + "allowed; use `search` to let the nodes find scenes")
         }
-        // GDAL reads whatever a name below /vsi leads to.
-        for scene in request.scenes where !scene.hasPrefix("/") || scene.hasPrefix("/vsi") {
+        // GDAL's virtual paths (/vsi…) are refused, because they can lead to any file or server.
+        for scene in request.scenes where !Location(scene).isAbsoluteLocal {
             throw RequestError(
                 "scene \(RequestError.quoted(scene)) is not allowed; use the path of a file or "
                     + "folder below work.scene_roots")
         }
-        for path in request.rasterPaths where !path.hasPrefix("/") || path.hasPrefix("/vsi") {
+        for path in request.rasterPaths where !Location(path).isAbsoluteLocal {
             throw RequestError(
                 "raster \(RequestError.quoted(path)) is not allowed; use a path below work.scene_roots")
         }
-        guard request.like == nil || request.search == nil || clipped != nil else {
-            throw RequestError("the area of `like` is not known here; add a `clip`, or name the scenes")
+        guard request.like == nil || request.search == nil || geometryBounds != nil else {
+            throw RequestError("a database request cannot search by `like`; add a `clip`, or list the scenes")
         }
         if let mask = request.maskFile {
-            let isPath = mask.hasPrefix("/") && !mask.hasPrefix("/vsi")
+            let isPath = Location(mask).isAbsoluteLocal
             guard isPath || !mask.contains(where: "/:~".contains), !mask.contains("..") else {
                 throw RequestError(
                     "mask \(RequestError.quoted(mask)) is not allowed; use a path below work.scene_roots, "
@@ -96,21 +100,22 @@ public struct RequestRules: Sendable {
         }
         if let crs = request.crs, crs.wholeMatch(of: /(?i)epsg:[0-9]{4,6}/) == nil {
             throw RequestError(
-                "`crs` \(RequestError.quoted(crs)) is not allowed; use EPSG:… with its number")
+                "`crs` \(RequestError.quoted(crs)) is not allowed; use EPSG:CODE, such as EPSG:32633")
         }
         let size =
-            (request.area ?? clipped)?.squareKilometres ?? Double(request.scenes.count) * Self.sceneArea
+            (request.area ?? geometryBounds)?.squareKilometres ?? Double(request.scenes.count)
+            * Self.sceneArea
         guard size <= largestArea else {
             throw RequestError(
-                "the area has \(Int(size)) km², and the limit is \(Int(largestArea)) km²; split "
+                "the area is \(Int(size)) km², but the limit is \(Int(largestArea)) km²; split "
                     + "the request, or ask the operator to raise share.largest_area")
         }
     }
 
     // MARK: Geometry
 
-    /// A clip as a job has it, and the box around it. Only the corners of polygons are taken: no path of a
-    /// file, and no `crs`, which GDAL may look up on a server.
+    /// Returns a clip as GeoJSON, and its bounding box. Only the polygons' vertices are kept: no file path,
+    /// and no `crs`, which GDAL may look up on a server.
     private static func clip(_ geometry: Any) throws(RequestError) -> (text: String, area: Area) {
         let polygons = polygons(of: geometry)
         guard let area = area(of: polygons),
@@ -124,32 +129,32 @@ public struct RequestRules: Sendable {
 
     /// The coordinates of the polygons in a GeoJSON object.
     static func polygons(of geometry: Any) -> [Any] {
-        var (polygons, open): ([Any], [Any]) = ([], [geometry])
-        while let next = open.popLast() {
+        var (polygons, pending): ([Any], [Any]) = ([], [geometry])
+        while let next = pending.popLast() {
             guard let object = next as? [String: Any] else { continue }
             switch object["type"] as? String {
             case "Polygon": polygons += [object["coordinates"]].compactMap(\.self)
             case "MultiPolygon": polygons += object["coordinates"] as? [Any] ?? []
-            case "Feature": open += [object["geometry"]].compactMap(\.self)
-            case "GeometryCollection": open += object["geometries"] as? [Any] ?? []
-            case "FeatureCollection": open += object["features"] as? [Any] ?? []
+            case "Feature": pending += [object["geometry"]].compactMap(\.self)
+            case "GeometryCollection": pending += object["geometries"] as? [Any] ?? []
+            case "FeatureCollection": pending += object["features"] as? [Any] ?? []
             default: continue
             }
         }
         return polygons
     }
 
-    /// The box around all corners; nil when it encloses nothing.
+    /// Returns the bounding box of all vertices; nil if it is empty.
     static func area(of polygons: [Any]) -> Area? {
         var (west, south, east, north) = (
             Double.infinity, Double.infinity, -Double.infinity, -Double.infinity
         )
-        var open = polygons
-        while let next = open.popLast() {
+        var pending = polygons
+        while let next = pending.popLast() {
             guard let list = next as? [Any] else { continue }
             let numbers = list.compactMap { $0 as? Double }
             guard numbers.count >= 2 else {
-                open += list
+                pending += list
                 continue
             }
             (west, east) = (min(west, numbers[0]), max(east, numbers[0]))
@@ -160,7 +165,7 @@ public struct RequestRules: Sendable {
 }
 
 extension Area {
-    /// On a sphere of the Earth's mean radius.
+    /// The area on a sphere of the Earth's mean radius.
     var squareKilometres: Double {
         let (width, radius) = ((unwrappedEast - west) * .pi / 180, 6371.0088)
         return radius * radius * width * (sin(north * .pi / 180) - sin(south * .pi / 180))

@@ -1,8 +1,7 @@
-/// The tables of the data share, and how those of an earlier version become today's.
+/// Defines and migrates the PostgreSQL schema of the data share.
 ///
-/// `share_schema` has one row: the number of the last step that was taken, and a name of this share that goes
-/// into the ids of what is derived from `overlays`. Steps are never changed once they were released: new ones
-/// follow.
+/// `share_schema` has one row: the number of the last migration step, and a UUID that goes into the ids of
+/// requests derived from `overlays`. Released steps never change; new ones are appended.
 enum ShareSchema {
     static var version: Int { steps.count }
 
@@ -56,8 +55,8 @@ enum ShareSchema {
             FOR EACH ROW WHEN (new.state NOT IN ('waiting', 'running'))
             EXECUTE FUNCTION mosaic_request_tell('mosaic');
         """,
-        // Transactions that notify commit one after the other, each with its own sync of the disk. So one
-        // insert in 50 ms does; the nodes look again for those beside it (`ShareService`).
+        // Transactions that notify commit serially, each with its own disk sync. So only one insert per 50 ms
+        // notifies, and the nodes poll again for the others (`ShareService`).
         """
         CREATE FUNCTION mosaic_request_ring() RETURNS trigger LANGUAGE plpgsql AS $$
         BEGIN
@@ -74,8 +73,8 @@ enum ShareSchema {
         entries,
     ]
 
-    /// What people add to the map. A row that a person inserts or changes has no `version` until a node has
-    /// taken it over.
+    /// The tables of map entries. A row that a user inserts or changes has no `version` until a node has
+    /// imported it.
     private static let entries = """
         CREATE TABLE entry (
             id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
@@ -118,12 +117,12 @@ enum ShareSchema {
             created timestamptz NOT NULL DEFAULT now());
         """
 
-    /// The oldest server whose functions the tables use.
+    /// The oldest PostgreSQL version that has all the functions that the schema uses.
     private static let oldestServer = 130_000
 
-    /// Makes the tables, or brings them up to date. Any number of nodes may begin at once: one does it.
+    /// Creates or upgrades the tables. If several nodes call this at once, only one does the work.
     ///
-    /// - Throws: `DatabaseError` when the role may not, or the tables are of a later version.
+    /// - Throws: `DatabaseError` if the role lacks permission, or the schema is from a later release.
     static func migrate(_ session: PostgresSession) throws {
         guard session.serverVersion >= oldestServer else {
             throw DatabaseError(
@@ -135,7 +134,7 @@ enum ShareSchema {
             let present = try version(in: session)
             guard present < version else { return }
             let isDone = try session.transaction {
-                // Other clients may take the lock for seconds; then the tables are there.
+                // Another client may hold the lock for seconds, while it runs the migration itself.
                 guard try session.run("SELECT pg_try_advisory_xact_lock(720482715) AS mine")[0].flag("mine")
                 else { return false }
                 let present = try version(in: session)
@@ -152,9 +151,9 @@ enum ShareSchema {
         }
     }
 
-    /// The number of steps that the database has seen; 0: there are no tables.
+    /// Returns the number of migration steps that have been applied, or 0 if there are no tables.
     ///
-    /// - Throws: `DatabaseError` when they are more than this version knows.
+    /// - Throws: `DatabaseError` if the database has more steps than this release knows.
     static func version(in session: PostgresSession) throws -> Int {
         guard try session.run("SELECT to_regclass('share_schema') IS NOT NULL AS here")[0].flag("here") else {
             return 0
