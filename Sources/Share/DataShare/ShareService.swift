@@ -1,25 +1,26 @@
 import Cluster
 import Foundation
 public import Logging
-public import NodeRuntime
+public import NodeState
 
-/// Answers the requests in a database: takes them, has their jobs made, and writes what became of them.
+/// Processes the mosaic requests in a team's database: claims them, submits their jobs and writes the
+/// results.
 ///
-/// Nothing is lost with this value. A request stays in its table until it has an answer, and its job has an
-/// id that follows from the request: whoever takes it after us finds the same job, finished perhaps. A
-/// database that is away stops no job; answers wait for it here.
+/// The service has no durable state. A request stays in its table until it has a result, and its job id
+/// derives from the request, so a node that takes over finds the same job. During a database outage, jobs
+/// continue and their results wait here.
 public actor ShareService {
     /// How a node serves a data share.
     public struct Options: Sendable {
         public var address: PostgresAddress
         /// The node's id.
         public var node: String
-        /// What people call it.
+        /// The node's display name.
         public var name: String
-        /// The address that browsers are given; nil: the node's own.
+        /// The base URL for links to outputs; nil uses the node's URL.
         public var url: String?
         public var rules: RequestRules
-        /// The catalogue that rows of `overlays` are answered from.
+        /// The catalogue that is searched for requests from the table `overlays`.
         public var overlayCatalogue: String
         /// Copies of mosaics in object storage; nil: there are none.
         public var copies: StoredCopies?
@@ -35,123 +36,131 @@ public actor ShareService {
     }
 
     private let options: Options
-    private let desk: any JobService
-    private let entries: (any EntryDesk)?
+    private let jobService: any JobService
+    private let entries: (any EntryStore)?
     private let logger: Logger
     private let queue: RequestQueue
     private let database: DatabaseThread
-    /// What this node works on.
-    private var held: [UUID: Task<Void, Never>] = [:]
-    private var nextLook = ContinuousClock.now
-    /// When to look again after something was told, and how long after the look before.
-    private var echo: (due: ContinuousClock.Instant, pause: Duration)?
+    /// The tasks that process this node's claimed requests.
+    private var requestTasks: [UUID: Task<Void, Never>] = [:]
+    private var nextPoll = ContinuousClock.now
+    /// The time of the next follow-up poll after a notification, and its delay.
+    private var followUp: (due: ContinuousClock.Instant, pause: Duration)?
     private var nextExchange = ContinuousClock.now
-    private var wasAway: Bool?
-    /// The last one about each thing.
-    private var complaints: [String: String] = [:]
+    private var wasDisconnected: Bool?
+    /// The last logged error of each operation.
+    private var lastErrors: [String: String] = [:]
 
-    /// How often the tables are looked at when nothing is told; it renews the lease, too.
+    /// The polling interval without notifications. Each such poll also renews the lease.
     private static let interval = Duration.seconds(5)
-    /// One insert of several at once is told, and may be the first to be there: the pause before the next
-    /// look, which doubles up to a second.
-    private static let firstEcho = Duration.milliseconds(25)
+    /// The delay of the first follow-up poll, which doubles up to a second. Only one of several simultaneous
+    /// inserts notifies, and it may commit before the others.
+    private static let firstFollowUp = Duration.milliseconds(25)
 
-    /// Connects to nothing yet.
+    /// Creates the service without connecting.
     ///
-    /// - Parameter entries: those that the cluster keeps; nil: they are not exchanged.
+    /// - Parameter entries: the cluster's map entries; nil disables their synchronisation.
     public init(
-        _ options: Options, desk: any JobService, entries: (any EntryDesk)? = nil, logger: Logger
+        _ options: Options, jobService: any JobService, entries: (any EntryStore)? = nil, logger: Logger
     ) {
-        (self.options, self.desk, self.entries, self.logger) = (options, desk, entries, logger)
+        (self.options, self.jobService, self.entries, self.logger) = (options, jobService, entries, logger)
         queue = RequestQueue(node: options.node, name: options.name)
         database = DatabaseThread(options.address, name: "arbutus \(options.name)") { session in
             try ShareSchema.migrate(session)
-            // First the ear, then the eyes: what is inserted between the two is seen.
+            // Listening starts before the first poll, so that no insert is missed in between.
             try session.run("LISTEN mosaic_request")
         }
     }
 
     /// Since when the database cannot be reached; nil while it can, or has not been asked yet.
-    public nonisolated var awaySince: ContinuousClock.Instant? {
-        if case .away(_, let since) = database.standing { since } else { nil }
+    public nonisolated var disconnectedSince: ContinuousClock.Instant? {
+        if case .disconnected(_, let since) = database.connectionState { since } else { nil }
     }
 
     /// Why the database cannot be reached; nil while it can.
-    public nonisolated var awayBecause: String? {
-        if case .away(let reason, _) = database.standing { reason } else { nil }
+    public nonisolated var disconnectionReason: String? {
+        if case .disconnected(let reason, _) = database.connectionState { reason } else { nil }
     }
 
-    /// Serves until the task is cancelled; then other nodes take what is open.
+    /// Processes requests until the task is cancelled. Other nodes then take over the unfinished ones.
     public func run() async {
         database.start()
-        let naming = options.copies.map { copies in
-            let names = CopyNames(copies: copies, database: database, logger: logger)
-            return Task { await names.run() }
+        let copyURLTask = options.copies.map { copies in
+            let updater = CopyURLUpdater(copies: copies, database: database, logger: logger)
+            return Task { await updater.run() }
         }
-        let exchange = entries.map { desk in
-            EntryExchange(desk, database) { error in
-                Task { await self.complain("entries are waiting for the data share", error) }
+        let exchange = entries.map { store in
+            EntryExchange(store, database) { error in
+                Task { await self.logOnce("entries are waiting for the data share", error) }
             }
         }
-        for await _ in database.bell {
-            note(database.standing)
-            if let exchange, database.standing == .connected, .now >= nextExchange {
+        for await _ in database.wakeUps {
+            logChange(database.connectionState)
+            if let exchange, database.connectionState == .connected, .now >= nextExchange {
                 nextExchange = .now + Self.interval
-                Task { await exchange.look() }
+                Task { await exchange.synchronize() }
             }
-            for request in await newRequests() { held[request.id] = Task { await self.serve(request) } }
+            for request in await newRequests() {
+                requestTasks[request.id] = Task { await self.serve(request) }
+            }
         }
-        for work in held.values { work.cancel() }
-        naming?.cancel()
-        await naming?.value
+        for work in requestTasks.values { work.cancel() }
+        copyURLTask?.cancel()
+        await copyURLTask?.value
         await leave()
         database.stop()
     }
 
     // MARK: Requests
 
-    /// Those that this node took now.
+    /// Claims new requests if a poll is due.
     private func newRequests() async -> [ClaimedRequest] {
-        let isTold = !database.takeNotices().isEmpty
-        let isEcho = echo.map { .now >= $0.due } ?? false
-        guard database.standing == .connected, isTold || isEcho || .now >= nextLook else { return [] }
-        if isTold || isEcho { lookAgain(after: isTold ? Self.firstEcho : (echo?.pause ?? .zero) * 2) }
-        let (held, queue, catalogue) = (Array(held.keys), queue, options.overlayCatalogue)
-        let isRegular = .now >= nextLook
-        if isRegular { nextLook = .now + Self.interval }
+        let isNotified = !database.takeNotices().isEmpty
+        let isFollowUp = followUp.map { .now >= $0.due } ?? false
+        guard database.connectionState == .connected, isNotified || isFollowUp || .now >= nextPoll else {
+            return []
+        }
+        if isNotified || isFollowUp {
+            pollAgain(after: isNotified ? Self.firstFollowUp : (followUp?.pause ?? .zero) * 2)
+        }
+        let (activeIDs, queue, catalogue) = (Array(requestTasks.keys), queue, options.overlayCatalogue)
+        let isRegular = .now >= nextPoll
+        if isRegular { nextPoll = .now + Self.interval }
         do {
             if isRegular {
                 try await database.perform { try queue.renew($0) }
-                do { try await database.perform { try queue.takeOverlays(from: catalogue, $0) } } catch {
-                    // Somebody else's table does not stop ours.
-                    complain("cannot answer rows of overlays", error)
+                do {
+                    try await database.perform { try queue.enqueueOverlayRequests(from: catalogue, $0) }
+                } catch {
+                    // An error in the legacy table must not block the request queue.
+                    logOnce("cannot process the requests in the overlays table", error)
                 }
             }
-            return try await database.perform { try queue.claim(beside: held, $0) }
+            return try await database.perform { try queue.claim(excluding: activeIDs, $0) }
         } catch {
-            complain("cannot read the data share", error)
+            logOnce("cannot read the data share", error)
             return []
         }
     }
 
-    private func lookAgain(after pause: Duration) {
+    private func pollAgain(after pause: Duration) {
         guard pause <= .seconds(1) else {
-            echo = nil
+            followUp = nil
             return
         }
-        echo = (due: ContinuousClock.now + pause, pause: pause)
-        database.ringAgain(after: pause)
+        followUp = (due: ContinuousClock.now + pause, pause: pause)
+        database.scheduleWakeUp(after: pause)
     }
 
-    /// Says a failure once, and not at every look.
-    private func complain(_ what: String, _ error: any Error) {
-        guard complaints[what] != "\(error)" else { return }
-        complaints[what] = "\(error)"
+    /// Logs an error once, not at every poll.
+    private func logOnce(_ what: String, _ error: any Error) {
+        guard lastErrors[what] != "\(error)" else { return }
+        lastErrors[what] = "\(error)"
         logger.warning("\(what): \(error)")
     }
 
     private func serve(_ request: ClaimedRequest) async {
-        defer { held[request.id] = nil }
+        defer { requestTasks[request.id] = nil }
         let end: RequestEnd
         do { end = try await outcome(of: request) } catch is CancellationError { return } catch {
             logger.notice(
@@ -167,24 +176,24 @@ public actor ShareService {
         }
         if isWritten {
             logger.info(
-                "answered a request", metadata: ["request": "\(request.id.text)", "end": "\(end.word)"])
+                "answered a request", metadata: ["request": "\(request.id.text)", "end": "\(end.logText)"])
         }
     }
 
-    /// Has the job made, and waits for its end.
+    /// Submits the job, and waits for its end.
     ///
-    /// - Throws: a sentence when another try may succeed.
+    /// - Throws: an error if another attempt may succeed.
     private nonisolated func outcome(of request: ClaimedRequest) async throws -> RequestEnd {
         let id = JobID(request.job)
         do {
-            let wanted = try options.rules.request(request.text)
-            // One that is known was begun by another node, or by this one before it was started again.
-            while await desk.job(id) == nil {
+            let mosaicRequest = try options.rules.request(request.text)
+            // A known job was started by another node, or by this one before a restart.
+            while await jobService.job(id) == nil {
                 do throws(SubmitError) {
-                    _ = try await desk.submit(wanted, id: id, reading: .shared)
+                    _ = try await jobService.submit(mosaicRequest, id: id, reading: .shared)
                     break
                 } catch {
-                    // The same id is the same job, however often it is handed in.
+                    // Submitting again under the same id is idempotent.
                     guard case .unconfirmed = error else { throw error }
                     try Task.checkCancellation()
                 }
@@ -199,10 +208,10 @@ public actor ShareService {
         } catch {
             return .failed("\(error)")
         }
-        return try await answer(of: desk.end(of: id), to: request)
+        return try await answer(of: jobService.end(of: id), to: request)
     }
 
-    /// - Throws: a sentence when no node that holds the outputs can be reached now.
+    /// - Throws: an error if no replica node of the outputs is reachable now.
     private nonisolated func answer(
         of job: JobView, to request: ClaimedRequest
     ) async throws -> RequestEnd {
@@ -210,32 +219,35 @@ public actor ShareService {
             let reason = job.reason.isEmpty ? "job \(job.id) failed; see its log" : job.reason
             return job.state == .cancelled ? .cancelled : .failed(reason)
         }
-        guard let item = try await desk.smallOutput("mosaic.json", of: job) else {
+        guard let item = try await jobService.smallOutput("mosaic.json", of: job) else {
             return .failed("job \(job.id) has no mosaic.json; run arbutus resume \(job.id) to create it")
         }
-        guard let address = options.url ?? desk.webURL else {
+        guard let address = options.url ?? jobService.webURL else {
             throw SubmitError.notNow("the HTTP API of this node has not started yet; set share.url, or wait")
         }
-        let lack = job.state == .complete ? nil : job.reason
+        let partialReason = job.state == .complete ? nil : job.reason
         return Self.answer(
-            FinishedMosaic(lack: lack, item: item, address: "\(address)/artifacts/\(job.id)"), to: request)
+            FinishedMosaic(
+                partialReason: partialReason, item: item, address: "\(address)/artifacts/\(job.id)"),
+            to: request)
     }
 
     private static func answer(_ mosaic: FinishedMosaic, to request: ClaimedRequest) -> RequestEnd {
         do {
-            let picture = try MosaicRow.overlay(of: mosaic)
-            if request.overlay != nil, picture == nil {
-                return .failed(mosaic.lack ?? "\(mosaic.address) has no picture; resume the job")
+            let image = try MosaicRow.overlay(of: mosaic)
+            if request.overlay != nil, image == nil {
+                return .failed(mosaic.partialReason ?? "\(mosaic.address) has no image; resume the job")
             }
-            return .answered(try MosaicRow.all(of: mosaic), lack: mosaic.lack, overlay: picture)
+            return .answered(
+                try MosaicRow.all(of: mosaic), partialReason: mosaic.partialReason, overlay: image)
         } catch {
             return .failed("\(error)")
         }
     }
 
-    /// Writes something of a request, as soon as there is a connection.
+    /// Runs a database update for a request, and retries it after transient errors.
     ///
-    /// - Returns: false when it does not count, or the database refused it for good.
+    /// - Returns: whether the update, or else the record of its permanent failure, was written.
     @discardableResult
     private func write(
         _ what: String, _ request: ClaimedRequest,
@@ -244,7 +256,7 @@ public actor ShareService {
         let queue = queue
         while !Task.isCancelled {
             do { return try await database.perform { try body(queue, $0) } } catch {
-                guard let failure = error as? DatabaseError, failure.mayPass else {
+                guard let failure = error as? DatabaseError, failure.isTransient else {
                     logger.error(
                         "cannot write \(what): \(error)", metadata: ["request": "\(request.id.text)"])
                     return await giveUp(request, "\(error)")
@@ -255,13 +267,14 @@ public actor ShareService {
         return false
     }
 
-    /// The database does not take the answer: the request says why.
+    /// Marks a request as failed because the database rejected its result.
     private func giveUp(_ request: ClaimedRequest, _ reason: String) async -> Bool {
         let queue = queue
         do {
             return try await database.perform { try queue.finish(request, .failed(reason), $0) }
         } catch {
-            logger.error("cannot record the reason: \(error)", metadata: ["request": "\(request.id.text)"])
+            logger.error(
+                "cannot mark a request as failed: \(error)", metadata: ["request": "\(request.id.text)"])
             return false
         }
     }
@@ -269,33 +282,32 @@ public actor ShareService {
     // MARK: The connection
 
     private func leave() async {
-        guard database.standing == .connected else { return }
+        guard database.connectionState == .connected else { return }
         let queue = queue
         do { try await database.perform { try queue.leave($0) } } catch {
             logger.debug("the lease of the data share will expire: \(error)")
         }
     }
 
-    /// Says in the log when the connection changes.
-    private func note(_ standing: DatabaseThread.ConnectionState) {
-        switch standing {
+    /// Logs changes of the connection's state.
+    private func logChange(_ state: DatabaseThread.ConnectionState) {
+        switch state {
         case .connecting: return
         case .connected:
-            if wasAway != false { logger.notice("connected to the data share") }
-            if wasAway != false { nextLook = .now }
-            wasAway = false
-        case .away(let reason, _):
-            if wasAway != true { logger.warning("lost the data share; reconnecting: \(reason)") }
-            wasAway = true
+            if wasDisconnected != false { logger.notice("connected to the data share") }
+            if wasDisconnected != false { nextPoll = .now }
+            wasDisconnected = false
+        case .disconnected(let reason, _):
+            if wasDisconnected != true { logger.warning("lost the data share; reconnecting: \(reason)") }
+            wasDisconnected = true
         }
     }
 }
 
 extension RequestEnd {
-    /// For the log.
-    fileprivate var word: String {
+    fileprivate var logText: String {
         switch self {
-        case .answered(_, let lack, _): lack == nil ? "complete" : "partial"
+        case .answered(_, let partialReason, _): partialReason == nil ? "complete" : "partial"
         case .failed(let reason): "failed: \(reason)"
         case .cancelled: "cancelled"
         }
@@ -303,7 +315,7 @@ extension RequestEnd {
 }
 
 extension JobID {
-    /// The same 128 bits.
+    /// Creates a job id from the 128 bits of a UUID.
     init(_ id: UUID) {
         let bytes = withUnsafeBytes(of: id.uuid) { Array($0) }
         func word(_ part: ArraySlice<UInt8>) -> UInt64 { part.reduce(0) { $0 << 8 | UInt64($1) } }

@@ -1,26 +1,26 @@
 import Foundation
 
-/// What a data share looks like from this machine, and what is wrong with it.
+/// The report of `arbutus share status`: the state of the team's database, and any problems with its setup.
 public struct ShareStatus: Codable, Equatable, Sendable {
-    /// `PostgreSQL 15.18`
+    /// The server's version, such as `PostgreSQL 15.18`
     public var server: String
     /// Database, host and port.
     public var place: String
-    /// The role that asks.
+    /// The database role of the connection.
     public var user: String
     public var isEncrypted: Bool
-    /// Of the tables; 0: there are none.
+    /// The schema version; 0 if there are no tables.
     public var version: Int
-    /// Requests by their state.
+    /// The number of requests by their state.
     public var requests: [String: Int] = [:]
-    /// The nodes that answer now.
+    /// The names of the nodes that currently process requests.
     public var nodes: [String] = []
-    /// Rows of `overlays` that wait for a picture; nil: there is no such table.
+    /// The number of rows in `overlays` that await an image; nil if there is no such table.
     public var overlaysWaiting: Int?
-    /// Sentences: what is wrong, and what to do.
+    /// A message with a remedy for each problem found.
     public var problems: [String] = []
 
-    /// Connects, looks, and changes nothing.
+    /// Connects and inspects the database without changing it.
     ///
     /// - Throws: `DatabaseError` that says why there is no connection, and what to do.
     public static func read(_ address: PostgresAddress) throws -> ShareStatus {
@@ -38,12 +38,12 @@ public struct ShareStatus: Codable, Equatable, Sendable {
                 "the server is a read-only copy; connect to the primary server "
                     + "(target_session_attrs=read-write)")
         }
-        try lookAtTables(session)
-        try lookAtEntries(session)
-        try lookAtOverlays(session)
+        try checkTables(session)
+        try checkEntries(session)
+        try checkOverlays(session)
     }
 
-    private mutating func lookAtTables(_ session: PostgresSession) throws {
+    private mutating func checkTables(_ session: PostgresSession) throws {
         guard version > 0 else {
             let row = try session.run(
                 """
@@ -60,10 +60,12 @@ public struct ShareStatus: Codable, Equatable, Sendable {
         }
         if version < ShareSchema.version {
             problems.append(
-                "the tables have version \(version), and this Arbutus has "
+                "the tables have version \(version), and this Arbutus uses version "
                     + "\(ShareSchema.version); they are upgraded when a node starts")
         }
-        guard try may("mosaic_request", "SELECT", session), try may("share_node", "SELECT", session) else {
+        guard try hasPrivilege("mosaic_request", "SELECT", session),
+            try hasPrivilege("share_node", "SELECT", session)
+        else {
             problems.append(
                 "\(user) cannot read the tables of the share; run as their owner: GRANT SELECT "
                     + "ON mosaic_request, mosaic, share_node TO \(user)")
@@ -79,24 +81,24 @@ public struct ShareStatus: Codable, Equatable, Sendable {
         if nodes.isEmpty { problems.append("no node is answering requests; start one with share.postgres") }
     }
 
-    /// Rows of `entry` that a person wrote and that are no entries.
-    private mutating func lookAtEntries(_ session: PostgresSession) throws {
-        guard version >= 2, try may("entry", "SELECT", session) else { return }
+    /// Reports the rows of `entry` that were rejected as invalid.
+    private mutating func checkEntries(_ session: PostgresSession) throws {
+        guard version >= 3, try hasPrivilege("entry", "SELECT", session) else { return }
         let count: Int = try session.run("SELECT count(*) AS count FROM entry WHERE error IS NOT NULL")[0]
             .value(
                 "count")
         if count > 0 {
             problems.append(
-                "\(count) rows of entry are not on the map; to see why, run: SELECT id, error "
+                "\(count) rows of the entry table are not on the map; to see why, run: SELECT id, error "
                     + "FROM entry WHERE error IS NOT NULL")
         }
     }
 
-    private mutating func lookAtOverlays(_ session: PostgresSession) throws {
+    private mutating func checkOverlays(_ session: PostgresSession) throws {
         guard try session.run("SELECT to_regclass('overlays') IS NOT NULL AS here")[0].flag("here") else {
             return
         }
-        guard try may("overlays", "SELECT", session) else {
+        guard try hasPrivilege("overlays", "SELECT", session) else {
             problems.append(
                 "\(user) cannot read overlays; run as its owner: GRANT SELECT ON overlays TO \(user)")
             return
@@ -104,16 +106,18 @@ public struct ShareStatus: Codable, Equatable, Sendable {
         overlaysWaiting = try session.run(
             "SELECT count(*) AS count FROM overlays WHERE file_path IS NULL AND is_earth_daily")[0].value(
                 "count")
-        let right = try session.run("SELECT has_column_privilege('overlays', 'file_path', 'UPDATE') AS may")
-        if !right[0].flag("may") {
+        let privilege = try session.run(
+            "SELECT has_column_privilege('overlays', 'file_path', 'UPDATE') AS may")
+        if !privilege[0].flag("may") {
             problems.append(
-                "\(user) cannot answer rows of overlays; if a node connects as \(user), run as "
+                "\(user) cannot update the overlays table; if a node connects as \(user), run as "
                     + "the owner of the table: GRANT UPDATE (file_path) ON overlays TO \(user)")
         }
     }
 
-    private func may(_ table: String, _ right: String, _ session: PostgresSession) throws -> Bool {
-        try session.run("SELECT has_table_privilege($1::text, $2::text) AS may", [table, right])[0].flag(
+    private func hasPrivilege(_ table: String, _ privilege: String, _ session: PostgresSession) throws -> Bool
+    {
+        try session.run("SELECT has_table_privilege($1::text, $2::text) AS may", [table, privilege])[0].flag(
             "may")
     }
 }
