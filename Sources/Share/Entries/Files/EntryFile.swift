@@ -1,14 +1,13 @@
 public import Features
 import Foundation
-import Mosaic
 
-/// Reads what people save from maps, tables and GPS devices, and writes files for them.
+/// Imports and exports map entries in the file formats of GIS programs, spreadsheets and GPS devices.
 public enum EntryFile {
-    /// A form of file.
+    /// An export format.
     public enum Format: String, CaseIterable, Sendable {
         case geojson, csv, kml, gpx
 
-        /// What HTTP calls it.
+        /// The value for `Content-Type`.
         public var mediaType: String {
             switch self {
             case .geojson: "application/geo+json"
@@ -19,25 +18,24 @@ public enum EntryFile {
         }
     }
 
-    /// Reads what only libraries for maps read, up to so many features: layers in degrees, and sentences for
-    /// the person who has the file.
-    public typealias MapReader = (MapFiles, Int) throws -> (layers: [FeatureLayer], warnings: [String])
-    /// Brings a layer that names a system to degrees.
+    /// Reads a GeoPackage or Shapefile up to a number of features. Returns layers in degrees, and warnings.
+    public typealias MapReader = (VectorFileSet, Int) throws -> (layers: [FeatureLayer], warnings: [String])
+    /// Reprojects a layer from its CRS to degrees.
     public typealias Projection = (FeatureLayer) throws -> FeatureLayer
 
-    /// The most bytes of a file.
+    /// The maximum file size in bytes.
     public static let sizeLimit = FeatureFile.maxBytes
 
-    /// Reads GeoJSON, CSV with coordinates, workbooks, KML, KMZ, GPX, GeoPackage and Shapefile; the content
-    /// decides.
+    /// Reads GeoJSON, CSV with coordinates, workbooks, KML, KMZ, GPX, GeoPackage and Shapefile. The format is
+    /// detected from the content.
     ///
     /// - Parameters:
     ///   - name: the file's name, for messages.
     ///   - maps: reads GeoPackages and Shapefiles.
-    ///   - projection: knows other coordinate systems than degrees.
+    ///   - projection: reprojects layers that are not in degrees.
     /// - Throws: `EntryError` with the line or the element that is wrong.
     public static func read(_ bytes: [UInt8], name: String, maps: MapReader, projection: Projection) throws
-        -> ReadEntries
+        -> ImportedEntries
     {
         let name = String(name.tidyLine.prefix(100))
         do {
@@ -49,9 +47,9 @@ public enum EntryFile {
     }
 
     private static func read(_ bytes: [UInt8], _ maps: MapReader, _ projection: Projection) throws
-        -> ReadEntries
+        -> ImportedEntries
     {
-        if let other = picture(bytes) { throw EntryError(other) }
+        if let advice = imageAdvice(bytes) { throw EntryError(advice) }
         var collector = EntryCollector()
         switch try FeatureFile.Content(bytes) {
         case .maps(let all):
@@ -66,42 +64,44 @@ public enum EntryFile {
                 throw EntryError("it has more than \(EntryLimits.entries) entries; split the file")
             }
             for warning in warnings + file.warnings { collector.warn(warning) }
-            // GPX has no shape of several parts; they share an id.
+            // GPX has no multipart geometries, so the parts of one entry share an id.
             collector.joinsParts = file.kind == .gpx
             for var layer in file.layers {
-                if layer.system != nil { layer = try projection(layer) }
+                if layer.crs != nil { layer = try projection(layer) }
                 for place in layer.features.indices where file.kind == .geoJSON {
                     layer.features[place].attributes = fields(ofGeoJSON: layer.features[place], &collector)
                 }
                 try collector.add(layer)
             }
         }
-        return try collector.finished("it has no features; export a layer that has some")
+        return try collector.finished("it has no features; export a layer that contains features")
     }
 
     /// The id and the properties, without those that `EntryFeature` derives from the others.
     private static func fields(ofGeoJSON feature: Feature, _ collector: inout EntryCollector)
         -> [EntryCollector.Field]
     {
-        let isOurs = ["kind", "shared"].allSatisfy { key in feature.attributes.contains { $0.name == key } }
+        let isExport = ["kind", "shared"].allSatisfy { key in
+            feature.attributes.contains { $0.name == key }
+        }
         var fields: [EntryCollector.Field] = feature.id.map { [("id", $0)] } ?? []
         for (key, value) in feature.attributes where key != "id" || value != feature.id {
-            guard isOurs, EntryFeature.known.contains(key) else {
+            guard isExport, EntryFeature.generatedProperties.contains(key) else {
                 fields.append((key, value.trimmingCharacters(in: .whitespacesAndNewlines)))
                 continue
             }
             if key == "photos" || key == "overlay", value.contains("\"") {
-                collector.warn("GeoJSON files cannot contain photos and overlays; they were left out.")
+                collector.warn("GeoJSON files cannot contain photos or overlays, so these were left out.")
             }
         }
         return fields
     }
 
-    /// Says what to do with pictures.
-    private static func picture(_ bytes: [UInt8]) -> String? {
+    /// Returns an error message with advice if the file is an image.
+    private static func imageAdvice(_ bytes: [UInt8]) -> String? {
         let kinds: [(start: [UInt8], reason: String)] = [
             ([0xFF, 0xD8, 0xFF], "it is a photo; add it to an entry"),
-            ([0x89, 0x50, 0x4E, 0x47], "it is a picture; add it to an entry, or as an overlay"),
+            ([0x89, 0x50, 0x4E, 0x47], "it is an image; add it to an entry, or as an overlay"),
             ([0x49, 0x49, 0x2A, 0], "it is a TIFF; add it as an overlay"),
             ([0x4D, 0x4D, 0, 0x2A], "it is a TIFF; add it as an overlay"),
         ]

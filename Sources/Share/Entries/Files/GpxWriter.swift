@@ -1,6 +1,6 @@
 import Foundation
 
-/// Writes GPX 1.1: points as waypoints, lines and outlines as tracks.
+/// Exports map entries as GPX 1.1: points as waypoints, lines and polygon outlines as tracks.
 enum GpxWriter {
     static func write(_ entries: [Entry]) -> [UInt8] {
         var text: [UInt8] = []
@@ -61,9 +61,9 @@ extension [UInt8] {
 }
 
 extension Entry.Position {
-    /// As GPX wants it, never beyond 180°.
+    /// The `lat` and `lon` attributes, with the longitude wrapped to ±180° as GPX requires.
     fileprivate var attributes: String {
         let turned = longitude > 180 ? longitude - 360 : longitude < -180 ? longitude + 360 : longitude
-        return "lat=\"\(latitude.written)\" lon=\"\(turned.written)\""
+        return "lat=\"\(latitude.decimalText)\" lon=\"\(turned.decimalText)\""
     }
 }

@@ -1,14 +1,14 @@
 import Features
 import Foundation
 
-/// What a file holds, and what of it was left out or read with a doubt.
-public struct ReadEntries: Equatable, Sendable {
+/// The map entries imported from a file, with warnings about skipped or ambiguous data.
+public struct ImportedEntries: Equatable, Sendable {
     public var entries: [Entry]
-    /// Whole sentences for the person who has the file.
+    /// The messages for the user.
     public var warnings: [String]
 }
 
-/// Makes entries of shapes and fields as files have them, and keeps account of what does not fit.
+/// Converts a file's features into entries, and collects warnings about those that are invalid.
 struct EntryCollector {
     /// A name and a value, as the file has them.
     typealias Field = Feature.Attribute
@@ -16,17 +16,17 @@ struct EntryCollector {
     /// The file's shapes with the same id are parts of one entry.
     var joinsParts = false
     private var entries: [Entry] = []
-    private var places: [UUID: Int] = [:]
+    private var indexByID: [UUID: Int] = [:]
     private var warnings: [String] = []
-    private var hasMore = false
-    /// Why something was passed over, of the first few.
-    private var reasons: [String] = []
-    private var passedOver = 0
-    /// Dates of which the whole file decides whether day or month comes first.
-    private var openDates: [(entry: Int, date: DateText, text: String)] = []
-    private var orders: Set<DateText.Order> = []
-    private var uses: [String: FieldWords.Use] = [:]
-    /// The column that names the entries, where its own name does not say so.
+    private var hasMoreWarnings = false
+    /// The reasons for the first few skipped features.
+    private var skipReasons: [String] = []
+    private var skippedCount = 0
+    /// Ambiguous dates. The file's other dates decide whether the day or the month comes first.
+    private var ambiguousDates: [(entry: Int, date: DateText, text: String)] = []
+    private var provenDateOrders: Set<DateText.Order> = []
+    private var usesByAttribute: [String: AttributeNames.Use] = [:]
+    /// The column chosen for the entries' names, if no header clearly marks one.
     private var nameColumn: String?
 
     /// Adds the features of a layer in degrees.
@@ -35,7 +35,7 @@ struct EntryCollector {
         for feature in layer.features {
             switch feature.geometry {
             case .shape(let shape): try add(shape, feature.attributes, at: feature.place)
-            case .missing(let reason), .broken(let reason): passOver(reason)
+            case .missing(let reason), .broken(let reason): skip(reason)
             }
         }
     }
@@ -44,37 +44,37 @@ struct EntryCollector {
     private mutating func chooseName(among rows: some Sequence<[Field]>) {
         var names = NameColumn()
         for fields in rows.prefix(NameColumn.maxRows) { names.add(fields) }
-        (nameColumn, uses) = (names.choice, [:])
+        (nameColumn, usesByAttribute) = (names.choice, [:])
     }
 
-    /// Adds a sentence, once; a file with the same fault in each row says so a few times.
+    /// Adds a warning unless it is a duplicate. The number is capped, since each row may have the same fault.
     mutating func warn(_ sentence: String) {
         guard !warnings.contains(sentence) else { return }
-        if warnings.count < 20 { warnings.append(sentence) } else { hasMore = true }
+        if warnings.count < 20 { warnings.append(sentence) } else { hasMoreWarnings = true }
     }
 
-    /// Leaves something out and says why: `line 12 has no coordinates`.
-    mutating func passOver(_ reason: String) {
-        passedOver += 1
-        if reasons.count < 5 { reasons.append(reason) }
+    /// Records why a feature is skipped, such as `line 12 has no coordinates`.
+    mutating func skip(_ reason: String) {
+        skippedCount += 1
+        if skipReasons.count < 5 { skipReasons.append(reason) }
     }
 
-    /// Adds an entry, or passes it over when its shape is none.
+    /// Adds an entry, or skips it if its shape is invalid.
     ///
-    /// - Parameter place: where the file has it, as `line 12`.
+    /// - Parameter place: the feature's position in the file for messages, such as `line 12`.
     mutating func add(_ shape: Entry.Shape, _ fields: [Field], at place: @autoclosure () -> String) throws {
         guard entries.count < EntryLimits.entries else {
             throw EntryError("it has more than \(EntryLimits.entries) entries; split the file")
         }
         var checked: Entry.Shape
         do { checked = try shape.checked() } catch {
-            passOver("\(place()): \(error)")
+            skip("\(place()): \(error)")
             return
         }
         let count = checked.pointCount
         if count > Entry.pointLimit {
             guard let thinned = checked.thinned(to: Entry.pointLimit) else {
-                return passOver("\(place()) has \(count) points, more than \(Entry.pointLimit); split it")
+                return skip("\(place()) has \(count) points, more than \(Entry.pointLimit); split it")
             }
             checked = thinned
             warn(
@@ -82,43 +82,45 @@ struct EntryCollector {
             )
         }
         var entry = Entry(name: "", shape: checked)
-        let sorted = sort(fields)
-        if let id = sorted[.id].flatMap({ UUID(uuidString: $0) }) {
-            if let former = places[id] {
+        let assigned = assignRoles(fields)
+        if let id = assigned[.id].flatMap({ UUID(uuidString: $0) }) {
+            if let former = indexByID[id] {
                 guard joinsParts else {
                     warn(
                         "Two entries have the id \(id.uuidString.lowercased()); the second one got a new id.")
-                    return append(&entry, sorted, place())
+                    return append(&entry, assigned, place())
                 }
                 try entries[former].shape = Entry.Shape.several([entries[former].shape, checked]).checked()
                 return
             }
             entry.id = id
-            places[id] = entries.count
+            indexByID[id] = entries.count
         }
-        append(&entry, sorted, place())
+        append(&entry, assigned, place())
     }
 
-    private mutating func append(_ entry: inout Entry, _ fields: Sorted, _ place: String) {
-        entry.name = cut(fields[.name]?.tidyLine ?? "", to: Entry.nameLimit, "name", place)
+    private mutating func append(_ entry: inout Entry, _ fields: AssignedFields, _ place: String) {
+        entry.name = truncated(fields[.name]?.tidyLine ?? "", to: Entry.nameLimit, "name", place)
         var notes = fields.others.map { "\($0.name): \($0.value)" }
         if let id = fields[.id], UUID(uuidString: id) == nil { notes.insert("id: \(id)", at: 0) }
         if let note = fields[.note] { notes.insert(note, at: 0) }
         entry.creator = fields[.creator]?.tidyLine ?? ""
         entry.isShared = ["true", "1", "yes", "t"].contains(fields[.shared]?.lowercased())
-        if let date = fields.date { take(date, &entry, &notes, place) }
-        entry.note = cut(notes.joined(separator: "\n").tidyLines, to: Entry.noteLimit, "note", place)
+        if let date = fields.date { setDate(date, &entry, &notes, place) }
+        entry.note = truncated(notes.joined(separator: "\n").tidyLines, to: Entry.noteLimit, "note", place)
         entries.append(entry)
     }
 
-    private mutating func cut(_ text: String, to limit: Int, _ what: String, _ place: String) -> String {
+    private mutating func truncated(_ text: String, to limit: Int, _ what: String, _ place: String) -> String
+    {
         guard text.utf8.count > limit, text.count > limit else { return text }
         warn("The \(what) of \(place) has more than \(limit) characters; the rest was left out.")
         return String(text.prefix(limit - 1)) + "…"
     }
 
-    private mutating func take(_ text: String, _ entry: inout Entry, _ notes: inout [String], _ place: String)
-    {
+    private mutating func setDate(
+        _ text: String, _ entry: inout Entry, _ notes: inout [String], _ place: String
+    ) {
         guard let date = DateText(text), var value = date.value() else {
             warn(
                 "Not a date: “\(text.tidyLine.prefix(40))” (\(place)). It was added to the note; "
@@ -127,7 +129,7 @@ struct EntryCollector {
             return
         }
         if date.isWithoutZone {
-            // Databases and spreadsheets write a day so.
+            // Databases and spreadsheets write a plain date as midnight.
             if value.hasSuffix("T00:00:00Z") {
                 value = String(value.prefix(10))
             } else {
@@ -135,40 +137,41 @@ struct EntryCollector {
             }
         }
         if date.order == .unknown {
-            openDates.append((entries.count, date, text))
+            ambiguousDates.append((entries.count, date, text))
         } else {
             entry.date = value
         }
         // Only 31/12/2024 and 12/31/2024 prove an order; 2024-12-31 is written by programs.
-        if date.isProof { orders.insert(date.order) }
+        if date.provesOrder { provenDateOrders.insert(date.order) }
     }
 
-    /// All that was read.
+    /// Returns the collected entries and warnings.
     ///
-    /// - Parameter nothing: the reason when the file has no entries at all.
-    /// - Throws: `EntryError` when there is nothing.
-    mutating func finished(_ nothing: String) throws -> ReadEntries {
+    /// - Parameter emptyFileMessage: the error message for a file without any features.
+    /// - Throws: `EntryError` if no entry was collected.
+    mutating func finished(_ emptyFileMessage: String) throws -> ImportedEntries {
         guard !entries.isEmpty else {
-            throw EntryError(reasons.isEmpty ? nothing : reasons.joined(separator: "; "))
+            throw EntryError(skipReasons.isEmpty ? emptyFileMessage : skipReasons.joined(separator: "; "))
         }
-        settleDates()
-        if passedOver > 0 {
-            let more = passedOver > reasons.count ? "; and \(passedOver - reasons.count) more" : ""
-            warnings.insert("Left out: \(reasons.joined(separator: "; "))\(more)".sentence, at: 0)
+        resolveAmbiguousDates()
+        if skippedCount > 0 {
+            let more =
+                skippedCount > skipReasons.count ? "; and \(skippedCount - skipReasons.count) more" : ""
+            warnings.insert("Left out: \(skipReasons.joined(separator: "; "))\(more)".sentence, at: 0)
         }
-        if hasMore { warnings.append("There are more warnings like these.") }
-        if entries.count > EntryLimits.usualEntries {
+        if hasMoreWarnings { warnings.append("There are more warnings like these.") }
+        if entries.count > EntryLimits.warningThreshold {
             warnings.insert(
                 "The file has \(entries.count) entries. If these are too many, undo the import and "
-                    + "upload a file with those that you need.", at: 0)
+                    + "upload a file with only the entries you need.", at: 0)
         }
-        return ReadEntries(entries: entries, warnings: warnings)
+        return ImportedEntries(entries: entries, warnings: warnings)
     }
 
-    private mutating func settleDates() {
-        guard let example = openDates.first else { return }
-        let order = orders.count == 1 ? orders.first : nil
-        for (index, date, text) in openDates {
+    private mutating func resolveAmbiguousDates() {
+        guard let example = ambiguousDates.first else { return }
+        let order = provenDateOrders.count == 1 ? provenDateOrders.first : nil
+        for (index, date, text) in ambiguousDates {
             if let order {
                 entries[index].date = date.value(order)
             } else {
@@ -182,14 +185,14 @@ struct EntryCollector {
         }
     }
 
-    /// An entry's fields by what they mean.
-    private struct Sorted {
+    /// A feature's attributes, assigned to the properties of an entry.
+    private struct AssignedFields {
         var values: [(rank: Int, field: Field)?] = Array(
-            repeating: nil, count: FieldWords.Role.allCases.count)
-        /// What has no place of its own in an entry.
+            repeating: nil, count: AttributeNames.Role.allCases.count)
+        /// The attributes that match no property of an entry.
         var others: [Field] = []
 
-        subscript(role: FieldWords.Role) -> String? { values[role.rawValue]?.field.value }
+        subscript(role: AttributeNames.Role) -> String? { values[role.rawValue]?.field.value }
 
         /// Date and time, which tables often keep apart.
         var date: String? {
@@ -198,36 +201,37 @@ struct EntryCollector {
         }
     }
 
-    /// What becomes of a field; files repeat the same few names.
-    private mutating func use(_ name: String) -> FieldWords.Use {
-        if let known = uses[name] { return known }
+    /// Classifies an attribute name. The result is cached, because files repeat the same few names.
+    private mutating func use(_ name: String) -> AttributeNames.Use {
+        if let known = usesByAttribute[name] { return known }
         let use =
-            name == nameColumn ? .part(FieldWords.Meaning(role: .name, rank: -1)) : FieldWords.use(name)
-        if uses.count < 10_000 { uses[name] = use }
+            name == nameColumn
+            ? .part(AttributeNames.Meaning(role: .name, rank: -1)) : AttributeNames.use(name)
+        if usesByAttribute.count < 10_000 { usesByAttribute[name] = use }
         return use
     }
 
-    private mutating func sort(_ fields: [Field]) -> Sorted {
-        var sorted = Sorted()
+    private mutating func assignRoles(_ fields: [Field]) -> AssignedFields {
+        var assigned = AssignedFields()
         for field in fields where !field.value.isEmpty {
-            let meaning: FieldWords.Meaning
+            let meaning: AttributeNames.Meaning
             switch use(field.name) {
             case .part(let found): meaning = found
             case .other:
-                sorted.others.append(field)
+                assigned.others.append(field)
                 continue
             case .style: continue
             }
             let place = meaning.role.rawValue
-            guard let former = sorted.values[place] else {
-                sorted.values[place] = (meaning.rank, field)
+            guard let former = assigned.values[place] else {
+                assigned.values[place] = (meaning.rank, field)
                 continue
             }
             if former.field.value == field.value { continue }
             let isBetter = meaning.rank < former.rank
-            sorted.others.append(isBetter ? former.field : field)
-            if isBetter { sorted.values[place] = (meaning.rank, field) }
+            assigned.others.append(isBetter ? former.field : field)
+            if isBetter { assigned.values[place] = (meaning.rank, field) }
         }
-        return sorted
+        return assigned
     }
 }

@@ -1,6 +1,6 @@
 import Foundation
 
-/// Writes KML 2.2 for Google Earth, QGIS and phones.
+/// Exports map entries as KML 2.2 for Google Earth, QGIS and phones.
 enum KmlWriter {
     static func write(_ entries: [Entry]) -> [UInt8] {
         var text: [UInt8] = []
@@ -16,7 +16,7 @@ extension [UInt8] {
     fileprivate mutating func write(_ entry: Entry) {
         write("<Placemark>")
         write(element: "name", entry.name)
-        write(element: "description", WebText.html(entry.note))
+        write(element: "description", HTMLText.html(entry.note))
         if let date = entry.date { write("<TimeStamp><when>\(date)</when></TimeStamp>") }
         write("<ExtendedData>")
         let data = [
@@ -56,7 +56,8 @@ extension [UInt8] {
     private mutating func write(positions: [Entry.Position], in element: String) {
         write("<\(element)><coordinates>")
         for (index, position) in positions.enumerated() {
-            write("\(index == 0 ? "" : " ")\(position.longitude.written),\(position.latitude.written)")
+            write(
+                "\(index == 0 ? "" : " ")\(position.longitude.decimalText),\(position.latitude.decimalText)")
         }
         write("</coordinates></\(element)>")
     }

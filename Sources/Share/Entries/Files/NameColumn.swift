@@ -1,32 +1,33 @@
 import Foundation
 
-/// Finds the column that names the entries of a file or layer.
+/// Guesses which column of an imported table or layer holds the names of the entries.
 struct NameColumn {
-    /// A column as some rows have it.
+    /// Statistics about one column over the sampled rows.
     private struct Column {
         let name: String
-        let kind: FieldWords.NameKind
+        let kind: AttributeNames.NameKind
         var values: Set<String> = []
-        var filled = 0
-        var texts = 0
-        var integers = 0
-        var characters = 0
+        var valueCount = 0
+        var textCount = 0
+        var integerCount = 0
+        var characterCount = 0
 
-        /// Short texts, most of which differ.
-        var tellsApart: Bool { isText && 2 * values.count > filled }
-        var isText: Bool { 5 * texts >= 4 * filled && characters <= 60 * filled }
+        /// Whether the values are short texts, most of which differ.
+        var isDistinctive: Bool { isText && 2 * values.count > valueCount }
+        /// Whether at least four in five values could be names, and the mean length is at most 60 characters.
+        var isText: Bool { 5 * textCount >= 4 * valueCount && characterCount <= 60 * valueCount }
 
-        /// Ids that programs make for each other.
-        var isUnspoken: Bool { values.contains { UUID(uuidString: $0) != nil } }
+        /// Whether the column has machine-generated ids.
+        var hasUUIDs: Bool { values.contains { UUID(uuidString: $0) != nil } }
 
         mutating func add(_ value: String) {
-            filled += 1
+            valueCount += 1
             values.insert(value)
-            characters += value.count
-            if Int(value) != nil { integers += 1 } else if Self.isText(value) { texts += 1 }
+            characterCount += value.count
+            if Int(value) != nil { integerCount += 1 } else if Self.isText(value) { textCount += 1 }
         }
 
-        /// Whether people would call something so: no number, date, link, id or list.
+        /// Whether a value could be a name: it is not a number, date, link, id or list.
         private static func isText(_ value: String) -> Bool {
             // `A1` is a code; `12m` is a measure.
             let isCode = value.first?.isLetter == true && value.last?.isNumber == true
@@ -38,53 +39,63 @@ struct NameColumn {
         }
     }
 
-    /// Rows that decide.
+    /// The number of rows that are sampled.
     static let maxRows = 500
 
     private var columns: [Column] = []
-    private var places: [String: Int] = [:]
-    private var rows = 0
+    private var columnIndices: [String: Int] = [:]
+    private var rowCount = 0
 
-    /// Takes the columns of a row that have a value, or may have one.
+    /// Adds the non-empty values of one row.
     mutating func add(_ fields: [EntryCollector.Field]) {
-        rows += 1
+        rowCount += 1
         for field in fields {
             let value = field.value.trimmingCharacters(in: .whitespacesAndNewlines)
             guard !value.isEmpty else { continue }
-            let place = places[field.name] ?? columns.count
+            let place = columnIndices[field.name] ?? columns.count
             if place == columns.count {
-                places[field.name] = place
-                columns.append(Column(name: field.name, kind: FieldWords.nameKind(field.name)))
+                columnIndices[field.name] = place
+                columns.append(Column(name: field.name, kind: AttributeNames.nameKind(field.name)))
             }
             columns[place].add(value)
         }
     }
 
-    /// The column to prefer to those that are called `name` and so on; nil: they are best, or there is none.
+    /// The column that best names the entries. It is nil if a standard header such as `name` is best, or if
+    /// no column is suitable.
     ///
-    /// First comes what is called like a name, then the codes of plots, then texts that tell the rows apart,
-    /// then other texts, and numbers and ids last.
+    /// Headers that resemble "name" rank first, then plot codes, then texts that tell the rows apart, then
+    /// other texts, and numbers and ids last.
     var choice: String? {
-        func most(_ found: [Column]) -> String? {
+        func mostVaried(_ found: [Column]) -> String? {
             let best = found.map(\.values.count).max()
             return found.first { $0.values.count == best }?.name
         }
-        func has(_ kind: FieldWords.NameKind, _ isFit: (Column) -> Bool = { _ in true }) -> Bool {
+        func has(_ kind: AttributeNames.NameKind, _ isFit: (Column) -> Bool = { _ in true }) -> Bool {
             columns.contains { $0.kind == kind && isFit($0) }
         }
         if has(.name) { return nil }
-        if let named = most(columns.filter { $0.kind == .likeName }) { return named }
-        if has(.place, \.tellsApart) { return nil }
-        if let plot = most(columns.filter { $0.kind == .plot && 2 * $0.filled >= rows && !$0.isUnspoken }) {
+        if let named = mostVaried(columns.filter { $0.kind == .likeName }) { return named }
+        if has(.place, \.isDistinctive) { return nil }
+        if let plot = mostVaried(
+            columns.filter { $0.kind == .plot && 2 * $0.valueCount >= rowCount && !$0.hasUUIDs })
+        {
             return plot
         }
         let others = columns.filter { $0.kind == .other }
-        if let first = others.first(where: { $0.tellsApart && 2 * $0.filled >= rows }) { return first.name }
+        if let first = others.first(where: { $0.isDistinctive && 2 * $0.valueCount >= rowCount }) {
+            return first.name
+        }
         if has(.place) { return nil }
-        if let text = most(others.filter { $0.isText && ($0.values.count > 1 || rows == 1) }) { return text }
-        if let id = most(columns.filter { $0.kind == .id && $0.values.count == rows && !$0.isUnspoken }) {
+        if let text = mostVaried(others.filter { $0.isText && ($0.values.count > 1 || rowCount == 1) }) {
+            return text
+        }
+        if let id = mostVaried(
+            columns.filter { $0.kind == .id && $0.values.count == rowCount && !$0.hasUUIDs })
+        {
             return id
         }
-        return others.first { rows > 2 && $0.integers == rows && $0.values.count == rows }?.name
+        return others.first { rowCount > 2 && $0.integerCount == rowCount && $0.values.count == rowCount }?
+            .name
     }
 }

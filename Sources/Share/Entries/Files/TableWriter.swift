@@ -1,23 +1,23 @@
+import Basics
 import Foundation
-import Mosaic
 
 /// Writes CSV that spreadsheets, QGIS and GDAL open: points with latitude and longitude, other shapes as
 /// well-known text.
 enum TableWriter {
     static func write(_ entries: [Entry]) -> [UInt8] {
         let hasPointsAlone = entries.allSatisfy { if case .point = $0.shape { true } else { false } }
-        // Excel takes a file without the mark for Windows-1252.
+        // Without a byte order mark, Excel reads the file as Windows-1252.
         var text: [UInt8] = [0xEF, 0xBB, 0xBF]
         text.write("name,note,date,creator,shared,")
         text.write(hasPointsAlone ? "latitude,longitude,id\r\n" : "WKT,id\r\n")
         for entry in entries {
             for value in [entry.name, entry.note, entry.date ?? "", entry.creator] {
-                text.write(cell: CellText.guarded(value))
+                text.write(cell: CellText.escaped(value))
                 text.write(",")
             }
             text.write("\(entry.isShared),")
             if hasPointsAlone, case .point(let place) = entry.shape {
-                text.write("\(place.latitude.written),\(place.longitude.written)")
+                text.write("\(place.latitude.decimalText),\(place.longitude.decimalText)")
             } else {
                 text.write(cell: WellKnownText.write(entry.shape))
             }

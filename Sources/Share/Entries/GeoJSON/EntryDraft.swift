@@ -1,7 +1,8 @@
+import Basics
 public import Foundation
-import Mosaic
 
-/// What a client sends to add or change an entry: a GeoJSON Feature, also one as `EntryFeature` wrote it.
+/// The parsed body of a request to add or change a map entry. The body is a GeoJSON Feature, which may be one
+/// that `EntryFeature` wrote.
 public struct EntryDraft: Equatable, Sendable {
     /// The entry's id, when the client made one.
     public var id: UUID?
@@ -10,20 +11,20 @@ public struct EntryDraft: Equatable, Sendable {
     public var date: String?
     public var creator: String
     public var isShared: Bool
-    /// Nil for an overlay that says itself where it lies.
+    /// The geometry; nil for an overlay, whose extent is used instead.
     public var shape: Entry.Shape?
     public var photos: [Attachment]
     public var overlay: Attachment?
-    /// Two opposite corners of an overlay that does not say where it lies.
+    /// Two opposite corners of an overlay that is not georeferenced.
     public var corners: [Entry.Position]?
-    /// Photos keep where and when they were taken.
+    /// Whether photos keep their GPS position and capture time.
     public var keepsPlace: Bool
 
     /// An uploaded file.
     public struct Attachment: Hashable, Sendable {
         /// The hash of its bytes, 64 hexadecimal digits.
         public var digest: String
-        /// What its owner calls it.
+        /// The file name that the user gave.
         public var name: String?
 
         /// A file by its hash.
@@ -37,7 +38,7 @@ public struct EntryDraft: Equatable, Sendable {
         guard feature["type"]?.string == "Feature" else {
             throw EntryError("the entry is not a GeoJSON Feature: “type” must be “Feature”")
         }
-        /// Members may stand beside the properties, too.
+        /// Looks up a key in `properties`, and then in the Feature itself.
         func member(_ name: String) -> Json? {
             feature["properties"]?[first: name] ?? feature[first: name]
         }
@@ -56,7 +57,7 @@ public struct EntryDraft: Equatable, Sendable {
         }
         if let id = feature[first: "id"] {
             guard let text = id.string, let value = UUID(uuidString: text) else {
-                throw EntryError("“id” is not a UUID; leave it out to get one")
+                throw EntryError("“id” is not a UUID; leave it out to have one generated")
             }
             self.id = value
         }
@@ -101,9 +102,9 @@ public struct EntryDraft: Equatable, Sendable {
         return line
     }
 
-    /// The entry without its pictures.
+    /// Returns the entry without its photos and overlay.
     ///
-    /// - Precondition: `shape` is there; an overlay's has to be set first.
+    /// - Precondition: `shape` is not nil. For an overlay, the caller has to set it first.
     public func entry(id: UUID) -> Entry {
         guard let shape else { preconditionFailure("the draft of \(id) has no shape") }
         return Entry(
@@ -112,7 +113,7 @@ public struct EntryDraft: Equatable, Sendable {
 }
 
 extension EntryDraft.Attachment {
-    /// `{"file":DIGEST,"name":…}`, or with the address `/entries/files/DIGEST/NAME` as `href`.
+    /// Parses `{"file":DIGEST,"name":…}`, or an object whose `href` is `/entries/files/DIGEST/NAME`.
     fileprivate init(_ json: Json, _ member: String) throws {
         let parts = json["href"]?.string?.split(separator: "/").map(String.init) ?? []
         let place = parts.firstIndex(of: "files").map { $0 + 1 }

@@ -1,18 +1,18 @@
 import Foundation
 
-/// An entry with what the cluster knows of it, as a GeoJSON Feature of the HTTP API.
+/// Encodes a map entry and its version metadata as a GeoJSON Feature for the HTTP API.
 public struct EntryFeature: Equatable, Sendable {
     public var entry: Entry
     /// When it was added and last changed, as `2024-07-01T09:30:00Z`.
     public var created: String?
     public var updated: String?
     public var version: String?
-    /// Nodes that have it.
+    /// The number of nodes that store the entry.
     public var copies: Int?
-    /// Other current versions, when two people changed one.
+    /// The conflicting versions from concurrent edits.
     public var others: [EntryFeature]
 
-    /// An entry, and what is known of it.
+    /// Wraps an entry with its metadata.
     public init(
         _ entry: Entry, created: String? = nil, updated: String? = nil, version: String? = nil,
         copies: Int? = nil, others: [EntryFeature] = []
@@ -21,14 +21,14 @@ public struct EntryFeature: Equatable, Sendable {
         (self.version, self.copies, self.others) = (version, copies, others)
     }
 
-    /// The Feature.
+    /// The encoded GeoJSON Feature.
     public var json: [UInt8] {
         var text: [UInt8] = []
         text.write(self)
         return text
     }
 
-    /// A FeatureCollection of some of `matched` entries.
+    /// Encodes one page of results as a FeatureCollection; `matched` is the total count.
     public static func collection(_ features: [EntryFeature], matched: Int) -> [UInt8] {
         var text: [UInt8] = []
         text.write(#"{"type":"FeatureCollection","numberMatched":\#(matched),"#)
@@ -40,25 +40,25 @@ public struct EntryFeature: Equatable, Sendable {
 
     /// The answer to an import: `{"entries":[…],"standing":0,"warnings":[…]}`.
     ///
-    /// - Parameter standing: entries of the file that were on the map already and were not added.
+    /// - Parameter duplicateCount: entries of the file that were on the map already and were not added.
     public static func imported(
-        _ features: [EntryFeature], standing: Int = 0, warnings: [String]
+        _ features: [EntryFeature], duplicateCount: Int = 0, warnings: [String]
     ) -> [UInt8] {
         var text: [UInt8] = []
         text.write(#"{"entries":"#)
         text.list(features) { $0.write($1) }
-        text.write(#","standing":\#(standing),"warnings":"#)
+        text.write(#","standing":\#(duplicateCount),"warnings":"#)
         text.list(warnings) { $0.write(json: $1) }
         text.write("}")
         return text
     }
 
-    /// Properties that are no part of what a person wrote.
-    static let known: Set<String> = [
+    /// The properties that the server generates.
+    static let generatedProperties: Set<String> = [
         "kind", "created", "updated", "version", "copies", "photos", "overlay", "others",
     ]
 
-    /// Where the HTTP API has a file.
+    /// Returns the URL path of an attached file.
     static func address(_ file: Entry.File) -> String {
         let allowed = CharacterSet(
             charactersIn: "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~")
@@ -70,13 +70,13 @@ public struct EntryFeature: Equatable, Sendable {
 extension [UInt8] {
     /// Appends a Feature.
     ///
-    /// - Parameter isFile: leaves out what only the HTTP API has.
+    /// - Parameter isFile: omits the members that only the HTTP API needs, for an exported file.
     mutating func write(_ feature: EntryFeature, isFile: Bool = false) {
         let entry = feature.entry
         write(#"{"type":"Feature","id":"\#(entry.id.uuidString.lowercased())","#)
         if !isFile {
             write(#""bbox":"#)
-            list(entry.shape.bounds.numbers) { $0.write($1.written) }
+            list(entry.shape.bounds.numbers) { $0.write($1.decimalText) }
             write(",")
         }
         write(#""geometry":"#)
@@ -105,9 +105,9 @@ extension [UInt8] {
         if let overlay = feature.entry.overlay {
             write(#","overlay":{"#)
             write(overlay.file)
-            write("picture", EntryFeature.address(overlay.picture))
+            write("picture", EntryFeature.address(overlay.image))
             write(#","bounds":"#)
-            list(feature.entry.shape.bounds.numbers) { $0.write($1.written) }
+            list(feature.entry.shape.bounds.numbers) { $0.write($1.decimalText) }
             write("}")
         }
         write(#","others":"#)

@@ -1,4 +1,4 @@
-/// Writes a FeatureCollection, a feature a line.
+/// Exports map entries as a GeoJSON FeatureCollection, with one feature per line.
 enum GeoJSONWriter {
     static func write(_ entries: [Entry]) -> [UInt8] {
         var text: [UInt8] = []

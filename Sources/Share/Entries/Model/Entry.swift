@@ -1,24 +1,24 @@
 public import Features
 public import Foundation
 
-/// What somebody added to the map: an observation, or a picture of their own. This is one version of it.
+/// One version of a map entry: an observation or an image overlay that a user added to the map.
 public struct Entry: Equatable, Sendable {
     /// Stays the same in all versions.
     public var id: UUID
     public var name: String
     public var note: String
-    /// When it was seen: a day as `2024-07-01`, or a time in UTC as `2024-07-01T09:30:00Z`.
+    /// The time of the observation: a day as `2024-07-01`, or a time in UTC as `2024-07-01T09:30:00Z`.
     public var date: String?
-    /// Who added it, as they call themselves.
+    /// The name that the author gave.
     public var creator: String
-    /// Others of the team see it.
+    /// Whether the entry is shared with the team.
     public var isShared: Bool
     public var shape: Shape
     public var photos: [Photo]
-    /// A picture that lies on the map within `shape`.
+    /// An image that is drawn on the map within `shape`.
     public var overlay: Overlay?
 
-    /// An entry without pictures.
+    /// Creates an entry without photos or an overlay.
     public init(
         id: UUID = UUID(), name: String, note: String = "", date: String? = nil, creator: String = "",
         isShared: Bool = false, shape: Shape
@@ -28,14 +28,14 @@ public struct Entry: Equatable, Sendable {
         (photos, overlay) = ([], nil)
     }
 
-    /// Where it is, in degrees (WGS 84).
+    /// A geometry in degrees (WGS 84).
     public typealias Shape = FeatureShape
-    /// A place in degrees.
+    /// A longitude and latitude in degrees.
     public typealias Position = Features.Position
 
-    /// The most characters of a name.
+    /// The maximum length of a name, in characters.
     public static let nameLimit = 200
-    /// The most characters of a note.
+    /// The maximum length of a note, in characters.
     public static let noteLimit = 10_000
 
     /// A file that belongs to an entry, known by its content.
@@ -45,35 +45,35 @@ public struct Entry: Equatable, Sendable {
         public var size: Int
         /// `image/jpeg`, `image/png`, or `image/tiff` for a GeoTIFF.
         public var type: String
-        /// What its owner calls it.
+        /// The file name that the user gave.
         public var name: String
 
-        /// A file.
+        /// Creates a reference to a stored file.
         public init(digest: String, size: Int, type: String, name: String) {
             (self.digest, self.size, self.type, self.name) = (digest, size, type, name)
         }
     }
 
-    /// A photo, upright, and what of it may be told.
+    /// A photo, with its size in pixels when shown upright.
     public struct Photo: Hashable, Sendable {
         public var file: File
         public var width: Int
         public var height: Int
 
-        /// A photo.
+        /// Creates a photo from its file and its size in pixels.
         public init(file: File, width: Int, height: Int) {
             (self.file, self.width, self.height) = (file, width, height)
         }
     }
 
-    /// A picture on the map.
+    /// A georeferenced image on the map.
     public struct Overlay: Hashable, Sendable {
-        /// As its owner uploaded it.
+        /// The original upload.
         public var file: File
         /// A PNG in EPSG:3857 that fills the box around `shape`, for browsers.
-        public var picture: File
+        public var image: File
 
-        /// An overlay.
-        public init(file: File, picture: File) { (self.file, self.picture) = (file, picture) }
+        /// Creates an overlay from the original upload and its rendered image.
+        public init(file: File, image: File) { (self.file, self.image) = (file, image) }
     }
 }

@@ -1,10 +1,10 @@
-// An entry's shape is that of a feature, so whoever has entries sees what shapes can do.
+// Entries use the geometry types of `Features`, so that module is re-exported.
 @_exported public import Features
 
-/// Something that is no entry, file or photo, as a sentence: what is wrong, where, what to do.
+/// An error for an invalid map entry, file or photo. Its message says what is wrong, where, and what to do.
 public typealias EntryError = FeatureError
 
 extension String {
-    /// The text with the mark that ends a sentence.
+    /// The text with a full stop appended, unless it already ends a sentence.
     var sentence: String { hasSuffix("?") || hasSuffix(".") ? self : self + "." }
 }

@@ -1,22 +1,23 @@
 public import Features
 
+/// Classifies, measures and validates the geometry of map entries.
 extension Entry {
-    /// What people call an entry by its shape.
+    /// The type of an entry, as shown to users.
     public enum Kind: String, CaseIterable, Sendable {
         case point, line, area, overlay
     }
 
-    /// What it is; of several shapes the one that covers most.
+    /// The entry's type. A multipart shape counts as its part of the highest dimension.
     public var kind: Kind { overlay == nil ? shape.kind : .overlay }
 
-    /// The box around a shape, in degrees.
+    /// A bounding box in degrees.
     public struct Bounds: Hashable, Sendable {
         public var west: Double
         public var south: Double
         public var east: Double
         public var north: Double
 
-        /// In GeoJSON's order.
+        /// The four values in GeoJSON's order.
         public var numbers: [Double] { [west, south, east, north] }
     }
 }
@@ -32,7 +33,7 @@ extension Entry.Shape {
         }
     }
 
-    /// The box around the shape. Across the date line it goes on beyond 180° or -180°.
+    /// The bounding box. Across the antimeridian it extends beyond 180° or -180°.
     public var bounds: Entry.Bounds {
         var bounds = Entry.Bounds(west: .infinity, south: .infinity, east: -.infinity, north: -.infinity)
         visit { position in
@@ -53,9 +54,9 @@ extension Entry.Shape {
         }
     }
 
-    /// The shape as entries keep it: outlines closed, no list of one, longitudes around 0°.
+    /// Validates and normalises the shape: closes rings, unwraps single parts and wraps longitudes.
     ///
-    /// - Throws: `EntryError` with the reason alone, for a sentence that names the place in the file.
+    /// - Throws: `EntryError` with only the reason. The caller adds the position in the file.
     func checked() throws -> Entry.Shape {
         try visit { position in
             let (longitude, latitude) = (position.longitude, position.latitude)
@@ -65,14 +66,15 @@ extension Entry.Shape {
             guard abs(latitude) <= 90 else {
                 let isSwapped = abs(latitude) <= 180 && abs(longitude) <= 90
                 throw EntryError(
-                    "latitude \(latitude.written) is outside -90…90; "
+                    "latitude \(latitude.decimalText) is outside -90…90; "
                         + (isSwapped ? "are latitude and longitude swapped?" : Self.degreesRemedy))
             }
             guard abs(longitude) <= 360 else {
-                throw EntryError("longitude \(longitude.written) is outside -180…180; " + Self.degreesRemedy)
+                throw EntryError(
+                    "longitude \(longitude.decimalText) is outside -180…180; " + Self.degreesRemedy)
             }
         }
-        return try closed().nearZero()
+        return try closed().withWrappedLongitudes()
     }
 
     static let degreesRemedy = "save the coordinates in degrees (WGS 84, EPSG:4326)"
@@ -88,7 +90,7 @@ extension Entry.Shape {
             return .area(
                 try rings.map { ring in
                     guard Set(ring.prefix(8)).count > 2 || Set(ring).count > 2 else {
-                        throw EntryError("the outline of an area has fewer than 3 corners")
+                        throw EntryError("the outline of an area has fewer than 3 vertices")
                     }
                     return ring.first == ring.last ? ring : ring + [ring[0]]
                 })
@@ -102,13 +104,14 @@ extension Entry.Shape {
         }
     }
 
-    /// Maps that wrap around the globe, and files that count from 0° to 360°, give longitudes beyond 180°.
-    private func nearZero() -> Entry.Shape {
+    /// Shifts the shape by multiples of 360° towards longitude 0. Maps that wrap around the globe, and files
+    /// that count from 0° to 360°, give longitudes beyond 180°.
+    private func withWrappedLongitudes() -> Entry.Shape {
         let bounds = bounds
         guard bounds.west < -180 || bounds.east > 180 else { return self }
         let turns = ((bounds.west + bounds.east) / 720).rounded(.toNearestOrAwayFromZero)
-        let isAcross = abs(bounds.west + bounds.east) <= 360
-        return isAcross || turns == 0 ? self : shifted(by: -360 * turns)
+        let isCentreInRange = abs(bounds.west + bounds.east) <= 360
+        return isCentreInRange || turns == 0 ? self : shifted(by: -360 * turns)
     }
 
     private func shifted(by degrees: Double) -> Entry.Shape {

@@ -1,5 +1,6 @@
+/// Simplifies the geometry of map entries that have too many vertices.
 extension Entry {
-    /// The most points of a shape. A GPS that writes one each second reaches them in eight hours.
+    /// The maximum number of vertices. A GPS track with one point per second reaches it in eight hours.
     public static let pointLimit = 30_000
 }
 
@@ -13,8 +14,7 @@ extension Entry.Shape {
         }
     }
 
-    /// The shape with its most important points, no more than `limit`; nil when it has too many parts for
-    /// that.
+    /// Simplifies the shape to at most `limit` vertices. Returns nil if it has too many parts to fit.
     func thinned(to limit: Int) -> Entry.Shape? {
         // A ten-millionth of a degree is a centimetre, and 2^17 of them are a kilometre.
         for power in 0..<18 {
@@ -42,22 +42,22 @@ extension Entry.Shape {
     private static func thin(_ positions: [Entry.Position], _ tolerance: Double) -> [Entry.Position] {
         guard positions.count > 2 else { return positions }
         var isKept = [Bool](repeating: false, count: positions.count)
-        // Each 256th point stays, so that the time grows with the length and not with its square.
-        var open: [(Int, Int)] = []
+        // Every 256th vertex is kept, so that the run time is linear instead of quadratic.
+        var pendingSpans: [(Int, Int)] = []
         for first in stride(from: 0, to: positions.count - 1, by: 256) {
             let last = min(first + 256, positions.count - 1)
             (isKept[first], isKept[last]) = (true, true)
-            open.append((first, last))
+            pendingSpans.append((first, last))
         }
-        while let (first, last) = open.popLast() {
+        while let (first, last) = pendingSpans.popLast() {
             var (farthest, distance) = (first, tolerance * tolerance)
             for index in (first + 1)..<max(last, first + 1) {
-                let own = squaredDistance(positions[index], positions[first], positions[last])
-                if own > distance { (farthest, distance) = (index, own) }
+                let candidate = squaredDistance(positions[index], positions[first], positions[last])
+                if candidate > distance { (farthest, distance) = (index, candidate) }
             }
             guard farthest != first else { continue }
             isKept[farthest] = true
-            open += [(first, farthest), (farthest, last)]
+            pendingSpans += [(first, farthest), (farthest, last)]
         }
         return zip(positions, isKept).filter(\.1).map(\.0)
     }

@@ -1,58 +1,65 @@
-/// A JPEG file as its segments (ITU-T T.81, annex B).
+/// Strips the metadata from a JPEG file by copying only the necessary segments (ITU-T T.81, annex B).
+///
+/// The markers are: C0 to CF frames and coding tables, D0 to D7 restarts, D8 and D9 the start and end of the
+/// image, DA a scan, DB to DF further tables and parameters, and E0 to EF application data.
 struct JpegPhoto {
     private let bytes: [UInt8]
-    private var at = 2
-    private var picture: [UInt8] = []
-    private var density: [UInt8]?
+    private var offset = 2
+    private var imageData: [UInt8] = []
+    private var jfifHeader: [UInt8]?
     private var exif: ExifBlock?
     private var size: (width: Int, height: Int)?
 
     init(_ bytes: [UInt8]) { self.bytes = bytes }
 
     mutating func cleaned(keepingPlace: Bool) throws -> CleanPhoto {
-        picture.reserveCapacity(bytes.count)
-        while try segment() { continue }
-        guard let size, size.width > 0, size.height > 0 else { throw PhotoFile.damaged("it has no picture") }
+        imageData.reserveCapacity(bytes.count)
+        while try readSegment() { continue }
+        guard let size, size.width > 0, size.height > 0 else {
+            throw PhotoFile.damaged("it has no image data")
+        }
         var kept = exif ?? ExifBlock()
-        if !keepingPlace { kept = kept.withoutOrigin }
+        if !keepingPlace { kept = kept.orientationOnly }
         var result: [UInt8] = [0xFF, 0xD8]
-        if let density { result.append(segment: 0xE0, density[...]) }
+        if let jfifHeader { result.append(segment: 0xE0, jfifHeader[...]) }
         if let block = kept.bytes { result.append(segment: 0xE1, (Array("Exif\0\0".utf8) + block)[...]) }
-        result += picture
-        let isTurned = kept.orientation >= 5
+        result += imageData
+        let isRotated = kept.orientation >= 5
         return CleanPhoto(
-            bytes: result, type: "image/jpeg", width: isTurned ? size.height : size.width,
-            height: isTurned ? size.width : size.height, place: kept.place)
+            bytes: result, type: "image/jpeg", width: isRotated ? size.height : size.width,
+            height: isRotated ? size.width : size.height, place: kept.place)
     }
 
-    /// Reads a marker and what belongs to it.
+    /// Reads one marker and its segment.
     ///
-    /// - Returns: false at the picture's end. What cameras hang behind it (previews, films) is not read.
-    private mutating func segment() throws -> Bool {
-        while at < bytes.count, bytes[at] != 0xFF { at += 1 }
-        while at < bytes.count, bytes[at] == 0xFF { at += 1 }
-        guard at < bytes.count else { throw PhotoFile.damaged("it ends too early") }
-        let marker = bytes[at]
-        at += 1
+    /// - Returns: false at the end of the image. Data that cameras append (previews, videos) is ignored.
+    private mutating func readSegment() throws -> Bool {
+        while offset < bytes.count, bytes[offset] != 0xFF { offset += 1 }
+        while offset < bytes.count, bytes[offset] == 0xFF { offset += 1 }
+        guard offset < bytes.count else { throw PhotoFile.damaged("it ends too early") }
+        let marker = bytes[offset]
+        offset += 1
         switch marker {
         case 0xD9:
-            guard !picture.isEmpty else { throw PhotoFile.damaged("it has no picture") }
-            picture += [0xFF, 0xD9]
+            guard !imageData.isEmpty else { throw PhotoFile.damaged("it has no image data") }
+            imageData += [0xFF, 0xD9]
             return false
         case 0x00, 0x01, 0xD0...0xD8: return true
         default: break
         }
-        guard at + 2 <= bytes.count else { throw PhotoFile.damaged("it ends too early") }
-        let length = Int(bytes[at]) << 8 | Int(bytes[at + 1])
-        guard length >= 2, at + length <= bytes.count else { throw PhotoFile.damaged("it ends too early") }
-        let content = bytes[(at + 2)..<(at + length)]
-        at += length
-        try keep(marker, content)
-        if marker == 0xDA { scan() }
+        guard offset + 2 <= bytes.count else { throw PhotoFile.damaged("it ends too early") }
+        let length = Int(bytes[offset]) << 8 | Int(bytes[offset + 1])
+        guard length >= 2, offset + length <= bytes.count else {
+            throw PhotoFile.damaged("it ends too early")
+        }
+        let content = bytes[(offset + 2)..<(offset + length)]
+        offset += length
+        try copyIfNeeded(marker, content)
+        if marker == 0xDA { copyScanData() }
         return true
     }
 
-    private mutating func keep(_ marker: UInt8, _ content: ArraySlice<UInt8>) throws {
+    private mutating func copyIfNeeded(_ marker: UInt8, _ content: ArraySlice<UInt8>) throws {
         let isFrame = (0xC0...0xCF).contains(marker) && ![0xC4, 0xC8, 0xCC].contains(marker)
         if isFrame {
             guard content.count >= 6 else { throw PhotoFile.damaged("its size is missing") }
@@ -60,24 +67,24 @@ struct JpegPhoto {
             size = (numbers[2] << 8 | numbers[3], numbers[0] << 8 | numbers[1])
         }
         switch marker {
-        case 0xC0...0xCF, 0xDA...0xDF: picture.append(segment: marker, content)
-        case 0xE0 where density == nil && content.starts(with: "JFIF\0".utf8) && content.count >= 12:
-            // Without the small preview, which may show more than the picture does.
-            density = Array(content.prefix(12)) + [0, 0]
+        case 0xC0...0xCF, 0xDA...0xDF: imageData.append(segment: marker, content)
+        case 0xE0 where jfifHeader == nil && content.starts(with: "JFIF\0".utf8) && content.count >= 12:
+            // The thumbnail is dropped, because it may show more than the image does.
+            jfifHeader = Array(content.prefix(12)) + [0, 0]
         case 0xE1 where exif == nil && content.starts(with: "Exif\0".utf8):
             exif = ExifBlock(content.dropFirst(6))
-        case 0xE2 where content.starts(with: "ICC_PROFILE\0".utf8): picture.append(segment: marker, content)
-        // Which colours the numbers are.
+        case 0xE2 where content.starts(with: "ICC_PROFILE\0".utf8): imageData.append(segment: marker, content)
+        // The Adobe segment identifies the colour space.
         case 0xEE where content.starts(with: "Adobe".utf8):
-            picture.append(segment: marker, content.prefix(12))
+            imageData.append(segment: marker, content.prefix(12))
         default: return
         }
     }
 
     /// Copies pixels up to the next marker.
-    private mutating func scan() {
-        let start = at
-        at = bytes.withUnsafeBufferPointer { bytes in
+    private mutating func copyScanData() {
+        let start = offset
+        offset = bytes.withUnsafeBufferPointer { bytes in
             var place = start
             while place < bytes.count {
                 guard bytes[place] == 0xFF else {
@@ -91,14 +98,14 @@ struct JpegPhoto {
             }
             return bytes.count
         }
-        picture += bytes[start..<at]
+        imageData += bytes[start..<offset]
     }
 }
 
 extension [UInt8] {
     fileprivate mutating func append(segment marker: UInt8, _ content: ArraySlice<UInt8>) {
         append(contentsOf: [0xFF, marker])
-        big(content.count + 2, 2)
+        appendBigEndian(content.count + 2, 2)
         append(contentsOf: content)
     }
 }

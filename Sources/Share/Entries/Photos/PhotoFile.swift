@@ -1,22 +1,21 @@
-/// A photo that tells nothing but its picture.
+/// A photo whose private metadata has been removed.
 public struct CleanPhoto: Equatable, Sendable {
     public var bytes: [UInt8]
     /// `image/jpeg` or `image/png`.
     public var type: String
-    /// Pixels as the photo is shown, upright.
+    /// The size in pixels when the photo is shown upright.
     public var width: Int
     public var height: Int
-    /// Where it was taken, when it keeps that.
+    /// The GPS position, if it was kept.
     public var place: Entry.Position?
 }
 
-/// Takes place, device, time and all other metadata out of photos without decoding them.
-///
-/// Which side is up stays, and so does the colour profile.
+/// Removes position, device, time and other metadata from photos without decoding them. The orientation and
+/// the colour profile stay.
 public enum PhotoFile {
-    /// The photo without its metadata, nor what stands behind its end.
+    /// Returns the photo without its metadata and without data appended after the image.
     ///
-    /// - Parameter keepingPlace: leaves in it where and when it was taken.
+    /// - Parameter keepingPlace: keeps the GPS position and the capture time.
     /// - Throws: `EntryError` for damaged photos and other files.
     public static func cleaned(_ bytes: [UInt8], keepingPlace: Bool) throws -> CleanPhoto {
         if bytes.starts(with: [0xFF, 0xD8]) {
@@ -27,9 +26,9 @@ public enum PhotoFile {
             var photo = PngPhoto(bytes)
             return try photo.cleaned(keepingPlace: keepingPlace)
         }
-        let isApple = bytes.dropFirst(4).starts(with: "ftyp".utf8)
+        let isHEIF = bytes.dropFirst(4).starts(with: "ftyp".utf8)
         throw EntryError(
-            isApple
+            isHEIF
                 ? "The photo is in HEIC or AVIF format; save it as JPEG."
                 : "The file is not a JPEG or PNG photo; save it as JPEG.")
     }

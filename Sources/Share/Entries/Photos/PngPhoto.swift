@@ -1,58 +1,58 @@
-/// A PNG file as its chunks (ISO/IEC 15948).
+/// Strips the metadata from a PNG file by copying only the necessary chunks (ISO/IEC 15948).
 struct PngPhoto {
     static let signature: [UInt8] = [0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A]
 
     private let bytes: [UInt8]
-    private var at = Self.signature.count
+    private var offset = Self.signature.count
     private var header: [UInt8] = []
-    private var picture: [UInt8] = []
+    private var imageData: [UInt8] = []
     private var hasPixels = false
     private var exif = ExifBlock()
 
-    /// What decides how the picture looks; texts, times and chunks that nobody knows go.
-    private static let kept: Set<String> = [
+    /// The chunks that affect the image's appearance. Text, time and unknown chunks are dropped.
+    private static let keptChunkTypes: Set<String> = [
         "PLTE", "IDAT", "IEND", "tRNS", "gAMA", "cHRM", "sRGB", "iCCP", "cICP", "sBIT", "bKGD", "pHYs",
     ]
 
     init(_ bytes: [UInt8]) { self.bytes = bytes }
 
     mutating func cleaned(keepingPlace: Bool) throws -> CleanPhoto {
-        while try chunk() { continue }
+        while try readChunk() { continue }
         let size = header.prefix(8).map(Int.init)
-        guard size.count == 8, hasPixels else { throw PhotoFile.damaged("it has no picture") }
+        guard size.count == 8, hasPixels else { throw PhotoFile.damaged("it has no image data") }
         let width = size[..<4].reduce(0) { $0 << 8 | $1 }
         let height = size[4...].reduce(0) { $0 << 8 | $1 }
-        guard width > 0, height > 0 else { throw PhotoFile.damaged("it has no picture") }
-        if !keepingPlace { exif = exif.withoutOrigin }
+        guard width > 0, height > 0 else { throw PhotoFile.damaged("it has no image data") }
+        if !keepingPlace { exif = exif.orientationOnly }
         var result = Self.signature
         result.append(chunk: "IHDR", header[...])
         if let block = exif.bytes { result.append(chunk: "eXIf", block[...]) }
-        result += picture
-        let isTurned = exif.orientation >= 5
+        result += imageData
+        let isRotated = exif.orientation >= 5
         return CleanPhoto(
-            bytes: result, type: "image/png", width: isTurned ? height : width,
-            height: isTurned ? width : height, place: exif.place)
+            bytes: result, type: "image/png", width: isRotated ? height : width,
+            height: isRotated ? width : height, place: exif.place)
     }
 
-    /// - Returns: false after the last chunk. What stands behind it is not read.
-    private mutating func chunk() throws -> Bool {
-        guard at + 12 <= bytes.count else { throw PhotoFile.damaged("it ends too early") }
-        let length = bytes[at..<(at + 4)].reduce(0) { $0 << 8 | Int($1) }
-        guard at + 12 + length <= bytes.count else { throw PhotoFile.damaged("it ends too early") }
-        let whole = bytes[at..<(at + 12 + length)]
+    /// Reads one chunk, and returns false after the last. Trailing data is ignored.
+    private mutating func readChunk() throws -> Bool {
+        guard offset + 12 <= bytes.count else { throw PhotoFile.damaged("it ends too early") }
+        let length = bytes[offset..<(offset + 4)].reduce(0) { $0 << 8 | Int($1) }
+        guard offset + 12 + length <= bytes.count else { throw PhotoFile.damaged("it ends too early") }
+        let whole = bytes[offset..<(offset + 12 + length)]
         let type = String(decoding: whole.dropFirst(4).prefix(4), as: UTF8.self)
         let content = whole.dropFirst(8).dropLast(4)
-        at += whole.count
-        let isKnown = type == "IHDR" || type == "eXIf" || Self.kept.contains(type)
+        offset += whole.count
+        let isKnown = type == "IHDR" || type == "eXIf" || Self.keptChunkTypes.contains(type)
         guard isKnown else { return true }
         let sum = whole.suffix(4).reduce(0) { $0 << 8 | UInt32($1) }
         guard Checksum.crc(whole.dropFirst(4).dropLast(4)) == sum else {
-            throw PhotoFile.damaged("the checksum of its part \(type) is wrong")
+            throw PhotoFile.damaged("the checksum of its \(type) chunk is wrong")
         }
         switch type {
         case "IHDR": header = Array(content)
         case "eXIf": exif = ExifBlock(content)
-        default: picture += whole
+        default: imageData += whole
         }
         hasPixels = hasPixels || type == "IDAT"
         return type != "IEND"
@@ -61,15 +61,15 @@ struct PngPhoto {
 
 extension [UInt8] {
     fileprivate mutating func append(chunk type: String, _ content: ArraySlice<UInt8>) {
-        big(content.count, 4)
+        appendBigEndian(content.count, 4)
         let start = count
         write(type)
         append(contentsOf: content)
-        big(Int(Checksum.crc(self[start...])), 4)
+        appendBigEndian(Int(Checksum.crc(self[start...])), 4)
     }
 }
 
-/// CRC-32 as PNG has it.
+/// Computes the CRC-32 of PNG chunks.
 enum Checksum {
     private static let table: [UInt32] = (0..<256).map { byte in
         (0..<8).reduce(UInt32(byte)) { sum, _ in sum & 1 == 1 ? 0xEDB8_8320 ^ sum >> 1 : sum >> 1 }

@@ -1,42 +1,42 @@
-/// What columns, properties and elements are called that hold an entry's name, note, date and so on.
-enum FieldWords {
+/// Recognises by its name which attribute of an imported file holds an entry's name, note, date and so on.
+enum AttributeNames {
     enum Role: Int, CaseIterable {
         case id, name, note, date, time, creator, shared
     }
 
-    /// The part of an entry that a field holds; of several the lower rank wins.
+    /// The entry property that an attribute maps to. If several map to one property, the lowest rank wins.
     struct Meaning {
         var role: Role
         var rank: Int
     }
 
-    /// What becomes of a field.
+    /// How an attribute is used in an import.
     enum Use {
         case part(Meaning)
-        /// How a map draws something; QGIS and Google Earth write such fields.
+        /// A styling attribute, as QGIS and Google Earth write them; it is ignored.
         case style
         case other
     }
 
-    /// What becomes of a field with this name.
+    /// Classifies an attribute by its name.
     static func use(_ word: String) -> Use {
         let key = word.columnKey
-        if let meaning = meanings[key] ?? cutOff[key] { return .part(meaning) }
+        if let meaning = meanings[key] ?? truncatedNames[key] { return .part(meaning) }
         return styles.contains(key) ? .style : .other
     }
 
-    /// How well a column may name entries, by what it is called.
+    /// How suitable a column is for the entries' names, judged by its header.
     enum NameKind {
         case name
-        /// `NAME_1`, `name_en`, `Stationsname`.
+        /// The header resembles "name", as in `NAME_1`, `name_en` or `Stationsname`.
         case likeName
-        /// Where or what something is; several entries may share it.
+        /// The column holds a location or species, which several entries may share.
         case place
-        /// `plot`, `parcel_no`: its codes are what people call the places.
+        /// The column holds plot codes that serve as names, as in `plot` or `parcel_no`.
         case plot
         case id
         case other
-        /// It is the date, the note, or how something is drawn.
+        /// The column has another role, such as date, note or styling.
         case never
     }
 
@@ -54,21 +54,23 @@ enum FieldWords {
             nameStems.contains { stem.hasPrefix($0) || stem.hasSuffix($0) }
             && !["file", "layer", "folder", "user"].contains { stem.hasPrefix($0) }
         if isNamed { return .likeName }
-        if plots.contains(where: { plot in ([""] + idEnds).contains { stem == plot + $0 } }) { return .plot }
-        let isID = idEnds.contains { stem.hasSuffix($0) } || stem.hasPrefix("gid")
+        if plotStems.contains(where: { plot in ([""] + idSuffixes).contains { stem == plot + $0 } }) {
+            return .plot
+        }
+        let isID = idSuffixes.contains { stem.hasSuffix($0) } || stem.hasPrefix("gid")
         return isID ? .id : .other
     }
 
     private static let nameStems = ["name", "label", "titel", "title", "bezeichn", "nombre"]
-    private static let plots = [
+    private static let plotStems = [
         "plot", "subplot", "parcel", "parcelle", "parcela", "parzelle", "field", "schlag", "stand", "site",
         "station", "transect", "quadrat", "sample", "point", "tree", "trap",
     ]
-    private static let idEnds = ["id", "code", "nr", "nummer", "number", "no", "num", "key"]
+    private static let idSuffixes = ["id", "code", "nr", "nummer", "number", "no", "num", "key"]
 
     private static let meanings: [String: Meaning] = {
         var meanings: [String: Meaning] = [:]
-        for (role, list) in words {
+        for (role, list) in namesByRole {
             for (rank, word) in list.split(separator: " ").enumerated() {
                 meanings[String(word)] = Meaning(role: role, rank: rank)
             }
@@ -76,8 +78,8 @@ enum FieldWords {
         return meanings
     }()
 
-    /// Words of more than ten letters as Shapefiles cut them off.
-    private static let cutOff: [String: Meaning] = {
+    /// The known names of more than ten letters, truncated as in a Shapefile.
+    private static let truncatedNames: [String: Meaning] = {
         let long = meanings.filter { (11...12).contains($0.key.count) }
         return Dictionary(long.map { (String($0.key.prefix(10)), $0.value) }) { one, other in
             one.rank < other.rank ? one : other
@@ -89,7 +91,7 @@ enum FieldWords {
         "nazwa", "sitename", "placename", "pointname", "waypoint", "standort",
     ]
 
-    private static let words: [(Role, String)] = [
+    private static let namesByRole: [(Role, String)] = [
         (.id, "id uuid guid globalid entryid"),
         (
             .name,

@@ -1,32 +1,32 @@
-import Mosaic
+import Basics
 
-/// A date as people and programs write it.
+/// Parses a date, with an optional time, in the many formats that imported files use.
 struct DateText: Equatable {
     private(set) var year: Int
-    /// Month and day; `first` is the day where `order` says so.
+    /// `first` and `second` are the month and the day, in the order that `order` gives.
     private(set) var first: Int
     private(set) var second: Int
     private(set) var order: Order
     /// `T09:30:00Z`, or with an offset; empty for a day alone.
     private(set) var time = ""
-    /// The time says in no way where its clock stands.
+    /// Whether the text has a time but no time zone.
     private(set) var isWithoutZone = false
 
-    /// The numbers themselves show which is the day, as in 31/12/2024; the file's other dates are alike.
-    var isProof: Bool { isLoose && order != .unknown && first != second }
-    /// Two numbers whose order depends on the country.
-    private var isLoose = false
+    /// Whether the numbers reveal the order of day and month, as in 31/12/2024, for the file's other dates.
+    var provesOrder: Bool { isLocaleDependent && order != .unknown && first != second }
+    /// Whether the order of day and month depends on the country.
+    private var isLocaleDependent = false
 
     enum Order {
         case monthDay
         case dayMonth
-        /// 03/04/2024 is in March or in April.
+        /// The order is ambiguous: 03/04/2024 may be in March or in April.
         case unknown
     }
 
     /// The value as entries keep it, `2024-07-01` or `2024-07-01T09:30:00Z`; nil when there is no such day.
     ///
-    /// - Parameter assumed: what `unknown` means here.
+    /// - Parameter assumed: the order of day and month to use if the text is ambiguous.
     func value(_ assumed: Order = .monthDay) -> String? {
         let isDayFirst = (order == .unknown ? assumed : order) == .dayMonth
         let (month, day) = isDayFirst ? (second, first) : (first, second)
@@ -46,9 +46,9 @@ struct DateText: Equatable {
         var reader = TextReader(text)
         var parts: [Part] = []
         while parts.count < 3 {
-            let start = reader.at
+            let start = reader.offset
             guard let part = Part(&reader) else {
-                reader.at = start
+                reader.offset = start
                 break
             }
             parts.append(part)
@@ -60,26 +60,26 @@ struct DateText: Equatable {
         guard parts.count == 3, let date = Self.date(parts) else { return nil }
         (year, first, second, order) = date
         let hasMonth = parts.contains { $0.month != nil }
-        isLoose = !hasMonth && parts[0].digits != 4 && parts[0].mark != UInt8(ascii: ".")
+        isLocaleDependent = !hasMonth && parts[0].digits != 4 && parts[0].separator != UInt8(ascii: ".")
         if reader.isAtEnd { return }
         guard readTime(&reader) else { return nil }
     }
 
-    /// A number or a month's name, and the mark behind it.
+    /// A number or a month's name, and the separator after it.
     private struct Part {
         var number = 0
         var digits = 0
         var month: Int?
-        var mark: UInt8 = 0
+        var separator: UInt8 = 0
 
         init?(_ reader: inout TextReader) {
             reader.skipSpace()
             if let byte = reader.byte, (48...57).contains(byte) {
-                let start = reader.at
-                guard let whole = reader.whole() else { return nil }
-                (number, digits) = (whole, reader.at - start)
-                // 1st, 2nd
-                if ["st", "nd", "rd", "th"].contains(reader.next(2)) { reader.at += 2 }
+                let start = reader.offset
+                guard let whole = reader.integer() else { return nil }
+                (number, digits) = (whole, reader.offset - start)
+                // Skip an ordinal suffix, as in 1st or 2nd.
+                if ["st", "nd", "rd", "th"].contains(reader.next(2)) { reader.offset += 2 }
             } else {
                 let word = reader.word()
                 guard word.count >= 3, let found = Self.months[String(word.prefix(3)).lowercased()] else {
@@ -88,8 +88,8 @@ struct DateText: Equatable {
                 month = found
             }
             if let byte = reader.byte, "-/.,".utf8.contains(byte) {
-                mark = byte
-                reader.at += 1
+                separator = byte
+                reader.offset += 1
             }
         }
 
@@ -99,7 +99,7 @@ struct DateText: Equatable {
         ]
     }
 
-    /// `20240701`, or a time since 1970.
+    /// Parses a date without separators (`20240701`) or a Unix time.
     private static func compact(_ part: Part) -> DateText? {
         let number = part.number
         return switch part.digits {
@@ -110,7 +110,7 @@ struct DateText: Equatable {
         }
     }
 
-    private static func date(_ parts: [Part]) -> (Int, Int, Int, Order)? {
+    private static func date(_ parts: [Part]) -> (year: Int, first: Int, second: Int, order: Order)? {
         let (a, b, c) = (parts[0], parts[1], parts[2])
         func fullYear(_ part: Part) -> Int? {
             guard part.month == nil else { return nil }
@@ -121,31 +121,33 @@ struct DateText: Equatable {
         guard let year = fullYear(c) else { return nil }
         if let month = a.month { return (year, month, b.number, .monthDay) }
         if let month = b.month { return (year, month, a.number, .monthDay) }
-        if a.mark == UInt8(ascii: ".") { return (year, a.number, b.number, .dayMonth) }
-        guard a.mark == b.mark, a.mark != 0 else { return nil }
+        if a.separator == UInt8(ascii: ".") { return (year, a.number, b.number, .dayMonth) }
+        guard a.separator == b.separator, a.separator != 0 else { return nil }
         if a.number == b.number { return (year, a.number, b.number, .monthDay) }
         let order: Order = a.number > 12 ? .dayMonth : b.number > 12 ? .monthDay : .unknown
         return (year, a.number, b.number, order)
     }
 
-    /// `T09:30:15.5+02:00`, `9:30 PM`.
+    /// Parses a time such as `T09:30:15.5+02:00` or `9:30 PM`.
     private mutating func readTime(_ reader: inout TextReader) -> Bool {
-        if reader.next(1).lowercased() == "t" { reader.at += 1 }
+        if reader.next(1).lowercased() == "t" { reader.offset += 1 }
         reader.skipSpace()
-        guard var hour = reader.whole(), reader.take(":"), let minute = reader.whole() else { return false }
+        guard var hour = reader.integer(), reader.take(":"), let minute = reader.integer() else {
+            return false
+        }
         var second = 0
         if reader.take(":") {
-            guard let whole = reader.whole() else { return false }
+            guard let whole = reader.integer() else { return false }
             second = min(whole, 59)
             if whole > 60 { return false }
             if reader.take(".") || reader.take(",") { _ = reader.digits() }
         }
         reader.skipSpace()
-        let half = reader.next(2).lowercased()
-        if half == "am" || half == "pm" {
+        let meridiem = reader.next(2).lowercased()
+        if meridiem == "am" || meridiem == "pm" {
             guard (1...12).contains(hour) else { return false }
-            hour = hour % 12 + (half == "pm" ? 12 : 0)
-            reader.at += 2
+            hour = hour % 12 + (meridiem == "pm" ? 12 : 0)
+            reader.offset += 2
         }
         guard hour < 24, minute < 60 else { return false }
         time = "T" + [hour, minute, second].map(Self.padded).joined(separator: ":")
@@ -161,7 +163,7 @@ struct DateText: Equatable {
             time += "Z"
             return reader.isAtEnd
         }
-        reader.at += 1
+        reader.offset += 1
         let digits = reader.digits()
         _ = reader.take(":")
         let all = digits + reader.digits()

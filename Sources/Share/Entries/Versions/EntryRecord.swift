@@ -1,27 +1,26 @@
+import Basics
 public import Foundation
-import Mosaic
 
-/// A version of an entry as nodes keep it and tell each other of it. It never changes; the hash of its bytes
-/// is its name.
+/// An immutable version of a map entry, as nodes store and exchange it. The hash of its bytes is its name.
 public struct EntryRecord: Equatable, Sendable {
     public var id: UUID
-    /// The names of the versions whose place it takes, also of those that had been replaced before.
+    /// The names of the versions that this one supersedes, directly or indirectly.
     public var follows: [String]
     /// When the entry was added: milliseconds since 1970.
     public var created: Int
     /// When this version was written.
     public var updated: Int
-    /// Nil: the entry was deleted.
+    /// The content; nil if this version is a deletion.
     public var entry: Entry?
 
-    /// A version.
+    /// Creates a version of the entry `id`.
     public init(id: UUID, follows: [String] = [], created: Int, updated: Int, entry: Entry?) {
         (self.id, self.follows, self.entry) = (id, follows, entry)
         (self.created, self.updated) = (created, updated)
     }
 
-    /// Names in `follows` at most: who was away while an entry was changed more often may show an old
-    /// version beside the new one.
+    /// The maximum length of `follows`. A node that missed more edits may show an old version beside the new
+    /// one.
     public static let maxFollowed = 200
 }
 
@@ -37,9 +36,9 @@ extension EntryRecord {
         return text
     }
 
-    /// Reads such bytes; members that this version does not know are passed over.
+    /// Decodes a record, and ignores unknown keys.
     ///
-    /// - Throws: `EntryError` or `JsonFault` when they are none.
+    /// - Throws: `EntryError` or `JsonSyntaxError` if the record is invalid.
     public init(_ bytes: [UInt8]) throws {
         let json = try Json(bytes)
         guard let id = json["id"]?.string.flatMap({ UUID(uuidString: $0) }),
@@ -61,7 +60,7 @@ extension EntryRecord {
                 file: try Entry.File(photo), width: Int(nearest: width), height: Int(nearest: height))
         }
         if let file = json["overlay"], let picture = json["picture"] {
-            entry.overlay = Entry.Overlay(file: try Entry.File(file), picture: try Entry.File(picture))
+            entry.overlay = Entry.Overlay(file: try Entry.File(file), image: try Entry.File(picture))
         }
         self.entry = entry
     }
@@ -77,12 +76,12 @@ extension Entry.File {
 }
 
 extension Int {
-    /// The nearest whole number that there is.
+    /// Rounds to an integer, or to 0 if the number is out of range.
     fileprivate init(nearest number: Double) { self = Int(exactly: number.rounded()) ?? 0 }
 }
 
 extension [UInt8] {
-    /// Appends what an entry has as further members.
+    /// Appends an entry's properties to the JSON object that is being written.
     fileprivate mutating func write(members entry: Entry) {
         write(#","name":"#)
         write(json: entry.name)
@@ -106,7 +105,7 @@ extension [UInt8] {
             write(#","overlay":"#)
             write(overlay.file, more: "")
             write(#","picture":"#)
-            write(overlay.picture, more: "")
+            write(overlay.image, more: "")
         }
     }
 
