@@ -1,25 +1,27 @@
 package import Blobs
 import Cluster
-import Engine
 import Entries
 import Foundation
 import Logging
-import NodeRuntime
+import NodeDisk
+import NodeState
+import Platform
 import Sodium
 import Synchronization
+import Transfers
 import Wire
 
-// Photos and overlays: each belongs on two nodes, which follow from its digest and from who lives.
+// Replicates the photos and overlays of map entries. Each file is stored on two live nodes, which are chosen
+// by rendezvous hashing of its digest.
 
 extension ClusterEntries {
-    /// Nodes that keep a file.
-    private static let holders = 2
-    /// Files that no entry names are kept for so long: a node that was away may bring one that does.
-    private static let spareFilesLast = Duration.seconds(30 * 86_400)
+    private static let replicaCount = 2
+    /// How long unreferenced files are kept, since a returning node may bring an entry that uses them.
+    private static let orphanRetention = Duration.seconds(30 * 86_400)
 
-    /// A file's path on this node, copied from another one if need be.
+    /// Returns a file's local path, after copying the file from another node if necessary.
     ///
-    /// - Throws: `EntryRefusal` when no node that lives has it.
+    /// - Throws: `EntryRefusal` if no reachable node has the file.
     func fetched(_ digest: ContentHash) throws -> String {
         if let path = path(digest) { return path }
         for node in members().shuffled() {
@@ -33,34 +35,34 @@ extension ClusterEntries {
         throw EntryRefusal("no reachable node has the file \(digest); upload it again", .absent)
     }
 
-    /// A file's path on this node, also of one that no entry has yet; nil when it is not here.
+    /// Returns the local path of an attached file or a completed upload, or nil if this node lacks it.
     package func path(_ digest: ContentHash) -> String? {
         if files.has(digest) { return files.path(of: digest) }
         return uploads.received.has(digest) ? uploads.received.path(of: digest) : nil
     }
 
     private func copy(_ digest: ContentHash, from node: NodeID) throws {
-        let part = files.workPath()
-        defer { unlink(part) }
-        let file = try PartialFile(part)
+        let temporaryPath = files.temporaryPath()
+        defer { unlink(temporaryPath) }
+        let file = try PartialFile(temporaryPath)
         try peers.copy(.output(Digest(digest)), from: [node], limit: limits.file) { try file.take($0) }
         guard try file.finish() == digest else {
             throw BulkFailure.refused(node, "the content of \(digest) does not match its digest")
         }
-        try files.take(part, as: digest)
+        try files.take(temporaryPath, as: digest)
     }
 
-    /// Fetches the files that belong on this node and are not here.
-    func settle() {
-        let living = members() + [own]
-        var lacking = Set(namedFiles().filter { !files.has($0) && belongs($0, among: living) })
-        for node in living.shuffled() where node != own && !lacking.isEmpty && !isOver.isSet {
+    /// Fetches the missing files for which this node is a replica node.
+    func fetchMissingReplicas() {
+        let liveNodes = members() + [localID]
+        var missing = Set(referencedFiles().filter { !files.has($0) && isReplicaNode($0, among: liveNodes) })
+        for node in liveNodes.shuffled() where node != localID && !missing.isEmpty && !stopSignal.isSet {
             do {
-                let asked = Array(lacking.prefix(EntryQuestion.maxNames))
-                let answer = EntryQuestion.lines(try ask(.files(asked), node))
-                for digest in answer.compactMap({ ContentHash(hexadecimal: $0) }) where !isOver.isSet {
+                let batch = Array(missing.prefix(EntryPeerRequest.maxNames))
+                let answer = EntryPeerRequest.lines(try ask(.files(batch), node))
+                for digest in answer.compactMap({ ContentHash(hexadecimal: $0) }) where !stopSignal.isSet {
                     try copy(digest, from: node)
-                    lacking.remove(digest)
+                    missing.remove(digest)
                 }
             } catch {
                 logger.debug("files of entries will be fetched later: \(error)")
@@ -72,42 +74,44 @@ extension ClusterEntries {
     ///
     /// - Returns: whether one has each of them.
     func awaitCopies(of digests: [ContentHash], atMost span: Duration) -> Bool {
-        var open = Set(digests)
+        var unconfirmed = Set(digests)
         let end = ContinuousClock.now + span
-        while !open.isEmpty, .now < end, !isOver.isSet {
+        while !unconfirmed.isEmpty, .now < end, !stopSignal.isSet {
             let others = members()
             guard !others.isEmpty else { return false }
-            for node in others where !open.isEmpty {
-                guard let answer = try? ask(.files(Array(open)), node)
+            for node in others where !unconfirmed.isEmpty {
+                guard let answer = try? ask(.files(Array(unconfirmed)), node)
                 else { continue }
-                open.subtract(EntryQuestion.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
+                unconfirmed.subtract(
+                    EntryPeerRequest.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
             }
-            if !open.isEmpty { Thread.sleep(forTimeInterval: 0.1) }
+            if !unconfirmed.isEmpty { Thread.sleep(forTimeInterval: 0.1) }
         }
-        return open.isEmpty
+        return unconfirmed.isEmpty
     }
 
-    /// Whether a node is one of those that keep a file.
-    private func belongs(_ digest: ContentHash, among living: [NodeID]) -> Bool {
+    /// Whether this node is one of the file's replica nodes.
+    private func isReplicaNode(_ digest: ContentHash, among liveNodes: [NodeID]) -> Bool {
         func rank(_ node: NodeID) -> [UInt8] {
             Blake2b.digest(Array("\(node)".utf8), digest.bytes, size: 16)
         }
-        let ownRank = rank(own)
-        return living.count { $0 != own && rank($0).lexicographicallyPrecedes(ownRank) } < Self.holders
+        let localRank = rank(localID)
+        return liveNodes.count { $0 != localID && rank($0).lexicographicallyPrecedes(localRank) }
+            < Self.replicaCount
     }
 
-    private func namedFiles() -> Set<ContentHash> {
-        Set(state.withLock { $0.named().keys }.compactMap { ContentHash(hexadecimal: $0) })
+    private func referencedFiles() -> Set<ContentHash> {
+        Set(state.withLock { $0.referencedFiles().keys }.compactMap { ContentHash(hexadecimal: $0) })
     }
 
-    /// Removes files that no entry has named for a month, and old uploads.
+    /// Removes old uploads, and files that no entry has referenced for a month.
     func clean() {
-        let named = namedFiles()
+        let referenced = referencedFiles()
         for file in files.all() {
-            if named.contains(file.digest) {
-                // Its time tells when it was last needed.
+            if referenced.contains(file.digest) {
+                // The modification time records when the file was last referenced.
                 if file.age > .seconds(86_400) { utimes(files.path(of: file.digest), nil) }
-            } else if file.age > Self.spareFilesLast {
+            } else if file.age > Self.orphanRetention {
                 files.remove(file.digest)
             }
         }
@@ -116,6 +120,6 @@ extension ClusterEntries {
 }
 
 extension Entry {
-    /// Photos and overlay, with the picture of that.
-    var files: [File] { photos.map(\.file) + (overlay.map { [$0.file, $0.picture] } ?? []) }
+    /// The photos, the overlay and its rendered image.
+    var files: [File] { photos.map(\.file) + (overlay.map { [$0.file, $0.image] } ?? []) }
 }

@@ -1,46 +1,47 @@
+import Basics
 import Blobs
 import Cluster
-import Engine
 import Entries
 import Foundation
 import Logging
-import NodeRuntime
+import Platform
 import Synchronization
 import Threads
+import Transfers
 import Wire
 
-// What nodes tell each other of entries.
+// Replicates map entries between nodes: pushes new versions, and periodically reconciles with a peer.
 
 extension ClusterEntries {
-    /// How long a write waits for a second disk.
+    /// How long a write waits until a second node has stored it.
     private static let timeout = Duration.seconds(10)
-    /// Between two comparisons with another node.
-    private static let pause = Duration.seconds(30)
+    /// The interval between two comparisons with another node.
+    private static let comparisonInterval = Duration.seconds(30)
     /// How often new members are looked for.
-    private static let glance = Duration.seconds(2)
+    private static let memberCheckInterval = Duration.seconds(2)
 
-    // MARK: Answers
+    // MARK: Handling requests
 
-    /// Answers another node; nil for a question of a later version.
-    package func answer(_ question: [UInt8]) throws -> [UInt8]? {
-        switch EntryQuestion(question) {
-        case .state: return state.withLock { Array("\($0.shelf.sum) \($0.lines.count)".utf8) }
+    /// Handles a peer's request. Returns nil for a request that only a later release knows.
+    package func answer(_ request: [UInt8]) throws -> [UInt8]? {
+        switch EntryPeerRequest(request) {
+        case .state: return state.withLock { Array("\($0.index.checksum) \($0.lines.count)".utf8) }
         case .list: return state.withLock { Array($0.lines.keys.joined(separator: "\n").utf8) }
         case .get(let names):
             return state.withLock { state in
                 var answer: [UInt8] = []
                 for name in names {
-                    guard answer.count < EntryQuestion.answerBytes else { break }
+                    guard answer.count < EntryPeerRequest.answerBytes else { break }
                     if let line = state.lines[name] { answer += line.bytes + [UInt8(ascii: "\n")] }
                 }
                 return answer
             }
         case .keep(let text):
             let lines = EntryLine.all(in: text).lines
-            try keep(lines)
+            try store(lines)
             let hasFiles = lines.contains { $0.version.record.entry?.files.isEmpty == false }
-            if hasFiles { upkeep.async { self.settle() } }
-            return EntryQuestion.kept
+            if hasFiles { upkeep.async { self.fetchMissingReplicas() } }
+            return EntryPeerRequest.kept
         case .files(let digests):
             let here = digests.filter { path($0) != nil }
             return Array(here.map(\.description).joined(separator: "\n").utf8)
@@ -48,47 +49,47 @@ extension ClusterEntries {
         }
     }
 
-    // MARK: Questions
+    // MARK: Sending requests
 
-    func ask(_ question: EntryQuestion, _ node: NodeID) throws -> [UInt8] {
+    func ask(_ request: EntryPeerRequest, _ node: NodeID) throws -> [UInt8] {
         try peers.bytes(
-            .question(.entries(question.bytes)), from: node, limit: EntryQuestion.answerBytes + (16 << 20))
+            .question(.entries(request.bytes)), from: node, limit: EntryPeerRequest.answerBytes + (16 << 20))
     }
 
-    /// Gives versions to all other nodes at once, and waits until one of them has them on its disk.
+    /// Sends versions to all other nodes in parallel, and waits until one has stored them on disk.
     ///
-    /// - Returns: disks that have them by then.
-    func spread(_ lines: [EntryLine]) -> Int {
+    /// - Returns: the number of nodes that have stored them by then, including this one.
+    func replicate(_ lines: [EntryLine]) -> Int {
         let others = members()
         let outcome = FirstSuccess(of: others.count)
         for node in others {
-            let isTaken = spreading.add { [self] in
-                do { outcome.ended(try give(lines, to: node)) } catch {
+            let isQueued = replicationQueue.add { [self] in
+                do { outcome.ended(try send(lines, to: node)) } catch {
                     logger.debug("node \(node) will receive new entries later: \(error)")
                     outcome.ended(false)
                 }
             }
-            if !isTaken { outcome.ended(false) }
+            if !isQueued { outcome.ended(false) }
         }
         return 1 + outcome.wait(atMost: Self.timeout)
     }
 
-    /// - Returns: false when the node is of an older version, which keeps no entries.
-    private func give(_ lines: [EntryLine], to node: NodeID) throws -> Bool {
+    /// - Returns: false if the node runs an older release that stores no entries.
+    private func send(_ lines: [EntryLine], to node: NodeID) throws -> Bool {
         var piece: [UInt8] = []
         var names: [String] = []
         for line in lines {
-            if piece.count + line.bytes.count >= EntryQuestion.pieceBytes {
-                guard try ask(.keep(piece), node) == EntryQuestion.kept else { return false }
+            if piece.count + line.bytes.count >= EntryPeerRequest.pieceBytes {
+                guard try ask(.keep(piece), node) == EntryPeerRequest.kept else { return false }
                 piece = []
             }
             piece += line.bytes + [UInt8(ascii: "\n")]
             names.append(line.version.name)
         }
-        guard try ask(.keep(piece), node) == EntryQuestion.kept else { return false }
+        guard try ask(.keep(piece), node) == EntryPeerRequest.kept else { return false }
         state.withLock { state in
-            // Before the first comparison nobody knows what else it lacks.
-            state.lacking[node]?.subtract(names)
+            // Before the first comparison, it is unknown which other versions the node lacks.
+            state.missingVersionsByPeer[node]?.subtract(names)
         }
         return true
     }
@@ -97,74 +98,76 @@ extension ClusterEntries {
     ///
     /// - Throws: `BulkFailure` when it cannot be reached.
     func compare(with node: NodeID) throws {
-        rounds.withLock { _ = $0.refusing.insert(node) }
-        let state = String(decoding: try ask(.state, node), as: UTF8.self).split(separator: " ")
-        // A node of an older version tells of itself.
-        guard state.count == 2, let sum = UInt64(state[0]), let count = Int(state[1]) else { return }
-        let isEqual = self.state.withLock { $0.shelf.sum == sum && $0.lines.count == count }
+        // The node counts as unresponsive until the comparison has succeeded.
+        reconciliation.withLock { _ = $0.unresponsive.insert(node) }
+        let reply = String(decoding: try ask(.state, node), as: UTF8.self).split(separator: " ")
+        // A node of an older release replies with its statistics instead.
+        guard reply.count == 2, let sum = UInt64(reply[0]), let count = Int(reply[1]) else { return }
+        let isEqual = state.withLock { $0.index.checksum == sum && $0.lines.count == count }
         if !isEqual {
-            let theirs = Set(EntryQuestion.lines(try ask(.list, node)))
-            var wanted = theirs.subtracting(self.state.withLock { $0.shelf.names })
+            let peerNames = Set(EntryPeerRequest.lines(try ask(.list, node)))
+            var wanted = peerNames.subtracting(state.withLock { $0.index.names })
             while !wanted.isEmpty {
-                let piece = Array(wanted.prefix(EntryQuestion.maxNames))
+                let piece = Array(wanted.prefix(EntryPeerRequest.maxNames))
                 let lines = EntryLine.all(in: try ask(.get(piece), node)).lines
-                // What it has replaced meanwhile comes with the next comparison.
+                // Versions that the peer has replaced meanwhile are handled by the next comparison.
                 if lines.isEmpty { wanted.subtract(piece) }
-                try keep(lines, from: node)
+                try store(lines, from: node)
                 wanted.subtract(lines.map(\.version.name))
             }
-            let lacked = self.state.withLock { state in
-                state.lines.filter { !theirs.contains($0.key) }.map(\.value)
+            let missingAtPeer = state.withLock { state in
+                state.lines.filter { !peerNames.contains($0.key) }.map(\.value)
             }
-            guard try lacked.isEmpty || give(lacked, to: node) else { return }
+            guard try missingAtPeer.isEmpty || send(missingAtPeer, to: node) else { return }
         }
-        self.state.withLock { $0.lacking[node] = [] }
-        rounds.withLock { _ = $0.refusing.remove(node) }
+        state.withLock { $0.missingVersionsByPeer[node] = [] }
+        reconciliation.withLock { _ = $0.unresponsive.remove(node) }
     }
 
     // MARK: Upkeep
 
     package func start() {
-        rounds.withLock { rounds in
+        reconciliation.withLock { reconciliation in
             let timer = DispatchSource.makeTimerSource(queue: upkeep)
             timer.schedule(
-                deadline: .now() + Self.glance.inSeconds, repeating: Self.glance.inSeconds,
+                deadline: .now() + Self.memberCheckInterval.inSeconds,
+                repeating: Self.memberCheckInterval.inSeconds,
                 leeway: .milliseconds(200))
             timer.setEventHandler { [weak self] in self?.maintain() }
             timer.resume()
-            rounds.timer = timer
+            reconciliation.timer = timer
         }
     }
 
     package func shutDown() {
-        isOver.set()
-        rounds.withLock { $0.timer?.cancel() }
-        spreading.shutDown()
+        stopSignal.set()
+        reconciliation.withLock { $0.timer?.cancel() }
+        replicationQueue.shutDown()
         upkeep.sync {}
     }
 
-    /// Compares with a node that has just come, or after the pause with any; then fetches files that belong
-    /// here, and removes what nobody needs.
+    /// Reconciles with a newly joined node, or periodically with a random one. It then fetches missing
+    /// replicas and, periodically, removes obsolete data.
     func maintain() {
-        guard !isOver.isSet else { return }
-        let living = members()
-        let (last, refusing) = rounds.withLock { ($0.last, $0.refusing) }
-        let new = state.withLock { state in
-            // Who comes back may have lost its disk.
-            state.lacking = state.lacking.filter { living.contains($0.key) }
-            return living.first { state.lacking[$0] == nil && !refusing.contains($0) }
+        guard !stopSignal.isSet else { return }
+        let liveNodes = members()
+        let (last, unresponsive) = reconciliation.withLock { ($0.last, $0.unresponsive) }
+        let newMember = state.withLock { state in
+            // A node that returns may have lost its disk.
+            state.missingVersionsByPeer = state.missingVersionsByPeer.filter { liveNodes.contains($0.key) }
+            return liveNodes.first { state.missingVersionsByPeer[$0] == nil && !unresponsive.contains($0) }
         }
-        let isDue = .now - last >= Self.pause
-        guard new != nil || isDue else { return }
+        let isDue = .now - last >= Self.comparisonInterval
+        guard newMember != nil || isDue else { return }
         do {
-            if let node = new ?? living.randomElement() { try compare(with: node) }
+            if let node = newMember ?? liveNodes.randomElement() { try compare(with: node) }
         } catch {
             logger.debug("entries will be compared later: \(error)")
         }
-        settle()
+        fetchMissingReplicas()
         guard isDue else { return }
-        rounds.withLock { ($0.last, $0.refusing) = (.now, []) }
-        do { try tidyJournal() } catch { logger.warning("\(error)") }
+        reconciliation.withLock { ($0.last, $0.unresponsive) = (.now, []) }
+        do { try compactJournal() } catch { logger.warning("\(error)") }
         clean()
     }
 }

@@ -3,53 +3,53 @@ public import Entries
 import Foundation
 import Synchronization
 
-// What a database that several clusters share is told, and tells.
+// Exports and imports map entries for synchronisation with a database that several clusters share.
 
 extension ClusterEntries {
-    /// A version of an entry with the bytes that its name is the hash of.
-    public typealias Told = (name: String, record: EntryRecord, json: [UInt8])
+    /// A version of an entry with its JSON encoding. The version's name is the hash of that JSON.
+    public typealias ExportedVersion = (name: String, record: EntryRecord, json: [UInt8])
 
-    /// Another number, most likely, whenever a current version came or went.
-    public var mark: UInt64 { state.withLock { $0.shelf.sum } }
+    /// A checksum that most likely changes whenever a current version is added or removed.
+    public var checksum: UInt64 { state.withLock { $0.index.checksum } }
 
-    /// All current versions as others may see them: in place of what is not shared a deletion.
-    public func told() throws -> [Told] {
+    /// Returns all current versions for export. Private entries appear as deletions.
+    public func exported() throws -> [ExportedVersion] {
         let lines = state.withLock { Array($0.lines.values) }
         return try lines.map { line in
             var record = line.version.record
-            guard record.entry?.isShared == false else { return line.told }
+            guard record.entry?.isShared == false else { return line.exported }
             record.entry = nil
-            return try EntryLine(record).told
+            return try EntryLine(record).exported
         }
     }
 
-    /// Keeps versions that another cluster wrote.
-    ///
-    /// - Parameter records: their bytes.
-    public func keep(_ records: [[UInt8]]) throws {
+    /// Stores and replicates the JSON records of versions that another cluster wrote.
+    public func store(_ records: [[UInt8]]) throws {
         let lines = records.compactMap { EntryLine(json: $0) }
-        try keep(lines)
-        _ = spread(lines)
+        try store(lines)
+        _ = replicate(lines)
     }
 
-    /// Keeps what somebody wrote elsewhere, with the pictures that the entry has.
+    /// Stores an edit that was made in the database, keeping the entry's photos and overlay.
     ///
-    /// - Parameter former: the version that it was written over; nil: none.
+    /// - Parameter former: the version that the edit replaces, if any.
     /// - Returns: the name of the new version.
-    public func take(_ record: EntryRecord, over former: String?) throws -> String {
+    public func importEdit(_ record: EntryRecord, over former: String?) throws -> String {
         var record = record
         let (id, named) = (record.id, former.map { [$0] } ?? [])
-        let (shown, follows) = state.withLock { ($0.shelf.shown(id), $0.shelf.follows(of: id, named: named)) }
-        // It was taken before, and the one who told it did not hear so.
-        let again = shown.first {
+        let (shown, follows) = state.withLock {
+            ($0.index.visibleVersions(id), $0.index.follows(of: id, named: named))
+        }
+        // The edit may have been imported before without the database recording that.
+        let earlierImport = shown.first {
             $0.record.updated == record.updated && $0.record.entry?.name == record.entry?.name
         }
-        if let again { return again.name }
+        if let earlierImport { return earlierImport.name }
         record.follows = follows
-        if let standing = shown.first(where: { $0.name == former })?.record {
-            (record.created, record.updated) = (standing.created, max(record.updated, standing.updated + 1))
-            record.entry?.photos = standing.entry?.photos ?? []
-            if let overlay = standing.entry?.overlay, let shape = standing.entry?.shape {
+        if let previous = shown.first(where: { $0.name == former })?.record {
+            (record.created, record.updated) = (previous.created, max(record.updated, previous.updated + 1))
+            record.entry?.photos = previous.entry?.photos ?? []
+            if let overlay = previous.entry?.overlay, let shape = previous.entry?.shape {
                 record.entry?.overlay = overlay
                 record.entry?.shape = shape
             }
@@ -58,19 +58,19 @@ extension ClusterEntries {
         return try EntryLine(record).version.name
     }
 
-    /// Those of some files that neither this node nor another one that lives has.
-    public func lacking(_ digests: [String]) -> [String] {
-        var open = Set(digests.compactMap { ContentHash(hexadecimal: $0) }.filter { path($0) == nil })
-        for node in members() where !open.isEmpty {
-            guard let answer = try? ask(.files(Array(open)), node) else {
+    /// Returns the digests, among those given, of files that no live node has.
+    public func missingFiles(_ digests: [String]) -> [String] {
+        var notFound = Set(digests.compactMap { ContentHash(hexadecimal: $0) }.filter { path($0) == nil })
+        for node in members() where !notFound.isEmpty {
+            guard let answer = try? ask(.files(Array(notFound)), node) else {
                 continue
             }
-            open.subtract(EntryQuestion.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
+            notFound.subtract(EntryPeerRequest.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
         }
-        return open.map(\.description)
+        return notFound.map(\.description)
     }
 
-    /// The bytes of a photo or an overlay; nil when no node that lives has it.
+    /// Returns the bytes of a photo or an overlay, or nil if no live node has it.
     public func bytes(of digest: String) throws -> [UInt8]? {
         guard let hash = ContentHash(hexadecimal: digest) else { return nil }
         do {
@@ -80,10 +80,10 @@ extension ClusterEntries {
         }
     }
 
-    /// Keeps a photo or an overlay that another cluster has.
-    public func keepFile(_ bytes: [UInt8]) throws { _ = try files.keep(bytes) }
+    /// Stores a photo or an overlay that came from another cluster.
+    public func storeFile(_ bytes: [UInt8]) throws { _ = try files.store(bytes) }
 }
 
 extension EntryLine {
-    fileprivate var told: ClusterEntries.Told { (version.name, version.record, json) }
+    fileprivate var exported: ClusterEntries.ExportedVersion { (version.name, version.record, json) }
 }

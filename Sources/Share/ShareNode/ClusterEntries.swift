@@ -1,47 +1,48 @@
 import Blobs
 import Cluster
-import Engine
 import Entries
 public import Foundation
 import Logging
 public import NodeRuntime
+import Platform
 import Synchronization
+import Transfers
 import Transport
 
-/// What people added to the map, on the disks of all nodes.
+/// The replicated store of map entries: the observations, photos and overlays that users add to the map.
 ///
-/// Versions never change, so that nodes only have to give each other what they lack: at once when one is
-/// written, and every half minute by a comparison with another node. Photos and overlays are on two nodes.
+/// Versions are immutable and stored on all nodes. A new version is pushed at once, and every half minute a
+/// node reconciles with a peer. Photos and overlays are stored on two nodes.
 public final class ClusterEntries: NodeExtension {
     /// How large files may be.
     public struct Limits: Equatable, Sendable {
-        /// Bytes of one photo or overlay.
+        /// The maximum size of one photo or overlay, in bytes.
         public var file = 2_000_000_000
-        /// Bytes of all of them on this node.
+        /// The maximum total size on this node, in bytes.
         public var all = 50_000_000_000
 
         public init() {}
     }
 
     struct State {
-        var shelf = EntryIndex()
-        /// The lines of the current versions.
+        var index = EntryIndex()
+        /// The journal lines of the current versions, by version name.
         var lines: [String: EntryLine] = [:]
         var known: [UUID: KnownEntry] = [:]
-        /// Newest first; nil after a change.
+        /// The cached entry ids, newest first; nil after a change.
         private var order: [UUID]?
-        /// Photos, overlays and their pictures by digest; nil after a change.
+        /// The cached attachments by digest; nil after a change.
         private var files: [String: Entry.File]?
-        /// What other nodes are not known to have, since they were compared with.
-        var lacking: [NodeID: Set<String>] = [:]
+        /// For each peer, the versions that it may lack since the last comparison.
+        var missingVersionsByPeer: [NodeID: Set<String>] = [:]
 
-        /// Takes a version in that is on the disk.
+        /// Adds a version that is already in the journal.
         mutating func take(_ line: EntryLine) {
-            guard let replaced = shelf.add(line.version) else { return }
+            guard let replaced = index.add(line.version) else { return }
             for old in replaced { lines[old.name] = nil }
-            if shelf.has(line.version.name) { lines[line.version.name] = line }
+            if index.has(line.version.name) { lines[line.version.name] = line }
             let id = line.version.record.id
-            known[id] = KnownEntry(shelf.shown(id))
+            known[id] = KnownEntry(index.visibleVersions(id))
             (order, files) = (nil, nil)
         }
 
@@ -58,8 +59,8 @@ public final class ClusterEntries: NodeExtension {
             return sorted
         }
 
-        /// All files that current versions name.
-        mutating func named() -> [String: Entry.File] {
+        /// Returns the files that current versions reference, keyed by digest.
+        mutating func referencedFiles() -> [String: Entry.File] {
             if let files { return files }
             var named: [String: Entry.File] = [:]
             for line in lines.values {
@@ -70,53 +71,53 @@ public final class ClusterEntries: NodeExtension {
         }
 
         /// An entry with the number of nodes that have it.
-        func counted(_ id: UUID, _ living: Set<NodeID>) -> KnownEntry? {
+        func entryWithCopyCount(_ id: UUID, _ liveNodes: Set<NodeID>) -> KnownEntry? {
             guard var entry = known[id] else { return nil }
             let names = entry.versionNames
-            entry.copies += lacking.count { node, lacks in
-                living.contains(node) && !names.contains { lacks.contains($0) }
+            entry.copies += missingVersionsByPeer.count { node, lacks in
+                liveNodes.contains(node) && !names.contains { lacks.contains($0) }
             }
             return entry
         }
     }
 
     /// Comparisons with other nodes.
-    struct Rounds {
+    struct Reconciliation {
         var timer: (any DispatchSourceTimer)?
         /// When this node last compared with any other.
         var last = ContinuousClock.now
-        /// Nodes that did not answer since, or are of an older version.
-        var refusing: Set<NodeID> = []
+        /// The nodes that have not answered since then, or that run an older release.
+        var unresponsive: Set<NodeID> = []
     }
 
-    let own: NodeID
+    let localID: NodeID
     let peers: any PeerFiles
     /// The other members that are alive.
     let members: @Sendable () -> [NodeID]
     let limits: Limits
     let logger: Logger
     let files: EntryFiles
-    /// Uploads, as they came.
+    /// The unprocessed uploads.
     public let uploads: UploadStore
     let state = Mutex(State())
     private let journal: Mutex<EntryJournal>
-    /// Threads that give versions to other nodes.
-    let spreading = TransferQueue(atOnce: 8)
-    /// Compares, fetches and cleans, one after the other.
+    /// The threads that send versions to other nodes.
+    let replicationQueue = TransferQueue(atOnce: 8)
+    /// The serial queue for reconciling with peers, fetching replicas and cleaning up.
     let upkeep = DispatchQueue(label: "arbutus entries")
-    let rounds = Mutex(Rounds())
-    let isOver = StopSignal()
+    let reconciliation = Mutex(Reconciliation())
+    let stopSignal = StopSignal()
 
-    /// Deletions are remembered for so long: a node that was away for longer brings the entries back.
-    static let deletionsLast = 365 * 86_400_000
+    /// How long deletions are remembered, in milliseconds. A node that is away longer restores the entries.
+    static let tombstoneRetention = 365 * 86_400_000
 
-    /// Reads what is on the disk.
+    /// Opens the store and loads its journal.
     ///
-    /// - Throws: a sentence when the folder cannot be used.
+    /// - Throws: an error if the folder cannot be used.
     package init(_ node: ExtensionContext, limits: Limits) throws {
-        let (own, members, folder) = (node.own, node.members, node.folder + "/entries")
-        (self.own, self.limits, peers, logger) = (own, limits, node.peers, node.logger)
-        self.members = { members().filter { $0 != own } }
+        let (nodeID, members, folder) = (node.localID, node.members, node.folder + "/entries")
+        (self.localID, self.limits, peers, logger) = (nodeID, limits, node.peers, node.logger)
+        self.members = { members().filter { $0 != nodeID } }
         files = try EntryFiles(folder)
         uploads = try UploadStore(folder + "/uploads", beside: files, limits: limits)
         let journal = try EntryJournal(folder + "/entries.log")
@@ -132,69 +133,72 @@ public final class ClusterEntries: NodeExtension {
 
     // MARK: Reading
 
-    /// Entries that fit, newest first.
+    /// Returns the entries that match a filter, newest first.
     public func find(_ filter: EntryFilter, from start: Int = 0, most: Int = .max) -> FoundEntries {
-        let living = Set(members())
+        let liveNodes = Set(members())
         return state.withLock { state in
-            let test = filter.test()
+            let test = filter.makePredicate()
             let order = state.sorted()
             let found = order.filter { id in state.known[id].map(test) ?? false }
-            let part = found.dropFirst(start).prefix(most).compactMap { state.counted($0, living) }
+            let part = found.dropFirst(start).prefix(most).compactMap {
+                state.entryWithCopyCount($0, liveNodes)
+            }
             return FoundEntries(count: found.count, entries: part)
         }
     }
 
-    /// An entry as it stands; nil when there is none, or it was deleted.
+    /// Returns an entry's current state; nil if it is unknown or deleted.
     public func entry(_ id: UUID) -> KnownEntry? {
-        let living = Set(members())
-        return state.withLock { $0.counted(id, living) }
+        let liveNodes = Set(members())
+        return state.withLock { $0.entryWithCopyCount(id, liveNodes) }
     }
 
     /// Whether an entry was there and was deleted.
-    public func isDeleted(_ id: UUID) -> Bool { state.withLock { $0.shelf.isDeleted(id) } }
+    public func isDeleted(_ id: UUID) -> Bool { state.withLock { $0.index.isDeleted(id) } }
 
     // MARK: Writing
 
-    /// Keeps versions, and returns when they are on two nodes' disks, where two nodes live.
+    /// Stores versions, and waits until a second node has them on disk, if another node is alive.
     ///
-    /// - Returns: disks that have them by then.
+    /// - Returns: the number of nodes that have stored them by then, including this one.
     /// - Throws: `EntryRefusal`; `RuntimeError` when the disk fails.
     func write(_ records: [EntryRecord]) throws -> Int {
         let lines = try records.map { try EntryLine($0) }
-        try keep(lines)
-        return spread(lines)
+        try store(lines)
+        return replicate(lines)
     }
 
-    /// Keeps versions on this node's disk.
+    /// Stores versions on this node's disk.
     ///
-    /// - Parameter giver: the node that has them.
-    func keep(_ lines: [EntryLine], from giver: NodeID? = nil) throws {
+    /// - Parameter sender: the node that sent them, if any.
+    func store(_ lines: [EntryLine], from sender: NodeID? = nil) throws {
         try journal.withLock { journal in
-            let horizon = Self.now - Self.deletionsLast
+            let oldestTombstone = Self.now - Self.tombstoneRetention
             let new = state.withLock { state in
                 lines.filter { line in
                     let record = line.version.record
-                    return state.shelf.wants(line.version)
-                        && (record.entry != nil || record.updated > horizon)
+                    return state.index.wants(line.version)
+                        && (record.entry != nil || record.updated > oldestTombstone)
                 }
             }
             guard !new.isEmpty else { return }
             try journal.add(new)
             state.withLock { state in
                 for line in new { state.take(line) }
-                // Not the view of the keys: it holds the table, whose sets would be copied at each change.
-                for node in Array(state.lacking.keys) where node != giver {
-                    state.lacking[node]?.formUnion(new.map(\.version.name))
+                // Iterating over `keys` directly would retain the dictionary, and copy its sets at each
+                // change.
+                for node in Array(state.missingVersionsByPeer.keys) where node != sender {
+                    state.missingVersionsByPeer[node]?.formUnion(new.map(\.version.name))
                 }
             }
         }
     }
 
-    /// Writes the journal anew when most of it is of no more use.
-    func tidyJournal() throws {
+    /// Rewrites the journal when most of its lines are obsolete.
+    func compactJournal() throws {
         try journal.withLock { journal in
             let lines = state.withLock { state in
-                for name in state.shelf.forgetDeleted(before: Self.now - Self.deletionsLast) {
+                for name in state.index.forgetDeleted(before: Self.now - Self.tombstoneRetention) {
                     state.lines[name] = nil
                 }
                 return Array(state.lines.values)

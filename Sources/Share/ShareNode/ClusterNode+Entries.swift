@@ -1,15 +1,16 @@
 public import NodeRuntime
 
+/// Gives asynchronous code access to the node's store of map entries.
 extension ClusterNode {
-    /// Works on what people added to the map, on a thread that may wait for other nodes.
+    /// Runs `work` on the store, on a thread that may block while it waits for other nodes.
     ///
     /// - Throws: `EntryRefusal` on a node without the data share, and what `work` throws.
     public func withEntries<T: Sendable>(
         _ work: @escaping @Sendable (ClusterEntries) throws -> T
     ) async throws -> T {
-        guard let entries = part as? ClusterEntries else {
+        guard let entries = nodeExtension as? ClusterEntries else {
             throw EntryRefusal("this node has no data share; ask another node", .absent)
         }
-        return try await questions.blocking { try work(entries) }
+        return try await peerQueries.blocking { try work(entries) }
     }
 }

@@ -1,8 +1,9 @@
 import Blobs
 import Foundation
-import NodeRuntime
+import NodeDisk
+import NodeState
 
-/// Photos and overlays on this node's disk, by the hash of their bytes.
+/// A content-addressed store on the local disk for the photos and overlays of map entries.
 struct EntryFiles: Sendable {
     let folder: String
 
@@ -18,20 +19,20 @@ struct EntryFiles: Sendable {
         }
     }
 
-    /// Where a file lies, or would lie.
+    /// Returns a file's path, whether or not it exists.
     func path(of digest: ContentHash) -> String { "\(folder)/files/\(digest)" }
 
-    /// Where the small picture of a file lies, or would lie.
-    func smallPath(of digest: ContentHash) -> String { "\(folder)/small/\(digest)" }
+    /// Returns the path of a file's thumbnail, whether or not it exists.
+    func thumbnailPath(of digest: ContentHash) -> String { "\(folder)/small/\(digest)" }
 
     func has(_ digest: ContentHash) -> Bool { access(path(of: digest), F_OK) == 0 }
 
-    /// A place for a file on its way; the caller removes what stays there.
-    func workPath() -> String { "\(folder)/work/\(ContentHash.random().description.prefix(24))" }
+    /// Returns a new temporary path. The caller removes any file left there.
+    func temporaryPath() -> String { "\(folder)/work/\(ContentHash.random().description.prefix(24))" }
 
-    /// Keeps bytes; when this returns, they are on the disk.
-    func keep(_ bytes: [UInt8]) throws -> ContentHash {
-        let part = workPath()
+    /// Stores bytes durably, and returns their digest.
+    func store(_ bytes: [UInt8]) throws -> ContentHash {
+        let part = temporaryPath()
         defer { unlink(part) }
         let file = try PartialFile(part)
         try bytes.withUnsafeBytes { try file.take($0) }
@@ -40,13 +41,13 @@ struct EntryFiles: Sendable {
         return digest
     }
 
-    /// Takes over a file that was written and synced.
+    /// Moves a temporary file, which must be written and synced, into the store.
     func take(_ part: String, as digest: ContentHash) throws {
         guard rename(part, path(of: digest)) == 0 else { throw EntryJournal.failure(path(of: digest)) }
         try Self.syncFolder(of: path(of: digest))
     }
 
-    /// Digests of all files with their sizes and the time since each was written, in seconds.
+    /// Returns the digest and size of each file, and the time since it was last modified.
     func all() -> [(digest: ContentHash, size: Int, age: Duration)] {
         let names: [String]
         do { names = try FileManager.default.contentsOfDirectory(atPath: "\(folder)/files") } catch {
@@ -54,20 +55,20 @@ struct EntryFiles: Sendable {
         }
         let now = Date().timeIntervalSince1970
         return names.compactMap { name in
-            var facts = stat()
-            guard let digest = ContentHash(hexadecimal: name), stat(path(of: digest), &facts) == 0 else {
+            var status = stat()
+            guard let digest = ContentHash(hexadecimal: name), stat(path(of: digest), &status) == 0 else {
                 return nil
             }
-            return (digest, Int(facts.st_size), .seconds(now - Double(facts.st_mtim.tv_sec)))
+            return (digest, Int(status.st_size), .seconds(now - Double(status.st_mtim.tv_sec)))
         }
     }
 
     func remove(_ digest: ContentHash) {
         unlink(path(of: digest))
-        unlink(smallPath(of: digest))
+        unlink(thumbnailPath(of: digest))
     }
 
-    /// Brings the names in a file's folder to the disk.
+    /// Flushes the directory that contains a file to disk.
     static func syncFolder(of path: String) throws {
         let name = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
         let folder = open(name, O_RDONLY | O_DIRECTORY | O_CLOEXEC)

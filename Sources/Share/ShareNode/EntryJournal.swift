@@ -1,13 +1,12 @@
 import Entries
 import Foundation
-import NodeRuntime
+import NodeState
 
-/// The versions of entries on this node's disk: a file of `EntryLine`s to which new ones are added. Used by
-/// one thread at a time.
+/// An append-only file that stores the versions of map entries as `EntryLine`s. It is not thread-safe.
 final class EntryJournal {
     private let path: String
     private var file: Int32 = -1
-    /// Lines in the file, those included that nobody needs any more.
+    /// The number of lines in the file, including obsolete ones.
     private(set) var count = 0
 
     /// - Throws: `RuntimeError` when the file cannot be written.
@@ -24,9 +23,7 @@ final class EntryJournal {
         guard file >= 0 else { throw Self.failure(path) }
     }
 
-    /// What the file has.
-    ///
-    /// - Returns: its lines, and how many are damaged: the other nodes have them, too.
+    /// Reads the valid lines and counts the damaged ones, which other nodes can supply again.
     func read() throws -> (lines: [EntryLine], damaged: Int) {
         guard let bytes = FileManager.default.contents(atPath: path) else { throw Self.failure(path) }
         let found = EntryLine.all(in: Array(bytes))
@@ -36,7 +33,7 @@ final class EntryJournal {
 
     /// Adds lines; when this returns, they are on the disk.
     func add(_ lines: [EntryLine]) throws {
-        // What was cut off before, by a full disk, ends here.
+        // The leading newline ends any line that a full disk truncated.
         var bytes = [UInt8(ascii: "\n")]
         for line in lines { bytes += line.bytes + [UInt8(ascii: "\n")] }
         try Self.write(bytes, to: file, path)

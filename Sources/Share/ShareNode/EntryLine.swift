@@ -1,18 +1,18 @@
 import Blobs
 import Entries
 
-/// A version of an entry as a line of text: the hash of its JSON, a space, the JSON. Files of a node and
-/// messages between nodes consist of such lines.
+/// A version of a map entry as a line of text: the hash of its JSON, a space, and the JSON. The journal and
+/// the messages between nodes consist of such lines.
 struct EntryLine: Sendable {
     let version: EntryIndex.Version
-    /// Without the end of the line.
+    /// The line without its newline.
     let bytes: [UInt8]
 
-    /// Bytes at most, so that one fits into a message.
+    /// The maximum length in bytes, so that a line fits into one message.
     static let limit = 900 << 10
     private static let nameBytes = 2 * ContentHash.byteCount
 
-    /// Writes a line.
+    /// Encodes a record as a line.
     ///
     /// - Throws: `EntryRefusal` when the entry is too large.
     init(_ record: EntryRecord) throws {
@@ -22,12 +22,12 @@ struct EntryLine: Sendable {
         version = EntryIndex.Version(name: name, record: record)
         guard bytes.count <= Self.limit else {
             throw EntryRefusal(
-                "the entry has \(bytes.count >> 10) KiB, and the limit is \(Self.limit >> 10); "
+                "the entry is \(bytes.count >> 10) KiB, but the limit is \(Self.limit >> 10) KiB; "
                     + "simplify its shape or split it")
         }
     }
 
-    /// Reads a line; nil when its end is missing, a byte has changed, or it is of a later form.
+    /// Parses a line; nil if it is truncated, corrupt, or in the format of a later release.
     init?(_ line: ArraySlice<UInt8>) {
         let (head, json) = (line.prefix(Self.nameBytes), line.dropFirst(Self.nameBytes + 1))
         let name = String(decoding: head, as: UTF8.self)
@@ -37,7 +37,7 @@ struct EntryLine: Sendable {
         (bytes, version) = (Array(line), EntryIndex.Version(name: name, record: record))
     }
 
-    /// The line of a version whose JSON another cluster wrote; nil when it is none.
+    /// Wraps the JSON of a version that another cluster wrote; nil if it is invalid.
     init?(json: [UInt8]) {
         let name = ContentHash(of: json).description
         self.init((Array(name.utf8) + [UInt8(ascii: " ")] + json)[...])
@@ -46,9 +46,9 @@ struct EntryLine: Sendable {
     /// The bytes whose hash is the version's name.
     var json: [UInt8] { Array(bytes.dropFirst(Self.nameBytes + 1)) }
 
-    /// Reads a file or a message.
+    /// Parses the lines of a journal or a message.
     ///
-    /// - Returns: the lines that are whole, and how many are not.
+    /// - Returns: the valid lines, and the number of damaged ones.
     static func all(in text: [UInt8]) -> (lines: [EntryLine], damaged: Int) {
         let parts = text.split(separator: UInt8(ascii: "\n"))
         let lines = parts.compactMap { EntryLine($0) }
@@ -56,16 +56,16 @@ struct EntryLine: Sendable {
     }
 }
 
-/// Why something is not done with an entry: a sentence with what to do.
+/// An error that rejects an operation on an entry. Its message includes the remedy.
 public struct EntryRefusal: Error, Equatable, Sendable, CustomStringConvertible {
-    /// What it means for who asked.
+    /// The category of the error, which determines the HTTP status.
     public enum Kind: Equatable, Sendable {
         case wrong
         case absent
         case gone
         case tooLarge
         case noRoom
-        /// Somebody else is at it.
+        /// The request conflicts with another write to the same upload.
         case conflict
     }
 

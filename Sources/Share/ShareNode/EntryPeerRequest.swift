@@ -1,26 +1,26 @@
 import Blobs
 import Threads
 
-/// What nodes ask each other about entries: a word, then lines.
-enum EntryQuestion: Equatable {
-    /// How many versions there are, and their sum.
+/// A request between nodes for replicating map entries. It is encoded as a keyword followed by lines of text.
+enum EntryPeerRequest: Equatable {
+    /// Requests the number of versions and their checksum.
     case state
-    /// The names of all current versions.
+    /// Requests the names of all current versions.
     case list
-    /// These versions, as many as fit.
+    /// Requests the named versions, as many as fit into a reply.
     case get([String])
-    /// Keep these versions: `EntryLine`s. Answered when they are on the disk.
+    /// Asks the peer to store these `EntryLine`s. It replies once they are on disk.
     case keep([UInt8])
-    /// Which of these files are there?
+    /// Asks which of these files the peer has.
     case files([ContentHash])
 
-    /// The answer to `keep`. A node of an older version answers all of this in another way.
+    /// The acknowledgement of `keep`. A node of an older release replies with something else.
     static let kept = Array("kept".utf8)
-    /// Bytes of lines in one message.
+    /// The maximum bytes of lines in one message.
     static let pieceBytes = 960 << 10
-    /// Bytes of an answer, unless a single line has more.
+    /// The maximum bytes of an answer, unless a single line has more.
     static let answerBytes = 16 << 20
-    /// Names in one message.
+    /// The maximum number of names in one message.
     static let maxNames = 5000
 
     var bytes: [UInt8] {
@@ -34,7 +34,7 @@ enum EntryQuestion: Equatable {
         }
     }
 
-    /// Nil for a word of a later version.
+    /// Decodes a request; nil for a keyword of a later release.
     init?(_ bytes: [UInt8]) {
         let end = bytes.firstIndex(of: UInt8(ascii: "\n")) ?? bytes.endIndex
         let rest = bytes[end...].dropFirst()
@@ -54,21 +54,21 @@ enum EntryQuestion: Equatable {
     }
 }
 
-/// Waits until one of several others has done something, or none will.
+/// Waits until one of several operations succeeds, or all have failed.
 final class FirstSuccess: Sendable {
-    private let state: Monitor<(open: Int, successes: Int)>
+    private let state: Monitor<(pending: Int, successes: Int)>
 
     init(of count: Int) { state = Monitor((count, 0)) }
 
-    func ended(_ isGood: Bool) {
+    func ended(_ succeeded: Bool) {
         state.change { state in
-            state.open -= 1
-            state.successes += isGood ? 1 : 0
+            state.pending -= 1
+            state.successes += succeeded ? 1 : 0
         }
     }
 
-    /// - Returns: how many have done it by then.
+    /// - Returns: the number of operations that have succeeded, or 0 on timeout.
     func wait(atMost span: Duration) -> Int {
-        state.wait(atMost: span) { $0.successes > 0 || $0.open == 0 ? $0.successes : nil } ?? 0
+        state.wait(atMost: span) { $0.successes > 0 || $0.pending == 0 ? $0.successes : nil } ?? 0
     }
 }

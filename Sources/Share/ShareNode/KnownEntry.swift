@@ -1,23 +1,23 @@
+public import Basics
 public import Entries
 import Foundation
-public import Mosaic
 
-/// An entry as it stands, ready to be found.
+/// The current state of a map entry, with precomputed values for searching.
 public struct KnownEntry: Sendable {
     /// The version that was written last.
     public let version: EntryIndex.Version
     public let entry: Entry
-    /// Others, written by somebody who did not know of it; the latest first.
+    /// The conflicting versions from concurrent edits, latest first.
     public let others: [EntryIndex.Version]
     public let kind: Entry.Kind
-    /// The smallest box around it.
+    /// The bounding box.
     public let area: Area
-    /// Nodes that have all versions on their disks, as far as this node knows.
+    /// The number of nodes that store all of the entry's versions, as far as this node knows.
     public var copies = 1
-    /// What was seen, and when; nil: it has no date.
+    /// The observation's time range in seconds since 1970; nil if it has no date.
     fileprivate let period: ClosedRange<Double>?
-    /// Name and note in small letters without accents.
-    fileprivate let words: [UInt8]
+    /// The name and note in lower case without accents, for text search.
+    fileprivate let searchText: [UInt8]
 
     /// - Parameter shown: current versions, at least one, none of them a deletion.
     init?(_ shown: [EntryIndex.Version]) {
@@ -31,13 +31,13 @@ public struct KnownEntry: Sendable {
         } else {
             period = nil
         }
-        words = Self.plain("\(entry.name)\n\(entry.note)")
+        searchText = Self.folded("\(entry.name)\n\(entry.note)")
     }
 
     /// The names of the versions that are shown.
     public var versionNames: [String] { [version.name] + others.map(\.name) }
 
-    fileprivate static func plain(_ text: String) -> [UInt8] {
+    fileprivate static func folded(_ text: String) -> [UInt8] {
         Array(text.folding(options: [.caseInsensitive, .diacriticInsensitive], locale: nil).utf8)
     }
 }
@@ -58,10 +58,10 @@ extension Area {
     }
 }
 
-/// Which entries are wanted.
+/// The criteria of a search for entries.
 public struct EntryFilter: Sendable {
     public var area: Area?
-    /// Entries without a date are in no period.
+    /// The dates to match. Entries without a date never match a period.
     public var period: DateRange?
     public var kind: Entry.Kind?
     public var creator: String?
@@ -71,20 +71,20 @@ public struct EntryFilter: Sendable {
 
     public init() {}
 
-    /// A test that is quick for thousands.
-    func test() -> (KnownEntry) -> Bool {
-        let words = (text ?? "").split(whereSeparator: \.isWhitespace).map { KnownEntry.plain(String($0)) }
+    /// Returns a predicate that is fast enough for thousands of entries.
+    func makePredicate() -> (KnownEntry) -> Bool {
+        let words = (text ?? "").split(whereSeparator: \.isWhitespace).map { KnownEntry.folded(String($0)) }
         return { [self] known in
             if let kind, known.kind != kind { return false }
             if let creator, known.entry.creator != creator { return false }
             if let isShared, known.entry.isShared != isShared { return false }
             if let area, !known.area.touches(area) { return false }
             if let period {
-                guard let own = known.period, own.upperBound >= period.start ?? -.infinity,
-                    own.lowerBound <= period.end ?? .infinity
+                guard let observed = known.period, observed.upperBound >= period.start ?? -.infinity,
+                    observed.lowerBound <= period.end ?? .infinity
                 else { return false }
             }
-            return words.allSatisfy { Self.has(known.words, $0) }
+            return words.allSatisfy { Self.has(known.searchText, $0) }
         }
     }
 
@@ -103,9 +103,9 @@ public struct EntryFilter: Sendable {
     }
 }
 
-/// A part of the entries that were found.
+/// One page of search results.
 public struct FoundEntries: Sendable {
-    /// All that fit, also those that are not in this part.
+    /// The total number of matches on all pages.
     public let count: Int
     public let entries: [KnownEntry]
 }

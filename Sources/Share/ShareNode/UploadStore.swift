@@ -1,39 +1,41 @@
 import Blobs
 import Foundation
-import NodeRuntime
+import NodeDisk
+import NodeState
 import Synchronization
 
-/// Takes photos and overlays in pieces. What came stays when the connection breaks or the node starts again.
+/// Stores resumable uploads of photos and overlays. Received data survives broken connections and restarts.
 public final class UploadStore: Sendable {
-    /// A file on its way.
+    /// The metadata of one upload.
     public struct Upload: Codable, Sendable {
-        /// Bytes in all.
+        /// The total size in bytes.
         public let length: Int
-        /// What its owner calls it.
+        /// The file name that the user gave.
         public let name: String
-        /// The hash of all bytes, once they are here.
+        /// The digest of the file, once the upload is complete.
         public fileprivate(set) var file: String?
         public fileprivate(set) var type: String?
     }
 
     private let folder: String
-    private let kept: EntryFiles
+    private let attached: EntryFiles
     private let limits: ClusterEntries.Limits
-    /// What came whole and belongs to no entry yet.
+    /// The completed uploads that belong to no entry yet.
     let received: EntryFiles
-    /// The latest writer of each upload: one that hangs on a broken connection must not write any more.
+    /// The number of each upload's latest writer. An earlier one may hang on a broken connection, and must
+    /// not write any more.
     private let writers = Mutex<[String: UInt64]>([:])
 
     /// Uploads that nobody has touched for so long are removed.
-    private static let last = Duration.seconds(7 * 86_400)
+    private static let retention = Duration.seconds(7 * 86_400)
 
-    /// - Parameter kept: the files that entries have, which take of the same room.
-    init(_ folder: String, beside kept: EntryFiles, limits: ClusterEntries.Limits) throws {
-        (self.folder, self.kept, self.limits) = (folder, kept, limits)
+    /// - Parameter attached: the files attached to entries, which count against the same quota.
+    init(_ folder: String, beside attached: EntryFiles, limits: ClusterEntries.Limits) throws {
+        (self.folder, self.attached, self.limits) = (folder, attached, limits)
         received = try EntryFiles(folder)
     }
 
-    /// Makes room for a file.
+    /// Starts an upload, and reserves space for it.
     ///
     /// - Returns: the upload's id.
     /// - Throws: `EntryRefusal` when it is too large or the disk has no room.
@@ -41,17 +43,18 @@ public final class UploadStore: Sendable {
         guard length > 0 else { throw EntryRefusal("the file is empty; choose another") }
         guard length <= limits.file else {
             throw EntryRefusal(
-                "the file has \(Self.shown(length)), and the limit of this node is "
-                    + "\(Self.shown(limits.file)); reduce the file, or raise entries.largest_file in "
+                "the file is \(Self.sizeText(length)), but the limit of this node is "
+                    + "\(Self.sizeText(limits.file)); reduce the file, or raise entries.largest_file in "
                     + "the node's settings", .tooLarge)
         }
-        let held =
-            (received.all() + kept.all()).reduce(0) { $0 + $1.size }
+        let usedBytes =
+            (received.all() + attached.all()).reduce(0) { $0 + $1.size }
             + uploads().reduce(0) { $0 + $1.upload.length }
-        guard held + length <= limits.all, RoomWatch.isEnough(folder) else {
+        guard usedBytes + length <= limits.all, DiskSpaceMonitor.isEnough(folder) else {
             throw EntryRefusal(
-                "this node has no room for \(Self.shown(length)) more; free some space, or "
-                    + "raise entries.room in its settings", .noRoom)
+                "this node has no free space for another \(Self.sizeText(length)); free some space, or raise "
+                    + "entries.room in its settings",
+                .noRoom)
         }
         let id = String(ContentHash.random().description.prefix(32))
         try save(Upload(length: length, name: name), as: id)
@@ -61,28 +64,28 @@ public final class UploadStore: Sendable {
         return id
     }
 
-    /// An upload, and how many of its bytes are here; nil when there is none.
-    public func standing(of id: String) -> (upload: Upload, offset: Int)? {
+    /// Returns an upload and the number of bytes received so far, or nil if the id is unknown.
+    public func progress(of id: String) -> (upload: Upload, offset: Int)? {
         guard id.utf8.count == 32, id.allSatisfy({ $0.isASCII && $0.isHexDigit }),
             let text = FileManager.default.contents(atPath: path(id) + ".json"),
             let upload = try? JSONDecoder().decode(Upload.self, from: text)
         else { return nil }
         if upload.file != nil { return (upload, upload.length) }
-        var facts = stat()
-        guard stat(path(id), &facts) == 0 else { return nil }
-        return (upload, Int(facts.st_size))
+        var status = stat()
+        guard stat(path(id), &status) == 0 else { return nil }
+        return (upload, Int(status.st_size))
     }
 
-    /// Goes on with an upload; who wrote to it before is stopped.
+    /// Resumes an upload, and invalidates its previous writer.
     ///
-    /// - Throws: `EntryRefusal` when there is none, or it goes on elsewhere.
+    /// - Throws: `EntryRefusal` if the upload is unknown or the offset is wrong.
     public func writer(of id: String, at offset: Int) throws -> UploadWriter {
-        guard let standing = standing(of: id) else {
+        guard let current = progress(of: id) else {
             throw EntryRefusal("there is no upload \(id.prefix(40)); start it again", .absent)
         }
-        guard standing.offset == offset else {
+        guard current.offset == offset else {
             throw EntryRefusal(
-                "the upload continues at byte \(standing.offset), not at \(offset); ask for the "
+                "the upload continues at byte \(current.offset), not at \(offset); ask for the "
                     + "offset with HEAD",
                 .conflict)
         }
@@ -90,19 +93,19 @@ public final class UploadStore: Sendable {
             writers[id, default: 0] += 1
             return writers[id] ?? 0
         }
-        return try UploadWriter(path(id), at: offset, length: standing.upload.length) { [self] in
+        return try UploadWriter(path(id), at: offset, length: current.upload.length) { [self] in
             writers.withLock { $0[id] == number }
         }
     }
 
-    /// What came of an upload: the file, once all of it is here.
+    /// Completes an upload; returns nil while bytes are missing.
     ///
-    /// - Throws: `EntryRefusal` when it is no picture that entries may have.
+    /// - Throws: `EntryRefusal` if the file is not a supported image.
     public func finish(_ id: String) throws -> Upload? {
-        guard let standing = standing(of: id), standing.offset == standing.upload.length else { return nil }
-        var upload = standing.upload
+        guard let current = progress(of: id), current.offset == current.upload.length else { return nil }
+        var upload = current.upload
         guard upload.file == nil else { return upload }
-        guard let type = PictureType(of: path(id)) else {
+        guard let type = ImageType(of: path(id)) else {
             unlink(path(id))
             unlink(path(id) + ".json")
             throw EntryRefusal(
@@ -119,11 +122,11 @@ public final class UploadStore: Sendable {
 
     func clean() {
         let now = Date().timeIntervalSince1970
-        for (id, _, changed) in uploads(withFinished: true) where .seconds(now - changed) > Self.last {
+        for (id, _, changed) in uploads(withFinished: true) where .seconds(now - changed) > Self.retention {
             unlink(path(id))
             unlink(path(id) + ".json")
         }
-        for file in received.all() where file.age > Self.last { received.remove(file.digest) }
+        for file in received.all() where file.age > Self.retention { received.remove(file.digest) }
     }
 
     // MARK: Files
@@ -141,16 +144,16 @@ public final class UploadStore: Sendable {
         (FileManager.default.subpaths(atPath: "\(folder)/work") ?? []).compactMap { name in
             guard name.hasSuffix(".json") else { return nil }
             let id = String(name.dropLast(5))
-            guard let upload = standing(of: id)?.upload, withFinished || upload.file == nil else {
+            guard let upload = progress(of: id)?.upload, withFinished || upload.file == nil else {
                 return nil
             }
-            var facts = stat()
-            guard stat(path(id), &facts) == 0 || stat(path(id) + ".json", &facts) == 0 else { return nil }
-            return (id, upload, Double(facts.st_mtim.tv_sec))
+            var status = stat()
+            guard stat(path(id), &status) == 0 || stat(path(id) + ".json", &status) == 0 else { return nil }
+            return (id, upload, Double(status.st_mtim.tv_sec))
         }
     }
 
-    private static func shown(_ bytes: Int) -> String {
+    private static func sizeText(_ bytes: Int) -> String {
         bytes < 10_000_000 ? "\((bytes + 999) / 1000) kB" : "\(bytes / 1_000_000) MB"
     }
 }
@@ -161,18 +164,18 @@ public final class UploadWriter: Sendable {
     private let file: Int32
     private let length: Int
     private let isCurrent: @Sendable () -> Bool
-    private let place: Mutex<Int>
+    private let writeOffset: Mutex<Int>
 
-    /// Bytes that are here.
-    public var offset: Int { place.withLock { $0 } }
+    /// The number of bytes received so far.
+    public var offset: Int { writeOffset.withLock { $0 } }
 
     init(
         _ path: String, at offset: Int, length: Int, isCurrent: @escaping @Sendable () -> Bool
     ) throws {
         (self.path, self.length, self.isCurrent) = (path, length, isCurrent)
-        place = Mutex(offset)
+        writeOffset = Mutex(offset)
         file = open(path, O_WRONLY | O_CLOEXEC)
-        // All of it may be here already, and only the answer was lost.
+        // The upload may already be complete, if only the response was lost.
         guard file >= 0 || offset == length else { throw EntryJournal.failure(path) }
     }
 
@@ -180,7 +183,7 @@ public final class UploadWriter: Sendable {
 
     /// Adds the next bytes.
     ///
-    /// - Throws: `EntryRefusal` when there are too many, or another request goes on with the upload.
+    /// - Throws: `EntryRefusal` if the bytes exceed the upload's length, or another request has resumed it.
     public func take(_ bytes: UnsafeRawBufferPointer) throws {
         let offset = offset
         guard offset + bytes.count <= length else {
@@ -195,12 +198,12 @@ public final class UploadWriter: Sendable {
             guard count > 0 else { throw EntryJournal.failure(path) }
             done += count
         }
-        place.withLock { $0 = offset + done }
+        writeOffset.withLock { $0 = offset + done }
     }
 }
 
-/// What pictures of entries may be, by their first bytes.
-enum PictureType: String, Sendable {
+/// The supported image formats, detected by their first bytes.
+enum ImageType: String, Sendable {
     case jpeg = "image/jpeg"
     case png = "image/png"
     case tiff = "image/tiff"
