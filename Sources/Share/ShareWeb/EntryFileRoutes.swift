@@ -3,13 +3,11 @@ import Entries
 import Foundation
 import HTTPTypes
 import Hummingbird
-import NodeRuntime
-import Raster
 import ShareNode
 import Vectors
 import Web
 
-// Entries as files, in and out; photos and overlays.
+// The routes that import and export map entries as files, and serve their photos and overlays.
 
 extension WebServer {
     func addEntryFileRoutes(to router: Router<BasicRequestContext>) {
@@ -27,29 +25,30 @@ extension WebServer {
         let creator = fields["creator"].map { String($0.prefix(EntryQuery.creatorLimit)) }
         let isShared = fields["shared"].map { $0 == "true" }
         let again = fields["again"] == "true"
-        return try await editing { known in
-            var read = try EntryFile.read(bytes, name: name) { files, maxFeatures in
+        return try await withEntryStore { store in
+            var imported = try EntryFile.read(bytes, name: name) { files, maxFeatures in
                 let places = try PlaceFile(files, maxFeatures: maxFeatures)
                 return (places.layers, places.warnings)
             } projection: {
                 try PlaceFile.inDegrees($0)
             }
-            for index in read.entries.indices {
-                if let creator { read.entries[index].creator = creator }
-                if let isShared { read.entries[index].isShared = isShared }
-                let own = read.entries[index].creator
-                read.entries[index].creator = String(own.prefix(EntryQuery.creatorLimit))
+            for index in imported.entries.indices {
+                if let creator { imported.entries[index].creator = creator }
+                if let isShared { imported.entries[index].isShared = isShared }
+                let fullName = imported.entries[index].creator
+                imported.entries[index].creator = String(fullName.prefix(EntryQuery.creatorLimit))
             }
-            let (added, standing) = try known.add(read.entries, again: again)
-            if standing > 0 {
-                let some =
-                    standing == 1
+            let (added, duplicateCount) = try store.add(imported.entries, again: again)
+            if duplicateCount > 0 {
+                let subject =
+                    duplicateCount == 1
                     ? "1 entry is already on the map and was"
-                    : "\(standing) entries are already on the map and were"
-                read.warnings.insert("\(some) not added again.", at: 0)
+                    : "\(duplicateCount) entries are already on the map and were"
+                imported.warnings.insert("\(subject) not added again.", at: 0)
             }
             return Self.feature(
-                EntryFeature.imported(added.map(\.feature), standing: standing, warnings: read.warnings),
+                EntryFeature.imported(
+                    added.map(\.feature), duplicateCount: duplicateCount, warnings: imported.warnings),
                 type: "application/json")
         }
     }
@@ -63,9 +62,9 @@ extension WebServer {
             throw Problem(.badRequest, "unknown format \(text.prefix(40)); use one of \(known)")
         }
         let most = fields["limit"] == nil ? Int.max : query.limit
-        let bytes = try await node.withEntries { known in
+        let bytes = try await node.withEntries { store in
             EntryFile.write(
-                known.find(query.filter, from: query.start, most: most).entries.map(\.entry), as: format)
+                store.find(query.filter, from: query.start, most: most).entries.map(\.entry), as: format)
         }
         var response = Self.feature(bytes, type: format.mediaType)
         response.headers[.contentDisposition] = "attachment; filename=\"entries.\(format.rawValue)\""
@@ -75,8 +74,8 @@ extension WebServer {
     private func entryFile(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let text = try context.parameters.require("digest")
         let isSmall = request.uri.queryParameters["size"] == "small"
-        let found = try await editing { known in
-            try ContentHash(hexadecimal: text).flatMap { try known.file($0, isSmall: isSmall) }
+        let found = try await withEntryStore { store in
+            try ContentHash(hexadecimal: text).flatMap { try store.file($0, isSmall: isSmall) }
         }
         guard let found else { throw Problem(.notFound, "no entry has the file \(text.prefix(80))") }
         let tag = "\"\(text)\(isSmall ? "-small" : "")\""

@@ -1,23 +1,22 @@
+import Basics
 import Entries
 import Foundation
 import HTTPTypes
-import Mosaic
-import NodeRuntime
 import ShareNode
 import Web
 
-/// Which entries a client asks for.
+/// The filter and paging parameters of a request that lists or exports map entries.
 struct EntryQuery {
     var filter = EntryFilter()
     var limit = 500
     var start = 0
 
-    /// Entries in one answer at most.
+    /// The maximum number of entries per response.
     static let maxEntries = 10_000
-    /// Characters of a creator's name, as many as the first system's table holds.
+    /// The maximum length of a creator's name, which is that of the legacy table `overlays`.
     static let creatorLimit = 25
 
-    /// The fields of an address's query, as forms write them: spaces as plus signs.
+    /// Parses a form-encoded query string, in which plus signs are spaces.
     static func fields(_ query: String?) -> [String: String] {
         let pairs = (query ?? "").split(separator: "&").map { pair -> (String, String) in
             let parts = pair.replacing("+", with: " ").split(separator: "=", maxSplits: 1).map {
@@ -59,7 +58,8 @@ struct EntryQuery {
     private static func number(_ key: String, _ text: String, from least: Int) throws -> Int {
         guard let number = Int(text), number >= least else {
             throw Problem(
-                .badRequest, "invalid value \(text.prefix(40)) for \(key); use a number from \(least)")
+                .badRequest,
+                "invalid value \(text.prefix(40)) for \(key); use an integer of at least \(least)")
         }
         return number
     }

@@ -1,14 +1,12 @@
+import Basics
 import Entries
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
-import NodeRuntime
-import Raster
 import ShareNode
 import Web
 
-// What people add to the map: a list to search, and single entries with their versions.
+// The routes that search, create, read, update and delete the entries that users add to the map.
 
 extension WebServer {
     func addEntryRoutes(to router: Router<BasicRequestContext>) {
@@ -21,7 +19,7 @@ extension WebServer {
         }
         router.post("entries") { request, _ in
             let draft = try await self.draft(request)
-            let known = try await self.editing { try $0.add(draft) }
+            let known = try await self.withEntryStore { try $0.add(draft) }
             var response = Self.answer(known, status: .created)
             response.headers[.location] = "/entries/\(known.entry.id.uuidString.lowercased())"
             return response
@@ -36,22 +34,22 @@ extension WebServer {
         router.put("entries/:id") { request, context in
             let (id, versions) = (try Self.entryID(context), try Self.versions(request))
             let draft = try await self.draft(request)
-            return Self.answer(try await self.editing { try $0.replace(id, versions, with: draft) })
+            return Self.answer(try await self.withEntryStore { try $0.replace(id, versions, with: draft) })
         }
         router.delete("entries/:id") { request, context in
             let (id, versions) = (try Self.entryID(context), try Self.versions(request))
-            guard let left = try await self.editing({ try $0.delete(id, versions) }) else {
+            guard let survivor = try await self.withEntryStore({ try $0.delete(id, versions) }) else {
                 return Response(status: .noContent)
             }
-            return Self.answer(left)
+            return Self.answer(survivor)
         }
         addEntryFileRoutes(to: router)
         addUploadRoutes(to: router)
         addShareRoutes(to: router)
     }
 
-    /// Runs what may be refused.
-    func editing<T: Sendable>(
+    /// Runs an operation on the entries, and converts its errors to HTTP problems.
+    func withEntryStore<T: Sendable>(
         _ work: @escaping @Sendable (ClusterEntries) throws -> T
     ) async throws -> T {
         do { return try await node.withEntries(work) } catch { throw Problem(entry: error) }
@@ -78,12 +76,12 @@ extension WebServer {
         return id
     }
 
-    /// The versions that a client has seen, by `If-Match`; nil: all, whatever they are.
+    /// Returns the versions that the client lists in `If-Match`, or nil if the edit applies to all versions.
     private static func versions(_ request: Request) throws -> [String]? {
         guard let text = request.headers[.ifMatch] else {
             throw Problem(
                 HTTPResponse.Status(code: 428, reasonPhrase: "Precondition Required"),
-                "add the version to change: If-Match with the entry's \"version\", or *")
+                "the If-Match header is missing; set it to the entry's \"version\", or to *")
         }
         guard text.trimmingCharacters(in: .whitespaces) != "*" else { return nil }
         return try text.split(separator: ",").map { part in
@@ -127,7 +125,7 @@ extension KnownEntry {
 }
 
 extension Problem {
-    /// What an error of entries means for a client.
+    /// Converts an error from an operation on entries to an HTTP problem.
     init(entry error: any Error) {
         switch error {
         case let problem as Problem: self = problem

@@ -15,7 +15,7 @@ package struct ShareRoutes: WebExtension {
 }
 
 extension WebServer {
-    /// Whether a team's database is behind the list of entries.
+    /// Adds `GET /share`, which reports the state of the connection to the team's database.
     func addShareRoutes(to router: Router<BasicRequestContext>) {
         router.get("share") { _, _ in
             let state = await self.node.cluster.shareState()

@@ -1,18 +1,17 @@
 import Foundation
 import HTTPTypes
 import Hummingbird
-import NodeRuntime
 import ShareNode
 import Web
 
-// Photos and overlays in pieces, by the protocol tus 1.0.0 (https://tus.io/protocols/resumable-upload) with
-// its extension "creation".
+// The routes for resumable uploads of photos and overlays. They implement tus 1.0.0
+// (https://tus.io/protocols/resumable-upload) with its extension "creation".
 
 extension WebServer {
     func addUploadRoutes(to router: Router<BasicRequestContext>) {
         router.post("uploads") { request, _ in
             guard let length = request.headers[.uploadLength].flatMap({ Int($0) }), length >= 0 else {
-                throw Problem(.badRequest, "add the size of the file in bytes: Upload-Length")
+                throw Problem(.badRequest, "set the Upload-Length header to the size of the file in bytes")
             }
             let name = Self.metadata(request.headers[.uploadMetadata] ?? "")["filename"] ?? ""
             let id = try await self.uploading { try $0.begin(length: length, name: name) }
@@ -21,28 +20,28 @@ extension WebServer {
         }
         router.head("uploads/:id") { _, context in
             let id = try context.parameters.require("id")
-            guard let standing = try await self.uploading({ $0.standing(of: id) }) else {
+            guard let progress = try await self.uploading({ $0.progress(of: id) }) else {
                 throw Problem(.notFound, "there is no upload \(id.prefix(40)); start it again")
             }
             return Response(
                 status: .ok,
                 headers: [
-                    .uploadOffset: "\(standing.offset)", .uploadLength: "\(standing.upload.length)",
+                    .uploadOffset: "\(progress.offset)", .uploadLength: "\(progress.upload.length)",
                     .cacheControl: "no-store", .tusResumable: Self.tusVersion,
                 ])
         }
         router.patch("uploads/:id") { request, context in
-            try await self.goOn(with: try context.parameters.require("id"), request)
+            try await self.resumeUpload(with: try context.parameters.require("id"), request)
         }
     }
 
-    private func goOn(with id: String, _ request: Request) async throws -> Response {
+    private func resumeUpload(with id: String, _ request: Request) async throws -> Response {
         guard let offset = request.headers[.uploadOffset].flatMap({ Int($0) }), offset >= 0 else {
-            throw Problem(.badRequest, "add the position of this part: Upload-Offset")
+            throw Problem(.badRequest, "set the Upload-Offset header to the byte offset of this part")
         }
         do {
             let writer = try await uploading { try $0.writer(of: id, at: offset) }
-            // What has come when the connection breaks stays.
+            // The bytes received so far are kept if the connection breaks.
             for try await piece in request.body {
                 try piece.withUnsafeReadableBytes { try writer.take($0) }
             }
@@ -68,12 +67,12 @@ extension WebServer {
     private func uploading<T: Sendable>(
         _ work: @escaping @Sendable (UploadStore) throws -> T
     ) async throws -> T {
-        try await editing { try work($0.uploads) }
+        try await withEntryStore { try work($0.uploads) }
     }
 
     private static let tusVersion = "1.0.0"
 
-    /// `filename d29ybGQucG5n,filetype aW1hZ2UvcG5n`: keys with their values in Base64.
+    /// Parses tus metadata, which has keys with Base64 values: `filename d29ybGQucG5n,filetype aW1hZ2UvcG5n`.
     static func metadata(_ text: String) -> [String: String] {
         let pairs = text.split(separator: ",").map { pair -> (String, String) in
             let parts = pair.split(separator: " ")

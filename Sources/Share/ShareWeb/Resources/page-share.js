@@ -17,7 +17,7 @@ import { Tools } from './share-tools.js';
 const refreshEvery = 30000;
 const numbers = new Intl.NumberFormat();
 const databases = {
-  connected: 'Shared entries are stored in the team’s database, too.',
+  connected: 'Shared entries are also stored in the team’s database.',
   away: 'The team’s database does not answer. Shared entries will be sent when it is back.',
 };
 

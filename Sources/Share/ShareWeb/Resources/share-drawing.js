@@ -13,8 +13,8 @@ const hints = {
     'Use the arrow keys to move the map. Press Enter to add its centre to the line.',
   ],
   area: [
-    'Tap each corner of the area.',
-    'Use the arrow keys to move the map. Press Enter to add its centre as a corner.',
+    'Tap each vertex of the area.',
+    'Use the arrow keys to move the map. Press Enter to add its centre as a vertex.',
   ],
 };
 

@@ -63,9 +63,9 @@ export async function takeFiles(chosen, owner, page) {
       const overlay = await keepFile(file, 'overlay');
       await page.save(newFeature(null, { ...owner, name: titleOf(file), overlay }));
     } else if (files.length > 1) {
-      problems.push(`${file.name} has no position: upload it separately, and draw the box that it covers.`);
+      problems.push(`${file.name} is not georeferenced. Upload it separately, and draw its bounding box.`);
     } else {
-      page.askForBox(`Draw the box that ${file.name} covers.`, async (geometry) => {
+      page.askForBox(`Draw the bounding box of ${file.name}.`, async (geometry) => {
         const [southWest, , northEast] = geometry.coordinates[0];
         const overlay = { ...(await keepFile(file, 'overlay')), corners: [southWest, northEast] };
         page.edit(newFeature(geometry, { ...owner, name: titleOf(file), overlay }));

@@ -42,7 +42,7 @@ export class EntryForm {
     this.problem = h('p', { class: 'error', role: 'alert' });
     this.photos = h('div', {});
     const { keepPlace } = this.feature.properties;
-    this.keeping = check('Keep place and date in the photo files', 'keepPlace', keepPlace);
+    this.keeping = check('Keep the location and date in the photo files', 'keepPlace', keepPlace);
     const { geometry } = this.feature;
     this.place = new PlaceFields(this.isMovable ? geometry : null, () => this.#type());
     this.element = this.#build();
@@ -82,7 +82,7 @@ export class EntryForm {
     const isArea = isNew && kind === 'area';
     const { isMovable } = this;
     const moving =
-      kind === 'point' ? 'Tap the map to move the point.' : 'Drag the corners on the map to move them.';
+      kind === 'point' ? 'Tap the map to move the point.' : 'Drag the vertices on the map to move them.';
     const take = async (event) => {
       const { files } = event.target;
       for (const file of files) this.feature.properties.photos.push(await keepFile(file, 'photo'));

@@ -1,5 +1,5 @@
 /* global L */
-// Pictures on the map: overlays and mosaics, with an opacity each, and a swipe between two.
+// Layers on the map: overlays and mosaics, with an opacity each, and a swipe between two.
 import { h, fill } from './dom.js';
 import { ask } from './api.js';
 import { boundsOf, Mosaic } from './basemap.js';
@@ -19,8 +19,8 @@ export class Layers {
    */
   constructor(map, element) {
     Object.assign(this, { map, element });
-    this.rows = h('ul', { class: 'layers', 'aria-label': 'Pictures, top one first' });
-    this.title = h('summary', {}, 'Pictures');
+    this.rows = h('ul', { class: 'layers', 'aria-label': 'Layers, from top to bottom' });
+    this.title = h('summary', {}, 'Layers');
     this.pick = h('select', { onchange: () => this.#addMosaic() });
     this.problem = h('p', { class: 'error', role: 'alert' });
     this.swipe = new Swipe(map);
@@ -32,7 +32,7 @@ export class Layers {
         hidden: true,
         onclick: () => this.#turnSwipe(!this.swipe.isOn),
       },
-      'Swipe between two',
+      'Compare two layers',
     );
     element.append(
       this.title,
@@ -125,7 +125,7 @@ export class Layers {
     open.forEach(({ key }, place) => {
       this.map.getPane(`picture-${key}`).style.zIndex = String(250 + open.length - place);
     });
-    this.title.textContent = open.length ? `Pictures on the map: ${open.length}` : 'Pictures and mosaics';
+    this.title.textContent = open.length ? `Layers on the map: ${open.length}` : 'Overlays and mosaics';
     fill(
       this.rows,
       open.map((layer) => this.#row(layer)),
@@ -165,7 +165,7 @@ export class Layers {
       h(
         'div',
         { class: 'row' },
-        open[0] !== layer && button('Raise', raise),
+        open[0] !== layer && button('Move up', raise),
         button('Remove', () => this.#remove(layer)),
       ),
       layer.names?.length > 1 &&

@@ -50,7 +50,7 @@ function fileFields(parts) {
   return h(
     'details',
     { class: 'more' },
-    h('summary', {}, 'Files and name'),
+    h('summary', {}, 'Files and your name'),
     h(
       'div',
       { class: 'stack tight' },
@@ -102,10 +102,10 @@ export function buildPage() {
   parts.tools = ['point', 'line', 'area'].map((name) => tool(name, name[0].toUpperCase() + name.slice(1)));
   parts.filter = h(
     'form',
-    { class: 'filter', 'aria-label': 'Which entries, and files' },
+    { class: 'filter', 'aria-label': 'Filters and files' },
     h(
       'fieldset',
-      { class: 'chips', 'aria-label': 'Whose entries' },
+      { class: 'chips', 'aria-label': 'Filter by author' },
       whose('', 'All'),
       whose('mine', 'Mine'),
       whose('shared', 'Shared'),

@@ -19,7 +19,7 @@ export function waitingView(element, open) {
     fill(element);
     return;
   }
-  const text = `${count} ${count === 1 ? 'change waits' : 'changes wait'} in this browser`;
+  const text = `${count} ${count === 1 ? 'change is waiting' : 'changes are waiting'} in this browser`;
   const stopped = refused.flatMap(filesOf);
   const uploads = files.filter(
     ({ key, purpose, sent }) =>
@@ -33,7 +33,7 @@ export function waitingView(element, open) {
       h(
         'p',
         { class: 'error' },
-        'This browser cannot store it. Keep the page open until everything is sent.',
+        'This browser cannot store your changes. Keep the page open until everything is sent.',
       ),
     obstacle && h('button', { type: 'button', onclick: () => outbox.send() }, 'Send now'),
     refused.map(({ id, feature, problem }) => [

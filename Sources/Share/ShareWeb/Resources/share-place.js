@@ -70,7 +70,7 @@ export class PlaceFields {
     const { latitude, longitude, north, west, south, east } = values;
     if (this.isPoint) return { type: 'Point', coordinates: [longitude, latitude] };
     if (north === undefined) return null;
-    if (north <= south || west === east) throw new Error('The area is empty. Check the order of its sides.');
+    if (north <= south || west === east) throw new Error('The area is empty. Check the order of the bounding box coordinates.');
     return polygonOf([west, south, east < west ? east + 360 : east, north]);
   }
 }

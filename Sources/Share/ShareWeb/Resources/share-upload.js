@@ -45,7 +45,7 @@ async function find(transfer) {
   const answer = await reply(transfer.location, { method: 'HEAD', headers: version });
   if (answer.ok) transfer.sent = Number(answer.headers.get('Upload-Offset'));
   else if (answer.status === 404 || answer.status === 410) delete transfer.location;
-  else throw new Failure(answer.status, `The node answered ${answer.status}.`);
+  else throw new Failure(answer.status, `The node returned HTTP status ${answer.status}.`);
 }
 
 /**

@@ -18,7 +18,7 @@ const parts = {
   note: ['Note', ({ properties }) => properties.note],
   date: ['Date', ({ properties }) => properties.date ?? '', ({ properties }) => dayOf(properties.date)],
   shared: ['Shared', ({ properties }) => (properties.shared ? 'yes' : 'no')],
-  geometry: ['Place', ({ geometry }) => JSON.stringify(geometry), ({ geometry }) => place(geometry)],
+  geometry: ['Location', ({ geometry }) => JSON.stringify(geometry), ({ geometry }) => place(geometry)],
   photos: [
     'Photos',
     ({ properties }) => (properties.photos ?? []).map(digest).join(),
@@ -96,7 +96,7 @@ export function versionsView(feature, save, back) {
     h(
       'p',
       { class: 'soft' },
-      'Use one version, or join them: choose the parts; all notes and photos are kept.',
+      'Use one version, or merge them by choosing each value. A merge keeps all notes and photos.',
     ),
     h(
       'div',
@@ -144,6 +144,6 @@ export function versionsView(feature, save, back) {
         ),
       ),
     ),
-    button('Join the versions', () => save(joined(versions, chosen)), { class: 'main' }),
+    button('Merge the versions', () => save(joined(versions, chosen)), { class: 'main' }),
   );
 }
