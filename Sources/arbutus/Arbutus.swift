@@ -1,19 +1,21 @@
 import ArgumentParser
-import Engine
+import Basics
+import Files
 import Foundation
-import Mosaic
-import Raster
-import Scenes
+import Functions
+import Platform
 
+/// The entry point of the `arbutus` program. It lists the subcommands, runs one, and turns its result into an
+/// exit code.
 @main
 struct Arbutus: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "arbutus",
         abstract: "Turns satellite scenes into mosaics, time series and tables.",
         discussion: """
-            Exit codes: 0 success, 1 failure, 2 wrong usage, 3 partial result (some tasks failed; the gaps \
-            are marked), 130 interrupted, 141 the reader of stdout closed it.
-            'arbutus help expressions' lists the language of formulas.
+            Exit codes: 0 success, 1 failure, 2 invalid usage, 3 partial result (some tasks failed; the \
+            gaps are marked), 130 interrupted, 141 stdout was closed by its reader.
+            'arbutus help expressions' describes the expression language.
             """,
         version: "arbutus \(ArbutusVersion.string)",
         subcommands: [
@@ -25,7 +27,7 @@ struct Arbutus: ParsableCommand {
                 name: "Mosaic and table",
                 subcommands: [
                     WithRequest<RunCommand>.self, WithRequest<PlanCommand>.self,
-                    WithRequest<ExplainCommand>.self, TableCommand.self,
+                    WithRequest<ExplainCommand>.self, WithRequest<ChunkCommand>.self, TableCommand.self,
                     ViewCommand.self,
                 ]),
             CommandGroup(
@@ -39,6 +41,7 @@ struct Arbutus: ParsableCommand {
                 name: "Job",
                 subcommands: [
                     WithRequest<SubmitCommand>.self, JobsCommand.self, JobCommand.self, WatchCommand.self,
+                    LogCommand.self,
                     FetchCommand.self,
                     CancelCommand.self, ResumeCommand.self, VerifyCommand.self, RemoveCommand.self,
                 ]),
@@ -56,13 +59,14 @@ struct Arbutus: ParsableCommand {
     /// Runs the command of this process and ends it with the command's exit code.
     static func main() {
         Terminal.secureStreams()
-        ProgramFiles.tellLibraries()
+        GDALRuntime.discardPrintedOutput()
+        ProgramFiles.configureLibraries()
         LargeBuffers.returnWhenFreed()
         allowOpenFiles()
-        guard let number = undecodable() else {
+        guard let number = firstNonUTF8Argument() else {
             let status = execute(Array(CommandLine.arguments.dropFirst()))
-            // A job that ended early may have left threads behind in GDAL, whose own clean-up would meet
-            // them.
+            FunctionFiles.removeAll()
+            // A job that ended early may have left threads inside GDAL, so GDAL's exit handlers must not run.
             if status == ExitStatus.stopped || status == ExitStatus.failed { Foundation._exit(status) }
             Foundation.exit(status)
         }
@@ -81,15 +85,15 @@ struct Arbutus: ParsableCommand {
         setrlimit(files, &limit)
     }
 
-    /// The first argument whose bytes are no UTF-8: Swift would repair it and look for a file of another
-    /// name.
-    private static func undecodable() -> Int? {
+    /// Returns the index of the first argument that is not valid UTF-8. Swift would replace the invalid bytes
+    /// and look for a file of another name.
+    private static func firstNonUTF8Argument() -> Int? {
         (1..<max(1, Int(CommandLine.argc))).first { number in
             CommandLine.unsafeArgv[number].map { String(validatingCString: $0) == nil } ?? false
         }
     }
 
-    /// Runs one command line: data go to stdout, words to stderr.
+    /// Runs one command line. Data go to stdout, messages to stderr.
     ///
     /// - Returns: the exit code that Commands.md promises.
     static func execute(_ arguments: [String]) -> Int32 {
@@ -103,72 +107,47 @@ struct Arbutus: ParsableCommand {
             try command.run()
             return ExitStatus.done
         } catch {
-            let ending = Ending(error)
-            if !ending.complaint.isEmpty { Terminal.say(ending.complaint) }
-            return ending.output.isEmpty ? ending.status : printed(ending)
+            let result = CommandExit(error)
+            if !result.errorMessage.isEmpty { Terminal.say(result.errorMessage) }
+            return result.output.isEmpty ? result.status : printOutput(result)
         }
     }
 }
 
 extension Arbutus {
     /// Prints help or a completion script.
-    private static func printed(_ ending: Ending) -> Int32 {
+    private static func printOutput(_ result: CommandExit) -> Int32 {
         do {
-            try Terminal.print(ending.output)
-            return ending.status
+            try Terminal.print(result.output)
+            return result.status
         } catch {
-            let lost = Ending(error)
-            if !lost.complaint.isEmpty { Terminal.say(lost.complaint) }
-            return lost.status
+            let writeFailure = CommandExit(error)
+            if !writeFailure.errorMessage.isEmpty { Terminal.say(writeFailure.errorMessage) }
+            return writeFailure.status
         }
     }
 }
 
-/// What is left to say when a command ended with an error, which help and completions do too.
-struct Ending: Equatable {
-    var status: Int32
-    /// For stdout.
-    var output = ""
-    /// For stderr.
-    var complaint = ""
-
+extension CommandExit {
+    /// Describes any error, including the argument parser's usage errors and requests for help.
     init(_ error: any Error) {
         switch Arbutus.exitCode(for: error) {
         case .success:
-            status = ExitStatus.done
+            self.init(status: ExitStatus.done)
             output = CommandExamples.added(to: Arbutus.message(for: error))
         case .validationFailure:
-            status = ExitStatus.usage
-            complaint =
+            self.init(status: ExitStatus.usage)
+            errorMessage =
                 "arbutus: "
                 + MistypedCommand.option(in: Arbutus.message(for: error), Self.hint(error), of: Arbutus.self)
-            if let hint = Self.hint(error) { complaint += "\n" + hint }
-        case let code:
-            if let code = error as? ExitCode {
-                status = code.rawValue
-                return
-            }
-            switch error {
-            case is RequestError, is SettingsError, is MistypedCommand, is CredentialsMissing:
-                status = ExitStatus.usage
-            case is JobCancelled, is ClientStopped, is SampleStopped: status = ExitStatus.stopped
-            case let lost as LostOutput where lost.isDesired:
-                status = ExitStatus.unread
-                return
-            default: status = code.rawValue
-            }
-            complaint = "arbutus: " + Terminal.sentence(Self.sentence(error))
+            if let hint = Self.hint(error) { errorMessage += "\n" + hint }
+        default: self.init(failure: error)
         }
     }
 
-    /// `See 'arbutus run --help' for more information.`
+    /// Extracts the line `See 'arbutus run --help' for more information.`
     private static func hint(_ error: any Error) -> String? {
         let lines = Arbutus.fullMessage(for: error).split(separator: "\n")
         return lines.last { $0.contains("--help'") }.map { $0.drop { $0 == " " }.description }
-    }
-
-    /// Our own errors are sentences already; those of Foundation hide theirs.
-    private static func sentence(_ error: any Error) -> String {
-        type(of: error) is NSError.Type || error is CocoaError ? error.localizedDescription : "\(error)"
     }
 }

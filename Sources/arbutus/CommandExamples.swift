@@ -1,21 +1,23 @@
-/// What each command looks like in use; its help ends with it.
+/// The example command lines that are appended to each command's help.
 enum CommandExamples {
-    private static let place = "--bbox 14.9,46.7,15.4,47.1 --datetime 2024-07"
+    private static let searchOptions = "--bbox 14.9,46.7,15.4,47.1 --datetime 2024-07"
     private static let job = "3f2a9c"
 
-    /// By the command's words, without `arbutus`.
+    /// The examples, keyed by the subcommand, such as `key new`.
     static let all: [String: [String]] = [
         "": ["sample --out scenes", "run scenes/* --index ndvi --out mosaic"],
         "run": [
             "run scenes/* --index ndvi,truecolor --select median -o mosaic",
-            "run --stac earth-search \(place) --each day --out series",
+            "run --stac earth-search \(searchOptions) --each day --out series",
             "run scenes/* --each month --fields plots.gpkg --out table",
         ],
-        "plan": ["plan --stac earth-search \(place)"],
+        "plan": ["plan --stac earth-search \(searchOptions)"],
         "explain": ["explain scenes/* --at 15.02,46.95 --select median"],
+        "chunk": ["chunk scenes/* --each month --function methods.py:smooth --at 15.02,46.95"],
+        "log": ["log 3f2a"],
         "table": ["table mosaic --fields plots.gpkg --out table"],
         "view": ["view mosaic"],
-        "search": ["search --stac earth-search \(place) --max-cloud 20"],
+        "search": ["search --stac earth-search \(searchOptions) --max-cloud 20"],
         "inspect": ["inspect rain/", "inspect --stac planetary-computer --collection modis-15A2H-061"],
         "scenes": ["scenes --datetime 2024-07"],
         "products": ["products planetscope-4 > camera.yaml"],
@@ -45,7 +47,7 @@ enum CommandExamples {
         "simulate": ["simulate --seed 7"], "version": ["version --json"],
     ]
 
-    /// A help with the examples of its command; any other text as it is.
+    /// Appends a command's examples to its help text. Any other text is returned unchanged.
     static func added(to help: String) -> String {
         guard help.hasPrefix("OVERVIEW:"),
             let usage = help.firstMatch(of: /\nUSAGE: arbutus((?: [a-z][a-z-]*)*)/),

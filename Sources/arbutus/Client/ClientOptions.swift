@@ -1,17 +1,18 @@
 import ArgumentParser
+import Basics
 import Client
-import Engine
 import Foundation
-import Mosaic
+import Platform
 import Threads
 
-/// Which nodes a client command talks to.
+/// The options that tell a client command which nodes to contact and which token to send.
 struct ClientOptions: ParsableArguments {
     @Option(
         name: .customLong("node"),
         help: ArgumentHelp(
-            "Address of a node; repeat for fallbacks (default: $ARBUTUS_NODES, or "
-                + "http://127.0.0.1:8480).", valueName: "url"))
+            "URL of a node; repeat the option to add fallback nodes (default: $ARBUTUS_NODES, or "
+                + "http://127.0.0.1:8480).",
+            valueName: "url"))
     var nodes: [String] = []
 
     @Option(
@@ -20,9 +21,9 @@ struct ClientOptions: ParsableArguments {
         completion: .file())
     var tokenFile: String?
 
-    /// The nodes to ask, in order.
+    /// Returns the URLs of the nodes in the order in which they are tried.
     ///
-    /// - Throws: `SettingsError` for an address that is none.
+    /// - Throws: `SettingsError` for an invalid URL.
     func addresses(_ environment: [String: String]) throws -> [NodeURL] {
         var texts = nodes
         if texts.isEmpty, let list = environment["ARBUTUS_NODES"] {
@@ -34,7 +35,7 @@ struct ClientOptions: ParsableArguments {
         }
     }
 
-    /// The token to show; nil: none.
+    /// Returns the access token, or nil if none is configured.
     ///
     /// - Throws: `SettingsError` when the file cannot be read, or others may read it.
     func token(_ environment: [String: String]) throws -> String? {
@@ -58,26 +59,21 @@ struct ClientOptions: ParsableArguments {
     }
 }
 
-/// `ID` of a client command.
+/// The job id argument of a client command.
 struct JobArgument: ParsableArguments {
     @Argument(help: "Job id, or at least its first four digits.")
     var id: String
 }
 
-/// The user pressed Ctrl-C.
-struct ClientStopped: Error, CustomStringConvertible {
-    let description = "stopped; the cluster continues its jobs"
-}
-
-/// Asynchronous work in a command that is not.
+/// Runs asynchronous work from a synchronous command.
 enum AsyncWork {
     /// Waits for the work; the first Ctrl-C cancels it, the second ends the process.
     static func run<T: Sendable>(
         stopping: @escaping @Sendable () -> Void = {}, _ body: @escaping @Sendable () async throws -> T
     ) throws -> T {
-        let result = Awaited<T>()
+        let result = BlockingFuture<T>()
         let task = Task {
-            do { result.give(.success(try await body())) } catch { result.give(.failure(error)) }
+            do { result.resolve(.success(try await body())) } catch { result.resolve(.failure(error)) }
         }
         let cancellation = StopSignal()
         let signals = StopSignals(cancellation) {

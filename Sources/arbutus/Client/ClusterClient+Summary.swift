@@ -2,10 +2,11 @@ import API
 import Client
 import Engine
 
+/// Fetches the summary of a finished job for the commands that print it.
 extension ClusterClient {
-    /// Returns what limited a finished job, or nil if it has no summary or none of its holders answers.
+    /// Returns what limited a finished job's speed, or nil if it has no summary or no replica node answers.
     func bottleneck(of job: JobReport) async -> Bottleneck? {
-        guard job.ending == .done || job.ending == .partial, !job.lacksHolders else { return nil }
+        guard job.ending == .done || job.ending == .partial, !job.lacksReplicas else { return nil }
         return try? await value(JobSummary.self, Call("/jobs/\(job.jobID)/summary")).bottleneck
     }
 
@@ -19,7 +20,7 @@ extension ClusterClient {
         } catch let error as ClientError where error.isNotFound {
             return nil
         } catch {
-            return "arbutus: warning: cannot get the summary of the job: " + Terminal.sentence("\(error)")
+            return "arbutus: warning: cannot get the summary of the job: " + Terminal.userMessage("\(error)")
         }
     }
 }

@@ -2,16 +2,17 @@ import API
 import ArgumentParser
 import Client
 
-/// Lists or shortens the list of the servers that get the nodes' HTTP credentials.
+/// `arbutus credential-hosts` lists the servers to which nodes send their HTTP credentials, or removes one.
 struct CredentialHostsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "credential-hosts", abstract: "Lists the servers that get the nodes' logins.",
+        commandName: "credential-hosts",
+        abstract: "Lists the servers to which the nodes may send their credentials.",
         discussion: """
-            Nodes send the logins in GDAL's HTTP variables only to the hosts that their settings or the \
-            jobs of admins name. This command needs an admin's token.
+            Nodes send the credentials in GDAL's HTTP variables only to hosts that are named in their \
+            settings or in an admin's job. This command needs an admin token.
             """)
 
-    @Option(help: ArgumentHelp("Remove a host that a job has named, on all nodes.", valueName: "url"))
+    @Option(help: ArgumentHelp("Remove a host that a job added, on all nodes.", valueName: "url"))
     var remove: String?
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions

@@ -3,18 +3,20 @@ import ArgumentParser
 import Client
 import Foundation
 
+/// `arbutus drain` moves a node's work and data to other nodes, and waits until it has left the cluster.
 struct DrainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain",
         abstract: "Removes a node from the cluster after moving its work to other nodes.",
         discussion: """
-            The node accepts no new work, moves its duties and mosaics to other nodes, finishes its tasks, \
-            leaves the cluster and exits. Any number of nodes may be drained at once; the last one with a \
-            mosaic waits and says why. Refused when no other node could take what it has. A dead node is \
-            removed at once. To stop a node for a while, press Ctrl-C or send SIGTERM instead.
+            The node stops accepting work, hands its jobs and mosaics over to other nodes, finishes its \
+            tasks, leaves the cluster and exits. You can drain several nodes at once; the last node that \
+            stores a mosaic waits and reports why. The command fails if no other node can take over the \
+            node's jobs and mosaics. A dead node is removed immediately. To stop a node temporarily, press \
+            Ctrl-C or send SIGTERM instead.
             """)
 
-    @Argument(help: "Name, id or beginning of the id, as listed by arbutus members.")
+    @Argument(help: "Name, id or id prefix of the node, as listed by arbutus members.")
     var node: String
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
@@ -22,7 +24,7 @@ struct DrainCommand: ParsableCommand {
     @Flag(help: "Remove the node even if mosaics exist only there or no other node can take its jobs.")
     var force = false
 
-    @Flag(help: "Call a drain off: the node stays, and takes work again.")
+    @Flag(help: "Cancel a drain, so that the node stays in the cluster and accepts work again.")
     var cancel = false
 
     func validate() throws {
@@ -31,7 +33,7 @@ struct DrainCommand: ParsableCommand {
 
     mutating func run() throws {
         let (text, forced, cancels) = (node, force, cancel)
-        let sentence = try cluster.run { client in
+        let message = try cluster.run { client in
             let id = try await client.nodeID(from: text)
             if cancels {
                 try await client.cancelDrain(of: id)
@@ -39,22 +41,22 @@ struct DrainCommand: ParsableCommand {
             }
             if try await client.drain(id, forced: forced) { return "node \(id) was dead and is removed" }
             Terminal.say("arbutus: node \(id) is moving its work to other nodes")
-            try await client.departure(of: id) { Terminal.say("arbutus: \(Terminal.printable($0))") }
+            try await client.waitForDeparture(of: id) { Terminal.say("arbutus: \(Terminal.printable($0))") }
             return "node \(id) has left"
         }
-        Terminal.say("arbutus: \(sentence)")
+        Terminal.say("arbutus: \(message)")
     }
 }
 
 extension ClusterClient {
-    /// The member that a user means: its name, its id or the beginning of that.
+    /// Resolves a node's name, id or id prefix to its full id.
     ///
     /// - Throws: `ClientError.refused`.
     func nodeID(from text: String) async throws -> String {
         let wanted = text.lowercased()
         let report = try await members().members
-        let namesakes = report.members.filter { $0.calledName?.lowercased() == wanted }
-        // One that left may have come back under another id.
+        let namesakes = report.members.filter { $0.displayName?.lowercased() == wanted }
+        // A node that left may have rejoined under another id.
         let present = namesakes.filter { !["dead", "left"].contains($0.state) }
         let named = (present.isEmpty ? namesakes : present).map(\.node)
         // A node that died before all others restarted is not listed.
@@ -72,11 +74,11 @@ extension ClusterClient {
         return only
     }
 
-    /// Returns when the members say that a node has left, or its own API is gone.
+    /// Waits until the members report that a node has left, or until its own HTTP API is gone.
     ///
-    /// - Parameter tell: gets what the node waits for, when that has changed and some seconds have passed.
-    func departure(of id: String, tell: (String) -> Void = { _ in }) async throws {
-        var told: (sentence: String?, at: ContinuousClock.Instant) = (nil, .now)
+    /// - Parameter tell: receives what the node waits for when that changes, at most every five seconds.
+    func waitForDeparture(of id: String, tell: (String) -> Void = { _ in }) async throws {
+        var lastReported: (message: String?, at: ContinuousClock.Instant) = (nil, .now)
         var seenDraining: ContinuousClock.Instant?
         while true {
             do {
@@ -87,21 +89,24 @@ extension ClusterClient {
                 // Another node that is asked may not have heard of the drain yet.
                 if state == "alive", let seenDraining, .now - seenDraining > .seconds(3) {
                     throw ClientError.refused(
-                        status: 409, detail: "node \(id) stays: its drain was called off, or it was restarted"
+                        status: 409, detail: "node \(id) stays: its drain was cancelled, or it was restarted"
                     )
                 }
-                if let wait = member?.facts?.drain, wait != told.sentence, .now - told.at > .seconds(5) {
-                    told = (wait, .now)
-                    tell(wait)
+                if let waitReason = member?.facts?.drain, waitReason != lastReported.message,
+                    .now - lastReported.at > .seconds(5)
+                {
+                    lastReported = (waitReason, .now)
+                    tell(waitReason)
                 }
-                // The node itself says least about its end.
+                // A leaving node cannot report its own departure, so ask another one.
                 if report.node == id { skip(node) }
                 if report.node != id, state == nil || state == "left" { return }
                 if report.node != id, state == "dead" {
                     throw ClientError.refused(
                         status: 409,
                         detail:
-                            "node \(id) died before it had moved all its work; the other nodes continue it")
+                            "node \(id) died before it had moved all its work; other nodes take over the rest"
+                    )
                 }
             } catch ClientError.noNode where nodes.count == 1 {
                 return

@@ -1,35 +1,40 @@
+import Basics
+import CDispatch
+import Files
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Requests
 import Vectors
 
+/// Embeds local model and field files in a request before it is submitted, so that nodes need not read them.
 extension MosaicRequest {
-    /// Checks the models that lie on this machine, and takes small ones into the request.
+    /// Validates the models that are stored on this machine, and embeds small ones in the request.
     ///
-    /// - Throws: a sentence about a model, or about a call that does not fit it.
+    /// - Throws: an error if a model is invalid or an expression calls it wrongly.
     mutating func embedModels() throws {
-        var (known, room) = ([String: PlannedModel](), 8 << 20)
+        var (known, bytesLeft) = ([String: PlannedModel](), 8 << 20)
         for (name, path) in (models ?? [:]).sorted(by: { $0.key < $1.key }) {
-            var facts = stat()
-            guard path.hasPrefix("/"), stat(path, &facts) == 0 else { continue }
+            var info = stat()
+            guard path.hasPrefix("/"), stat(path, &info) == 0 else { continue }
             known[name] = try ModelStore.planned(name, at: path, from: SourceLocations())
-            guard facts.st_size <= room, let bytes = FileManager.default.contents(atPath: path) else {
+            guard info.st_size <= bytesLeft, let bytes = FileManager.default.contents(atPath: path) else {
                 continue
             }
             models?[name] = PlannedModel.inlinePrefix + bytes.base64EncodedString()
-            room -= bytes.count
+            bytesLeft -= bytes.count
         }
-        if !known.isEmpty { try calling(known).validate() }
+        if !known.isEmpty { try resolved(ownBands: [], models: known).validate() }
     }
 
-    /// Takes the fields of a file on this machine into the request, with their names. The nodes then need
-    /// neither the file nor leave to read it.
+    /// Embeds the geometries and names of a local fields file in the request. The nodes then need neither the
+    /// file nor permission to read it.
     ///
-    /// - Returns: what the user should know of them.
+    /// - Returns: warnings and notes for the user.
     /// - Throws: `RequestError` when the file cannot be read, or holds more than a request can carry.
     mutating func embedFields() throws -> [String] {
-        var facts = stat()
-        guard let path = fieldsPath, path.hasPrefix("/"), !path.hasPrefix("/vsi"), stat(path, &facts) == 0
+        var info = stat()
+        guard let path = fieldsPath, Location(path).isAbsoluteLocal, stat(path, &info) == 0
         else { return [] }
         let file: FieldFile
         do {

@@ -1,11 +1,12 @@
 import API
 import ArgumentParser
+import Basics
 import Client
 import Engine
 import Foundation
-import Mosaic
 import Synchronization
 
+/// `arbutus fetch` downloads the outputs of a cluster job into a folder.
 struct FetchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "fetch",
@@ -34,58 +35,60 @@ struct FetchCommand: ParsableCommand {
     mutating func run() throws {
         guard !out.isEmpty else { throw RequestError("fetch needs an output folder: --out DIR") }
         let (text, folder, area, isQuiet) = (job.id, out, try area.area(), json)
-        let printer = FetchPrinter(.fitting(json: json))
+        let printer = FetchPrinter(.automatic(json: json))
         defer { printer.finish() }
-        let former = FormerOutputs(in: folder)
-        let kept = Mutex<[String]>([])
-        let (job, files, empty, faulty) = try cluster.run(stopping: printer.finish) {
+        let previousOutputs = PreviousOutputs(in: folder)
+        let renameNotes = Mutex<[String]>([])
+        let (job, files, emptyMosaics, incompleteSheets) = try cluster.run(stopping: printer.finish) {
             client -> (JobReport, [JobFetch.File], [String], [SheetReport]) in
             let id = try await client.jobID(from: text)
-            let revival = MosaicRevival(client, job: id)
-            let job = try await revival.run(saying: Terminal.say)
+            let recovery = OutputRecovery(client, job: id)
+            let job = try await recovery.run(notifying: Terminal.say)
             for warning in await client.warnings(of: id) {
                 Terminal.say(WatchPrinter.line(.warning(warning)))
             }
             if !isQuiet, let summary = await client.summaryText(of: job) { Terminal.say(summary) }
             var fetch = JobFetch(client, job: id, into: folder)
-            fetch.makeRoom = { name in
-                guard let new = former.setAside(name) else { return }
-                kept.withLock { $0.append("renamed \(name), which arbutus did not write, to \(new)") }
+            fetch.willPlaceFile = { name in
+                guard let new = previousOutputs.setAside(name) else { return }
+                renameNotes.withLock { $0.append("renamed \(name), which arbutus did not write, to \(new)") }
             }
             let sheets = try await client.sheets(of: id)
             if !sheets.sheets.isEmpty, job.ending == .done || job.ending == .partial {
                 let fetch = SheetFetch(
-                    client: client, overview: fetch, job: id, sheets: sheets, folder: folder, former: former,
+                    client: client, overview: fetch, job: id, sheets: sheets, folder: folder,
+                    previousOutputs: previousOutputs,
                     area: area)
-                let (files, faulty) = try await fetch.run { printer.report($0) }
-                return (job, files, [], faulty)
+                let (files, incompleteSheets) = try await fetch.run { printer.report($0) }
+                return (job, files, [], incompleteSheets)
             }
             guard area == nil else {
                 throw RequestError("the mosaic is one file; fetch it without --bbox and --corners")
             }
-            let files = try await revival.retrying(saying: Terminal.say) {
+            let files = try await recovery.retrying(notifying: Terminal.say) {
                 try await fetch.run { printer.report($0) }
             }
-            // An earlier mosaic in sheets must not pass for this one.
+            // Remove the VRTs of an earlier mosaic in sheets, which could be mistaken for this one.
             for file in files where file.name.hasSuffix(".tif") {
-                former.remove(file.name.dropLast(3) + "vrt")
+                previousOutputs.remove(file.name.dropLast(3) + "vrt")
             }
             return (job, files, try fetch.emptyMosaics(), [])
         }
         printer.finish()
-        for sentence in kept.withLock({ $0 }) { Terminal.say("arbutus: \(sentence) in \(folder)") }
+        for note in renameNotes.withLock({ $0 }) { Terminal.say("arbutus: \(note) in \(folder)") }
         try Terminal.print(json ? try JSONText.of(files) : files.map(\.path).joined(separator: "\n"))
-        if !json, !empty.isEmpty {
+        if !json, !emptyMosaics.isEmpty {
             Terminal.say(
-                "arbutus: no file written, because no pixel is valid: " + empty.joined(separator: ", "))
+                "arbutus: no file written, because no pixel is valid: " + emptyMosaics.joined(separator: ", ")
+            )
         }
-        for sheet in faulty.prefix(json ? 0 : 10) {
+        for sheet in incompleteSheets.prefix(json ? 0 : 10) {
             let what = sheet.hasFiles ? "has gaps" : "is missing"
             Terminal.say(
                 "arbutus: sheet \(sheet.column)-\(sheet.row) \(what): "
                     + Terminal.printable(sheet.message ?? sheet.state))
         }
-        if job.state == "partial" || !faulty.isEmpty {
+        if job.state == "partial" || !incompleteSheets.isEmpty {
             if !json {
                 Terminal.say("arbutus: the mosaic is partial; pixels of failed tasks are marked")
             }
@@ -94,7 +97,7 @@ struct FetchCommand: ParsableCommand {
     }
 }
 
-/// Shows on stderr how a fetch goes on.
+/// Shows the progress of a download on stderr.
 final class FetchPrinter: Sendable {
     private struct State {
         var shownAt: ContinuousClock.Instant?
@@ -128,7 +131,7 @@ final class FetchPrinter: Sendable {
         }
     }
 
-    /// Takes the redrawn line away for good.
+    /// Clears the progress line and ignores later reports.
     func finish() {
         state.withLock { state in
             state.isFinished = true
@@ -138,7 +141,7 @@ final class FetchPrinter: Sendable {
         }
     }
 
-    /// `fetching ndvi.tif: 12.3 MB of 45.6 MB, 2 of 8 files`
+    /// Formats a line such as `downloading ndvi.tif: 12.3 MB of 45.6 MB, 2 of 8 files`.
     static func line(_ progress: JobFetch.Progress) -> String {
         "downloading \(Terminal.printable(progress.file)): "
             + "\(Quantity.bytes(progress.bytesDone)) of \(Quantity.bytes(progress.bytesTotal)), "

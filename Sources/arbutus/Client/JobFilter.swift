@@ -1,10 +1,11 @@
 import API
 import ArgumentParser
+import Basics
 import Client
 import Foundation
-import Mosaic
+import Requests
 
-/// Which jobs a list shows.
+/// The options of `arbutus jobs` that select jobs by state, title and time of submission.
 struct JobFilter: ParsableArguments {
     static let states = ["running", "complete", "partial", "failed", "cancelled"]
 
@@ -20,16 +21,19 @@ struct JobFilter: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Only jobs submitted since then: 12h, 3d or 2w ago, or a day such as 2026-07-01.",
+            """
+            Only jobs submitted since this time: an age such as 12h, 3d or 2w, or a date such as \
+            2026-07-01.
+            """,
             valueName: "time"))
     var since: String?
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Show at most so many jobs, the newest (default: all).", valueName: "n"))
+        help: ArgumentHelp("Maximum number of jobs to show, newest first (default: all).", valueName: "n"))
     var limit: String?
 
-    /// The jobs that are wanted, the newest first.
+    /// Returns the matching jobs, newest first.
     ///
     /// - Throws: `RequestError` for an option that cannot be understood.
     func apply(to jobs: [JobReport], now: Date = Date()) throws -> [JobReport] {
@@ -39,26 +43,26 @@ struct JobFilter: ParsableArguments {
                 "invalid state \(RequestError.quoted(wrong)): use --state with "
                     + Self.states.joined(separator: ", "))
         }
-        let begin = try since.map { try Self.moment($0, now) }
-        let most = try limit.map { text in
+        let begin = try since.map { try Self.parseTime($0, now) }
+        let maxCount = try limit.map { text in
             guard let count = Int(text), count > 0 else {
                 throw RequestError(
-                    "invalid limit \(RequestError.quoted(text)): use --limit with a whole number from 1")
+                    "invalid limit \(RequestError.quoted(text)): use --limit with an integer of at least 1")
             }
             return count
         }
         let kept = jobs.filter { job in
             (states.isEmpty || states.contains(job.state))
                 && (title.map { job.title.localizedCaseInsensitiveContains($0) } ?? true)
-                && (begin.map { begin in Self.date(job.begin).map { $0 >= begin } ?? false } ?? true)
-        }.sorted { ($0.begin ?? "", $0.jobID) > ($1.begin ?? "", $1.jobID) }
-        return Array(kept.prefix(most ?? .max))
+                && (begin.map { begin in Self.date(job.submitted).map { $0 >= begin } ?? false } ?? true)
+        }.sorted { ($0.submitted ?? "", $0.jobID) > ($1.submitted ?? "", $1.jobID) }
+        return Array(kept.prefix(maxCount ?? .max))
     }
 
-    /// The same wishes as parameters of `/jobs`, once `apply` has accepted them.
+    /// Returns the filter as query parameters of `/jobs`. Call `apply` first to validate it.
     func query(now: Date = Date()) throws -> [String: String] {
         let states = wanted.flatMap(ArgumentText.list).map { $0.lowercased() }.joined(separator: ",")
-        let begin = try since.map { max(try Self.moment($0, now), Date(timeIntervalSince1970: 0)) }
+        let begin = try since.map { max(try Self.parseTime($0, now), Date(timeIntervalSince1970: 0)) }
         let all = [
             "state": states.isEmpty ? nil : states, "title": title, "limit": limit,
             "since": begin?.formatted(.iso8601),
@@ -70,8 +74,8 @@ struct JobFilter: ParsableArguments {
         text.flatMap { try? Date($0, strategy: .iso8601) }
     }
 
-    /// `12h`, `3d`, `2w` before now, or the start of a day by the clock of this machine.
-    private static func moment(_ text: String, _ now: Date) throws -> Date {
+    /// Parses an age (`12h`, `3d`, `2w`), or a date as the start of that day in the local time zone.
+    private static func parseTime(_ text: String, _ now: Date) throws -> Date {
         let units: [Character: Double] = ["h": 3600, "d": 86_400, "w": 7 * 86_400]
         if let unit = text.last.flatMap({ units[$0] }), let count = Int(text.dropLast()), count > 0 {
             return now - Double(count) * unit
@@ -89,6 +93,6 @@ struct JobFilter: ParsableArguments {
 }
 
 extension JobReport {
-    /// When it was submitted; its end where nobody remembers that.
-    fileprivate var begin: String? { created ?? finished }
+    /// The time of submission, or the job's end if that time is unknown.
+    fileprivate var submitted: String? { created ?? finished }
 }

@@ -1,49 +1,50 @@
+import Basics
+import CDispatch
 import Client
 import Foundation
-import Mosaic
 
-/// Where `arbutus job ID --report` writes: a file, which it replaces, or stdout.
+/// The destination of the HTML report of `arbutus job ID --report`: a file, which is replaced, or stdout.
 struct JobReportFile {
     private let path: String
 
     /// - Parameter path: `-` means stdout.
-    /// - Throws: `RequestError` when it names no file.
+    /// - Throws: `RequestError` if the path is empty or is a folder.
     init(_ path: String) throws {
         guard !path.isEmpty else { throw RequestError("--report needs a file, or - for stdout") }
         var isFolder: ObjCBool = false
         if FileManager.default.fileExists(atPath: path, isDirectory: &isFolder), isFolder.boolValue {
-            throw RequestError("cannot write \(path): it is a folder; name a file in it")
+            throw RequestError("cannot write \(path): it is a folder; give a file path")
         }
         self.path = path
     }
 
     var isStdout: Bool { path == "-" }
 
-    /// The report of a job, as a node makes it.
+    /// Downloads the HTML report of a job.
     ///
-    /// - Parameter job: a whole id.
+    /// - Parameter job: the full job id.
     static func page(of job: String, from client: ClusterClient) async throws -> Data {
-        // This tells an unknown job from a node that makes no reports.
+        // Look the job up first, so that a later 404 can only mean that the node makes no reports.
         _ = try await client.job(job)
         var call = ClusterClient.Call("/jobs/\(job)/report")
         call.isSlow = true
         do { return try await client.data(call).0 } catch ClientError.refused(404, _) {
             throw RequestError(
-                "\(client.node) runs an older version, which makes no reports; name another node with --node")
+                "\(client.node) is too old to create reports; choose another node with --node")
         }
     }
 
-    /// Writes the page; a file appears whole or stays as it was.
+    /// Writes the report. A regular file is replaced atomically.
     func write(_ page: Data) throws {
         guard !isStdout else {
             let failure = Terminal.write(String(decoding: page, as: UTF8.self), to: .standardOutput)
-            if failure != 0 { throw LostOutput(code: failure) }
+            if failure != 0 { throw StdoutWriteError(code: failure) }
             return
         }
         let file = URL(filePath: path).resolvingSymlinksInPath()
-        var facts = stat()
+        var info = stat()
         // A device or a pipe cannot be replaced.
-        let isSpecial = stat(path, &facts) == 0 && facts.st_mode & S_IFMT != S_IFREG
+        let isSpecial = stat(path, &info) == 0 && info.st_mode & S_IFMT != S_IFREG
         do {
             try page.write(to: isSpecial ? URL(filePath: path) : file, options: isSpecial ? [] : .atomic)
         } catch {

@@ -4,6 +4,7 @@ import Client
 import Engine
 import Foundation
 
+/// `arbutus jobs` lists the jobs of the cluster. The commands that show, cancel and resume a job follow.
 struct JobsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "jobs", abstract: "Lists the jobs of the cluster, the newest first.")
@@ -15,17 +16,17 @@ struct JobsCommand: ParsableCommand {
     var json = false
 
     mutating func run() throws {
-        // A wrong option is said before anybody is asked.
+        // Validate the options before contacting a node.
         _ = try filter.apply(to: [])
         let text = try cluster.run { [json, filter] client in
             let (all, bytes) = try await client.jobs(filter.query())
             let jobs = try filter.apply(to: all)
             if json { return try JSONText.indented(bytes, jobs: Set(jobs.map(\.jobID))) }
-            // Each question has the node ask a coordinator, so only running jobs are asked about.
+            // Task counts cost a request to each job's coordinator, so fetch them for running jobs only.
             let running = await client.withTasks(Array(jobs.filter { $0.ending == nil }.prefix(10)))
             return JobListing.text(
                 jobs.map { job in running.first { $0.jobID == job.jobID } ?? job },
-                await NodeNames(askedOf: client))
+                await NodeNames(using: client))
         }
         try Terminal.print(text)
     }
@@ -43,7 +44,7 @@ struct JobCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Write the job's history and timeline to this file as one HTML page; - for stdout.",
+            "Write the job's history and timeline to this file as one HTML page; use - for stdout.",
             valueName: "file"), completion: .file(extensions: ["html"]))
     var report: String?
 
@@ -63,7 +64,7 @@ struct JobCommand: ParsableCommand {
             let (job, bytes) = try await client.job(try await client.jobID(from: text))
             if json { return try JSONText.indented(bytes) }
             return JobListing.text(
-                await client.withTasks([job])[0], await NodeNames(askedOf: client),
+                await client.withTasks([job])[0], await NodeNames(using: client),
                 await client.bottleneck(of: job))
         }
         try Terminal.print(answer)
@@ -103,7 +104,7 @@ struct ResumeCommand: ParsableCommand {
 }
 
 extension ClientOptions {
-    /// Has a node change a job, and prints the job as it is then.
+    /// Asks a node to change a job, and prints the updated job.
     fileprivate func change(
         _ job: JobArgument, json: Bool,
         by change: @escaping @Sendable (ClusterClient, String) async throws -> (job: JobReport, json: Data)
@@ -112,16 +113,16 @@ extension ClientOptions {
         let answer = try run { client in
             let (job, bytes) = try await change(client, try await client.jobID(from: text))
             return json
-                ? try JSONText.indented(bytes) : JobListing.text(job, await NodeNames(askedOf: client))
+                ? try JSONText.indented(bytes) : JobListing.text(job, await NodeNames(using: client))
         }
         try Terminal.print(answer)
     }
 }
 
 extension JSONText {
-    /// JSON of a node in the form in which all commands write it.
+    /// Reformats a node's JSON response in the style that all commands use.
     ///
-    /// - Parameter jobs: those to keep of a list of jobs; nil: all.
+    /// - Parameter jobs: the ids to keep in a list of jobs, or nil to keep all.
     static func indented(_ bytes: Data, jobs: Set<String>? = nil) throws -> String {
         var value = try JSONSerialization.jsonObject(with: bytes)
         if let jobs, var list = value as? [String: Any], let all = list["jobs"] as? [[String: Any]] {
@@ -134,9 +135,9 @@ extension JSONText {
     }
 }
 
-/// Jobs as tables.
+/// Formats jobs as text tables.
 enum JobListing {
-    /// A line for each job.
+    /// Returns a table with one row per job.
     static func text(_ jobs: [JobReport], _ names: NodeNames = NodeNames()) -> String {
         var table = Table([.left, .left, .left, .right, .left, .left, .right, .left, .left, .left, .left])
         let owner = jobs.contains { $0.owner != nil } ? "owner" : ""
@@ -144,33 +145,35 @@ enum JobListing {
             "job", "state", "now", "run", "coordinator", "tasks", "size", "submitted", "title", "why", owner)
         for job in jobs {
             table.add(
-                job.jobID, job.state, now(job), "\(job.run)", names[job.coordinator], tasks(job), size(job),
-                time(job.created) ?? "–", job.title, job.message.map(OptionWords.worded) ?? "",
+                job.jobID, job.state, phaseText(job), "\(job.run)", names[job.coordinator], tasks(job),
+                size(job), time(job.created) ?? "–", job.title, job.message.map(OptionMarkup.withFlags) ?? "",
                 job.owner ?? "")
         }
         return table.text
     }
 
-    /// What one job is.
-    static func text(_ job: JobReport, _ names: NodeNames = NodeNames(), _ limit: Bottleneck? = nil) -> String
+    /// Returns the details of one job.
+    static func text(_ job: JobReport, _ names: NodeNames = NodeNames(), _ bottleneck: Bottleneck? = nil)
+        -> String
     {
         var table = Table([.left, .left])
         table.add("job", job.jobID)
         table.add("title", job.title)
         if let owner = job.owner { table.add("owner", owner) }
         table.add("state", job.state)
-        if let message = job.message { table.add("why", OptionWords.worded(message)) }
-        table.add("now", now(job))
+        if let message = job.message { table.add("why", OptionMarkup.withFlags(message)) }
+        table.add("now", phaseText(job))
         table.add("tasks", tasks(job))
         table.add("run", "\(job.run)")
         table.add("size", size(job))
         if let created = time(job.created) { table.add("submitted", created) }
         if let finished = time(job.finished) { table.add("ended", finished) }
-        if let limit { table.add("speed", Terminal.printable(limit.text)) }
+        if let bottleneck { table.add("speed", Terminal.printable(bottleneck.text)) }
         table.add("coordinator", names[job.coordinator])
-        table.add("keepers", job.keepers.isEmpty ? "none yet" : names.list(job.keepers))
-        let nobody = job.lacksHolders ? "no reachable node; fetch assembles them again" : "none yet"
-        table.add("outputs on", job.holders.isEmpty ? nobody : names.list(job.holders))
+        table.add("job state on", job.keepers.isEmpty ? "none yet" : names.list(job.keepers))
+        let noReplicaText =
+            job.lacksReplicas ? "no reachable node; arbutus fetch assembles the files again" : "none yet"
+        table.add("outputs on", job.holders.isEmpty ? noReplicaText : names.list(job.holders))
         if let copy = job.copy {
             table.add("copy", copy.state == "copied" ? copy.address : "\(copy.state), to \(copy.address)")
             if let reason = copy.reason { table.add("copy waits", reason) }
@@ -178,7 +181,7 @@ enum JobListing {
         return table.text
     }
 
-    /// `12 of 48, 25 %`
+    /// Formats the progress, such as `12 of 48, 25 %`.
     private static func tasks(_ job: JobReport) -> String {
         guard let progress = job.tasksPercent, let done = job.tasksDone, let total = job.tasksTotal else {
             return job.ending == .done ? "100 %" : "–"
@@ -188,7 +191,7 @@ enum JobListing {
 
     private static func size(_ job: JobReport) -> String { job.size.map(Quantity.bytes) ?? "–" }
 
-    /// `2026-07-15 14:05`, by the clock of this machine.
+    /// Formats a timestamp in the local time zone, such as `2026-07-15 14:05`.
     private static func time(_ text: String?) -> String? {
         guard let text, let date = try? Date(text, strategy: .iso8601) else { return nil }
         let style = Date.ISO8601FormatStyle(dateTimeSeparator: .space, timeZone: .current)
@@ -196,13 +199,13 @@ enum JobListing {
         return String(seconds.dropLast(3))
     }
 
-    private static func now(_ job: JobReport) -> String {
+    private static func phaseText(_ job: JobReport) -> String {
         guard job.ending == nil else { return "ended" }
-        return words(job.phase)
+        return splitCamelCase(job.phase)
     }
 
-    /// `waitingForRoom` as people write it.
-    static func words(_ phase: String) -> String {
+    /// Splits a phase name such as `waitingForRoom` into lowercase words.
+    static func splitCamelCase(_ phase: String) -> String {
         phase.reduce(into: "") { text, letter in
             text += letter.isUppercase ? " " + letter.lowercased() : String(letter)
         }

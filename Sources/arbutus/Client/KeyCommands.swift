@@ -3,6 +3,8 @@ import ArgumentParser
 import Client
 import Foundation
 
+/// `arbutus key install` distributes a new cluster key to all nodes. The other subcommands for key rotation
+/// follow.
 struct KeyInstall: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "install",
@@ -43,7 +45,11 @@ struct KeyRetire: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "retire",
         abstract: "Deletes an old key.",
-        discussion: "Refused while any remaining member lacks the active key, because it could not reconnect."
+        discussion:
+            """
+            The command fails while any remaining member lacks the active key, because that member \
+            could not reconnect.
+            """
     )
 
     @Argument(help: "Key id.")
@@ -66,12 +72,13 @@ struct KeyDeny: ParsableCommand {
         commandName: "deny",
         abstract: "Bans a node permanently.",
         discussion: """
-            For lost or compromised machines: closes the node's connections and switches the cluster to a \
-            new key that the node does not receive. Afterwards, replace the key file of every other node \
-            with the new one. To remove a working node in order, use `arbutus drain`.
+            Use this command for a lost or compromised machine. It closes the node's connections and \
+            switches the cluster to a new key that the node does not receive. Afterwards, replace the key \
+            file of every other node with the new one. To remove a working node gracefully, use \
+            `arbutus drain`.
             """)
 
-    @Argument(help: "Name, id or beginning of the id, as listed by arbutus members.")
+    @Argument(help: "Name, id or id prefix of the node, as listed by arbutus members.")
     var node: String
 
     @Argument(help: "File with the new key, made with arbutus key new.", completion: .file())
@@ -90,7 +97,7 @@ struct KeyDeny: ParsableCommand {
     }
 }
 
-struct KeyShow: ParsableCommand {
+struct KeyList: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Lists the cluster's keys without their secrets.")
 
@@ -103,13 +110,13 @@ struct KeyShow: ParsableCommand {
         let text = try cluster.run { [json] client in
             let (keys, bytes) = try await client.keys()
             return json
-                ? try JSONText.indented(bytes) : KeyListing.text(keys, await NodeNames(askedOf: client))
+                ? try JSONText.indented(bytes) : KeyListing.text(keys, await NodeNames(using: client))
         }
         try Terminal.print(text)
     }
 }
 
-/// Keys as a table.
+/// Formats the cluster's keys as a text table.
 enum KeyListing {
     static func text(_ keys: [KeyReport], _ names: NodeNames = NodeNames()) -> String {
         var table = Table([.left, .left, .left])

@@ -2,11 +2,13 @@ import API
 import ArgumentParser
 import Client
 import Foundation
-import NodeRuntime
+import NodeState
 
+/// `arbutus members` lists the nodes of the cluster and their states.
 struct MembersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "members", abstract: "Lists the nodes of the cluster as one of them sees them.")
+        commandName: "members",
+        abstract: "Lists the nodes of the cluster, and says whether it can lose a node now.")
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
@@ -20,33 +22,36 @@ struct MembersCommand: ParsableCommand {
     }
 }
 
-/// Members as a table.
+/// Formats the members of a cluster as a text table.
 enum MemberListing {
-    /// A line for each member, by name; the node that answers is marked.
+    /// Returns whether a node may fail, then one row per member, sorted by name. The node that answered is
+    /// marked.
     static func text(_ report: MembersReport) -> String {
         var table = Table([.left, .left, .left, .left, .right, .right, .left, .left, .left])
         table.add("name", "node", "state", "address", "epoch", "slots", "room", "version", "why")
         let members = report.members.sorted {
-            NodeOrder(name: $0.calledName, id: $0.node) < NodeOrder(name: $1.calledName, id: $1.node)
+            NodeOrder(name: $0.displayName, id: $0.node) < NodeOrder(name: $1.displayName, id: $1.node)
         }
         for member in members {
-            // An older node says what a dead one had.
+            // Older versions still report the slots and free space of dead nodes.
             let isGone = ["dead", "left"].contains(member.state)
             let slots = isGone ? nil : member.slots.map { "\($0)" }
-            let room = isGone ? nil : member.hasRoom.map { $0 ? "yes" : "no" }
+            let hasFreeSpace = isGone ? nil : member.hasRoom.map { $0 ? "yes" : "no" }
             let node = member.node == report.node ? member.node + " (answers)" : member.node
             table.add(
-                member.calledName ?? "–", node, member.state, member.address, "\(member.epoch)", slots ?? "–",
-                room ?? "–", isGone ? "–" : member.facts?.version ?? "–", member.why ?? "–")
+                member.displayName ?? "–", node, member.state, member.address, "\(member.epoch)",
+                slots ?? "–",
+                hasFreeSpace ?? "–", isGone ? "–" : member.facts?.version ?? "–", member.why ?? "–")
         }
         if !report.members.contains(where: { $0.node == report.node }) {
             table.add("–", report.node + " (answers)", "alive", "–", "–", "–", "–", "–", "this node")
         }
-        return table.text
+        let answer = report.resilience.map { "Can I lose a node now? \(Terminal.printable($0.text))\n\n" }
+        return (answer ?? "") + table.text
     }
 }
 
 extension MemberReport {
-    /// What people call it, as far as the node that was asked knows.
-    var calledName: String? { name ?? facts?.name }
+    /// The member's name, if the answering node knows it.
+    var displayName: String? { name ?? facts?.name }
 }

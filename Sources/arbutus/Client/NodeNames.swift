@@ -1,28 +1,28 @@
 import API
 import Client
 
-/// What people call the nodes of a cluster.
+/// Maps node ids to the names that commands display.
 struct NodeNames {
     private var names: [String: String] = [:]
 
-    /// Nodes without a name keep their ids. A name that several have is followed by the beginning of the id.
+    /// Unnamed nodes are shown by id. If several nodes share a name, an id prefix is appended to it.
     init(_ members: [MemberReport] = []) {
-        let named = members.filter { $0.calledName != nil }
-        for (name, members) in Dictionary(grouping: named, by: { $0.calledName ?? "" }) {
+        let named = members.filter { $0.displayName != nil }
+        for (name, members) in Dictionary(grouping: named, by: { $0.displayName ?? "" }) {
             for member in members {
                 names[member.node] = members.count == 1 ? name : "\(name) \(member.node.prefix(6))"
             }
         }
     }
 
-    /// The names of the nodes that one of them knows; none if it does not say.
-    init(askedOf client: ClusterClient) async {
+    /// Fetches the names from the cluster. If that fails, all nodes are shown by id.
+    init(using client: ClusterClient) async {
         do { self.init(try await client.members().members.members) } catch { self.init() }
     }
 
     /// The name of the node with this id.
     subscript(id: String) -> String { names[id] ?? id }
 
-    /// The names of several, sorted.
+    /// Returns the nodes' names, sorted and separated by commas.
     func list(_ ids: [String]) -> String { ids.map { self[$0] }.sorted().joined(separator: ", ") }
 }

@@ -2,15 +2,16 @@ import API
 import ArgumentParser
 import Client
 
+/// `arbutus rm` deletes jobs and their outputs on all nodes.
 struct RemoveCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rm", abstract: "Deletes jobs and their mosaics in the whole cluster.",
         discussion: """
-            It asks nothing, and cannot be undone. Nodes that are away delete theirs when they are back. \
-            Copies in object storage stay.
+            The command does not ask for confirmation and cannot be undone. Nodes that are offline delete \
+            their replicas when they return. Copies in object storage are kept.
             """)
 
-    @Argument(help: ArgumentHelp("Ids of jobs, or their first four digits or more.", valueName: "id"))
+    @Argument(help: ArgumentHelp("Job ids, or at least the first four digits of each.", valueName: "id"))
     var ids: [String]
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
@@ -41,7 +42,7 @@ struct RemoveCommand: ParsableCommand {
         if json { try Terminal.print(try JSONText.of(deleted)) }
     }
 
-    /// What was deleted, and what stays.
+    /// Describes the deleted job, and any copy that remains in object storage.
     static func sentence(_ report: DeletionReport) -> String {
         let title = report.title.isEmpty ? "" : " (\(report.title))"
         let size = report.size.map { ", \(Quantity.bytes($0)) of mosaics" } ?? ""

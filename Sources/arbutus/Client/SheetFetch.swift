@@ -1,41 +1,42 @@
 import API
+import Basics
 import Client
 import Engine
 import Foundation
-import Mosaic
-import Raster
+import Requests
+import Writers
 
-/// Downloads a mosaic that is cut into sheets: each into a folder of its own, `sheets/COLUMN-ROW`, and for
-/// each raster a VRT that joins them. `mosaic.json` names the VRTs, and the pictures are those of the
-/// overview.
+/// Downloads a large mosaic that the cluster has split into sheets, which are rectangular parts with a job
+/// each. Every sheet goes to `sheets/COLUMN-ROW`, and one VRT per raster joins them. `mosaic.json` lists the
+/// VRTs, and the preview images come from the low-resolution overview.
 struct SheetFetch {
     let client: ClusterClient
-    /// Fetches the files of the whole's own job.
+    /// Downloads the overview, which is the output of the parent job.
     let overview: JobFetch
     let job: String
     let sheets: SheetsReport
     let folder: String
-    /// What an earlier job wrote there.
-    let former: FormerOutputs
-    /// Other sheets are left out; nil: all are wanted.
+    /// The outputs of an earlier job in the same folder.
+    let previousOutputs: PreviousOutputs
+    /// If set, only the sheets that touch this area are downloaded.
     let area: Area?
 
-    /// - Returns: the VRTs, the files of the sheets and those of the overview; and the sheets with gaps.
+    /// - Returns: all files (the VRTs, the sheets' and the overview's), and the sheets that have gaps.
     /// - Throws: `ClientError`; `RequestError` when no sheet lies in the area; `RasterError`.
     func run(_ report: @escaping @Sendable (JobFetch.Progress) -> Void) async throws -> (
         files: [JobFetch.File], faulty: [SheetReport]
     ) {
-        let wanted = try await chosen()
-        let holders = await FileHolders(askedOf: client)
+        let wanted = try await sheetsInArea()
+        let replicas = await ReplicaSelector(using: client)
         let numbered = wanted.enumerated().filter(\.element.hasFiles)
         let files = try await numbered.concurrentMap(limit: JobFetch.parallelFiles) {
             [client, folder] number, sheet in
-            let place = "sheets/\(sheet.column)-\(sheet.row)"
-            let revival = MosaicRevival(client, job: sheet.jobID)
-            _ = try await revival.run(saying: Terminal.say)
-            var fetch = JobFetch(client, job: sheet.jobID, into: "\(folder)/\(place)")
-            fetch.holders = holders
-            return try await revival.retrying(saying: Terminal.say) {
+            let subfolder = "sheets/\(sheet.column)-\(sheet.row)"
+            let recovery = OutputRecovery(client, job: sheet.jobID)
+            _ = try await recovery.run(notifying: Terminal.say)
+            var fetch = JobFetch(client, job: sheet.jobID, into: "\(folder)/\(subfolder)")
+            fetch.replicaSelector = replicas
+            return try await recovery.retrying(notifying: Terminal.say) {
                 try await fetch.run { progress in
                     var progress = progress
                     progress.file = "sheet \(number + 1) of \(wanted.count), \(progress.file)"
@@ -43,20 +44,20 @@ struct SheetFetch {
                 }
             }
         }.flatMap(\.self)
-        let joined = try joined(files)
-        return (joined + files + (try await item(report)), wanted.filter { $0.state != "complete" })
+        let vrts = try writeVRTs(files)
+        return (vrts + files + (try await fetchItem(report)), wanted.filter { $0.state != "complete" })
     }
 
-    /// The item of the joined mosaic, with the small files that it names. Older nodes have none, nor has a
-    /// mosaic whose plan was lost.
-    private func item(_ report: @escaping @Sendable (JobFetch.Progress) -> Void) async throws -> [JobFetch
-        .File]
-    {
+    /// Downloads the STAC item of the joined mosaic and the small files that it lists. There is no item on
+    /// older nodes, or if the mosaic's plan was lost.
+    private func fetchItem(
+        _ report: @escaping @Sendable (JobFetch.Progress) -> Void
+    ) async throws -> [JobFetch.File] {
         let item: Data
         do {
             item = try await client.data(.anywhere("/artifacts/\(job)/sheets.json")).0
         } catch let error as ClientError where error.isNotFound || sheets.bounds == nil {
-            former.remove("mosaic.json")
+            previousOutputs.remove("mosaic.json")
             return []
         }
         var fetch = overview
@@ -68,37 +69,37 @@ struct SheetFetch {
         }
     }
 
-    private func joined(_ files: [JobFetch.File]) throws -> [JobFetch.File] {
+    private func writeVRTs(_ files: [JobFetch.File]) throws -> [JobFetch.File] {
         let rasters = Dictionary(grouping: files.filter { $0.name.hasSuffix(".tif") }, by: \.name)
         return try rasters.sorted { $0.key < $1.key }.map { name, files in
-            let joined = name.dropLast(4) + ".vrt"
-            let path = "\(folder)/\(joined)"
-            former.remove(name)
-            // A date may have no scene in some sheets: all rasters get the extent of the whole.
+            let vrtName = name.dropLast(4) + ".vrt"
+            let path = "\(folder)/\(vrtName)"
+            previousOutputs.remove(name)
+            // A date may have no scene in some sheets, so give every raster the full mosaic's extent.
             try JoinedRaster.write(files.map(\.path), to: path, bounds: area == nil ? sheets.bounds : nil)
             let size = try FileManager.default.attributesOfItem(atPath: path)[.size] as? Int
-            return JobFetch.File(name: String(joined), path: path, bytes: size ?? 0, wasHere: false)
+            return JobFetch.File(name: String(vrtName), path: path, bytes: size ?? 0, wasHere: false)
         }
     }
 
-    private func chosen() async throws -> [SheetReport] {
+    private func sheetsInArea() async throws -> [SheetReport] {
         guard let area else { return sheets.sheets }
-        struct Item: Decodable {
-            let bbox: Area
-        }
-        var chosen: [SheetReport] = []
+        var selected: [SheetReport] = []
         for sheet in sheets.sheets {
-            // Where a sheet without files lies is not known here.
+            // The extent of a sheet without files is unknown here, so keep it.
             guard sheet.hasFiles else {
-                chosen.append(sheet)
+                selected.append(sheet)
                 continue
             }
-            let item = try await client.value(Item.self, .anywhere("/artifacts/\(sheet.jobID)/mosaic.json"))
-            if Footprint(item.bbox).touches(area) { chosen.append(sheet) }
+            let bytes = try await client.data(.anywhere("/artifacts/\(sheet.jobID)/mosaic.json")).0
+            guard let bbox = ResultItem(parsing: bytes)?.bbox else {
+                throw ClientError.file("mosaic.json of job \(sheet.jobID) has no bbox; verify the job")
+            }
+            if Footprint(bbox).touches(area) { selected.append(sheet) }
         }
-        guard chosen.contains(where: \.hasFiles) else {
+        guard selected.contains(where: \.hasFiles) else {
             throw RequestError("the mosaic has nothing in that area; check --bbox (west,south,east,north)")
         }
-        return chosen
+        return selected
     }
 }

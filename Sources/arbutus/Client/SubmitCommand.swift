@@ -1,18 +1,22 @@
 import API
 import ArgumentParser
+import Basics
+import CDispatch
 import Client
 import Foundation
-import Mosaic
+import Platform
+import Requests
 
+/// `arbutus submit` sends a request to the cluster as a new job, and optionally waits for it to end.
 struct SubmitCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "submit",
         abstract: "Submits a job to the cluster and prints its id.",
         usage: "arbutus submit <scene> ... [--node <url>] [--watch] [<options>]",
         discussion: """
-            The nodes read the scenes; relative paths start at the current folder. With --watch, waits for \
-            the job to end and exits with 0 success, 1 failure, 3 partial; stopping this command does not \
-            stop the job.
+            The nodes read the scenes; relative paths are resolved against the current folder. With \
+            --watch, the command waits for the job to end and exits with 0 (success), 1 (failure) or 3 \
+            (partial result). Stopping the command does not stop the job.
             """)
 
     var request = RequestOptions()
@@ -24,37 +28,56 @@ struct SubmitCommand: RequestCommand {
     var watch = false
 
     mutating func run() throws {
-        guard try !request.printsOnly() else { return }
-        var wanted = try request.validated()
-        let here = FileManager.default.currentDirectoryPath
-        wanted.makePathsAbsolute(from: here)
+        guard try !request.printIfRequested() else { return }
+        var wanted = try request.runnable()
+        let workingDirectory = FileManager.default.currentDirectoryPath
+        wanted.makePathsAbsolute(from: workingDirectory)
         wanted.embedClip()
         try wanted.embedModels()
-        for note in try wanted.embedFields() { Terminal.say("arbutus: " + Terminal.sentence(note)) }
+        for note in try wanted.embedFields() { Terminal.say("arbutus: " + Terminal.userMessage(note)) }
+        if wanted.function != nil { wanted = try probed(wanted) }
         let body = Data(try JSONText.of(wanted).utf8)
         let id = ClusterClient.newJobID()
-        let printer = WatchPrinter(.fitting(json: false))
+        let printer = WatchPrinter(.automatic(json: false))
         let follows = watch
         defer { printer.finish() }
-        let ending = try cluster.run(stopping: printer.finish) { client -> JobReport? in
-            let copies = try await client.submit(body, id: id)
+        let endedJob = try cluster.run(stopping: printer.finish) { client -> JobReport? in
+            let replicaCount = try await client.submit(body, id: id)
             try Terminal.print(id)
-            if copies < 2 {
+            if replicaCount < 2 {
                 Terminal.say(
-                    "arbutus: the job is stored on one node only so far (\(client.node))")
+                    "arbutus: so far, the job is stored on only one node (\(client.node))")
             }
             guard follows else { return nil }
             return try await printer.follow(id, on: client)
         }
         printer.finish()
-        if let ending { try WatchPrinter.end(ending) }
+        if let endedJob { try WatchPrinter.end(endedJob, on: cluster) }
+    }
+
+    /// Embeds the function's files, and tries the function here on a small window that a node supplies.
+    private func probed(_ wanted: MosaicRequest) throws -> MosaicRequest {
+        var wanted = wanted
+        try wanted.embedFunctionFiles()
+        guard let host = try request.interpreter.host(for: wanted, slots: 1) else { return wanted }
+        var call = ClusterClient.Call.anywhere("/processes/mosaic/sample")
+        (call.method, call.body) = ("POST", Data(try JSONText.of(["inputs": wanted.withoutFunction]).utf8))
+        (call.isSlow, call.mayNeedNewerNode, call.limit) = (true, true, MachineSize.memory / 4)
+        let sample = try cluster.run { [call] client in
+            do { return try await client.data(call).0 } catch ClientError.refused(404, _) {
+                throw RequestError("this node is too old for functions; upgrade it, or use another node")
+            }
+        }
+        let (probed, warnings) = try host.probed(wanted, on: Array(sample), memory: MachineSize.memory)
+        for warning in warnings { Terminal.say("arbutus: warning: " + Terminal.userMessage(warning.text)) }
+        return probed
     }
 }
 
 extension MosaicRequest {
-    /// Turns the paths of scenes, clip and fields into ones that any process understands.
+    /// Makes all file paths in the request absolute, so that other processes can open them.
     ///
-    /// - Parameter folder: the current one; absolute.
+    /// - Parameter folder: the absolute path of the working directory.
     mutating func makePathsAbsolute(from folder: String) {
         scenes = scenes.map { Self.absolute($0, from: folder) }
         clip = clipPath.map { Self.absolute($0, from: folder) } ?? clip
@@ -62,26 +85,26 @@ extension MosaicRequest {
         layers = layers?.mapValues { Self.absolute($0, from: folder) }
         models = models?.mapValues { PlannedModel.isAddress($0) ? Self.absolute($0, from: folder) : $0 }
         like = like.map { Self.absolute($0, from: folder) }
-        // A mask that is not here is looked up beside each scene on a disk.
+        // A mask that is not in this folder stays relative, and is looked up beside each local scene.
         let isHere = maskPath.map { access(Self.absolute($0, from: folder), F_OK) == 0 } ?? false
-        if let maskFile, isHere || (scenes.isEmpty && search?.asksNodes != true) {
+        if let maskFile, isHere || (scenes.isEmpty && search?.searchesNodes != true) {
             self.maskFile = Self.absolute(maskFile, from: folder)
         }
     }
 
-    /// Takes the clip's text into the request when its file lies on this machine. The nodes then need neither
-    /// the file nor leave to read it. What is no text, or too long, stays a path.
+    /// Embeds a local GeoJSON clip file in the request. The nodes then need neither the file nor permission
+    /// to read it. Binary and large files are still passed by path.
     mutating func embedClip() {
-        var facts = stat()
-        guard let path = clipPath, path.hasPrefix("/"), !path.hasPrefix("/vsi"), stat(path, &facts) == 0,
-            facts.st_mode & S_IFMT == S_IFREG, facts.st_size <= Self.longestClip,
+        var info = stat()
+        guard let path = clipPath, Location(path).isAbsoluteLocal, stat(path, &info) == 0,
+            info.st_mode & S_IFMT == S_IFREG, info.st_size <= Self.maxClipBytes,
             let bytes = FileManager.default.contents(atPath: path), let text = String(ofFile: bytes)
         else { return }
         let plain = text.trimmingCharacters(in: .whitespacesAndNewlines)
         if plain.hasPrefix("{") { clip = plain }
     }
 
-    private static let longestClip = 1 << 20
+    private static let maxClipBytes = 1 << 20
 
     /// URLs and GDAL's virtual paths stay as they are.
     private static func absolute(_ path: String, from folder: String) -> String {

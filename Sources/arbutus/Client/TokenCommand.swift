@@ -3,9 +3,10 @@ import ArgumentParser
 import Client
 import Foundation
 
+/// `arbutus token` creates, lists and revokes the users' access tokens for the HTTP API.
 struct TokenCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Gives people tokens of their own, and revokes them.",
+        commandName: "token", abstract: "Creates, lists and revokes personal access tokens.",
         discussion: "These commands need an admin's token, such as the one in the nodes' web.token_file.",
         subcommands: [New.self, List.self, Revoke.self])
 
@@ -14,19 +15,36 @@ struct TokenCommand: ParsableCommand {
     struct New: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Creates a token and prints it.",
-            discussion: "Nodes keep only its hash, so it is shown once.")
+            discussion: "The token is shown only once, because nodes store only its hash.")
 
-        @Argument(help: "Who gets it; the owner of the jobs that it submits.")
+        @Argument(help: "Name of the token's user, who becomes the owner of the jobs submitted with it.")
         var name: String
 
-        @Option(help: "What it may do: read, also submit and change its own jobs, or everything.")
+        @Option(
+            help:
+                """
+                Role of the token: read (read-only), submit (can also submit jobs and change its own), \
+                or admin (full access).
+                """
+        )
         var role = Role.submit
+
+        @Flag(
+            help:
+                """
+                Also allow the token to submit Python functions, which nodes with work.python run in a \
+                sandbox.
+                """
+        )
+        var functions = false
 
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
         mutating func run() throws {
             try Terminal.print(
-                try cluster.run { [name, role] in try await $0.issueToken(name, role: role.rawValue) })
+                try cluster.run { [name, role, functions] in
+                    try await $0.issueToken(name, role: role.rawValue, functions: functions)
+                })
         }
     }
 
@@ -43,7 +61,9 @@ struct TokenCommand: ParsableCommand {
             let report = try cluster.run { try await $0.value(TokensReport.self, .anywhere("/tokens")) }
             var table = Table([.left, .left])
             table.add("name", "role")
-            for token in report.tokens { table.add(token.name, token.role) }
+            for token in report.tokens {
+                table.add(token.name, token.role + (token.functions == true ? ", functions" : ""))
+            }
             try Terminal.print(json ? try JSONText.of(report) : table.text)
         }
     }
@@ -51,9 +71,9 @@ struct TokenCommand: ParsableCommand {
     struct Revoke: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Revokes a token on all nodes.",
-            discussion: "Its cookies and streams end. Its jobs continue.")
+            discussion: "Ends the browser sessions and event streams that use the token. Its jobs continue.")
 
-        @Argument(help: "Name of the token; admin is the one in web.token_file.")
+        @Argument(help: "Name of the token; the token in web.token_file is called admin.")
         var name: String
 
         @OptionGroup(title: "Cluster") var cluster: ClientOptions

@@ -1,49 +1,54 @@
 import API
 import ArgumentParser
+import Basics
 import Client
 import Foundation
-import Mosaic
 
+/// `arbutus verify` checks and repairs the replicas of a job's outputs, and recomputes a sample of its tasks
+/// to compare the results.
 struct VerifyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Checks and repairs the copies of a job's mosaics, and recomputes a sample of its tasks.",
+        abstract: "Checks and repairs the replicas of a job's mosaics, and recomputes a sample of its tasks.",
         discussion: """
-            Each node with a copy reads it through, and replaces damaged files. Each task runs on a node \
-            that did not compute it before, without cached results. Exit codes: 0 all results are equal, \
-            1 one differs or a copy stays damaged, 3 some tasks could not be recomputed.
+            Each node that stores a replica reads all of it and replaces damaged files. Each sampled task \
+            is recomputed without cached results, on a node that did not compute it before. Exit codes: 0 \
+            all results are equal, 1 a result differs or a replica is still damaged, 3 some tasks could not \
+            be recomputed.
             """)
 
     @OptionGroup var job: JobArgument
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
-    @Option(help: ArgumentHelp("Share of the tasks to check: 1%, 0.5, all.", valueName: "share"))
+    @Option(
+        help: ArgumentHelp("Fraction of the tasks to recompute, such as 1%, 0.5 or all.", valueName: "share"))
     var share = "1%"
 
     @Flag(help: "Write the result of each task as JSON to stdout.")
     var json = false
 
     mutating func run() throws {
-        let (text, part, isQuiet) = (job.id, try Self.share(share), json)
+        let (text, fraction, isQuiet) = (job.id, try Self.share(share), json)
         let report = try cluster.run { client in
             let id = try await client.jobID(from: text)
-            let names = await NodeNames(askedOf: client)
+            let names = await NodeNames(using: client)
             let sheets = try await client.sheets(of: id).sheets
             var report = VerificationReport()
-            let parts = sheets.filter(\.hasFiles).map(\.jobID)
-            for job in [id] + parts {
+            let sheetJobs = sheets.filter(\.hasFiles).map(\.jobID)
+            for job in [id] + sheetJobs {
                 guard let copies = try await client.checkCopies(of: job) else {
-                    Terminal.say("copies: not checked, because the node's version cannot do that")
+                    Terminal.say(
+                        "copies: not checked, because the node's version does not support this check")
                     break
                 }
                 report.copies += copies
                 for copy in copies where !isQuiet {
-                    Terminal.say(Terminal.sentence(Self.line(copy, of: job, names)))
+                    Terminal.say(Terminal.userMessage(Self.line(copy, of: job, names)))
                 }
             }
-            for job in sheets.isEmpty ? [id] : parts {
-                report += try await client.verify(job, share: part) { task in
-                    if !isQuiet { Terminal.say(Terminal.sentence(Self.line(task, names))) }
+            for job in sheets.isEmpty ? [id] : sheetJobs {
+                report += try await client.verify(job, share: fraction) { task in
+                    if !isQuiet { Terminal.say(Terminal.userMessage(Self.line(task, names))) }
                 }
             }
             return report
@@ -55,7 +60,7 @@ struct VerifyCommand: ParsableCommand {
         if !report.unchecked.isEmpty { throw ExitCode(ExitStatus.partial) }
     }
 
-    /// `1%`, `0.01` or `all` as a number above 0 and at most 1.
+    /// Parses `1%`, `0.01` or `all` as a fraction above 0 and at most 1.
     ///
     /// - Throws: `RequestError`.
     static func share(_ text: String) throws -> Double {
@@ -64,12 +69,12 @@ struct VerifyCommand: ParsableCommand {
             bare == "all" ? 1 : bare.hasSuffix("%") ? Double(bare.dropLast()).map { $0 / 100 } : Double(bare)
         guard let value, value > 0, value <= 1 else {
             throw RequestError(
-                "invalid share \(RequestError.quoted(text)): use --share with 1%, 0.01 or all")
+                "invalid fraction \(RequestError.quoted(text)): use --share with 1%, 0.01 or all")
         }
         return value
     }
 
-    /// `copy on vm1: whole`
+    /// Formats the result for one replica, such as `copy on vm1: whole`.
     static func line(_ copy: CheckedCopy, of job: String, _ names: NodeNames = NodeNames()) -> String {
         let (files, reason) = (copy.files.joined(separator: ", "), copy.reason ?? "no reason given")
         let finding =
@@ -77,13 +82,16 @@ struct VerifyCommand: ParsableCommand {
             case .whole: "whole"
             case .repaired: "damaged (\(files)), and repaired"
             case .damaged:
-                "DAMAGED (\(files)): \(reason); start the other holder, or run arbutus resume \(job)"
+                """
+                DAMAGED (\(files)): \(reason); start the node with the other replica, or run arbutus \
+                resume \(job)
+                """
             case .unchecked, .checking: "not checked: \(reason)"
             }
         return "copy on \(names[copy.node]): \(finding)"
     }
 
-    /// `task 12: equal (computed by vm1, checked by vm2)`
+    /// Formats the result for one task, such as `task 12: equal (computed by vm1, checked by vm2)`.
     static func line(_ task: VerifiedTask, _ names: NodeNames = NodeNames()) -> String {
         let maker = task.maker.map { names[$0] } ?? "an unknown node"
         switch (task.isEqual, task.checker.map { names[$0] }) {
@@ -95,15 +103,15 @@ struct VerifyCommand: ParsableCommand {
         }
     }
 
-    /// `3 of 48 tasks made again: all equal`
+    /// Formats the totals, such as `3 of 48 tasks recomputed: all equal`.
     static func summary(_ report: VerificationReport) -> String {
-        var words = "\(report.drawn - report.unchecked.count) of \(report.total) tasks recomputed: "
+        var text = "\(report.drawn - report.unchecked.count) of \(report.total) tasks recomputed: "
         if report.unchecked.count == report.drawn {
-            words += "nothing could be compared"
+            text += "nothing could be compared"
         } else {
-            words += report.differing.isEmpty ? "all equal" : "\(report.differing.count) differ"
+            text += report.differing.isEmpty ? "all equal" : "\(report.differing.count) differ"
         }
-        if !report.unchecked.isEmpty { words += "; \(report.unchecked.count) could not be recomputed" }
+        if !report.unchecked.isEmpty { text += "; \(report.unchecked.count) could not be recomputed" }
         let findings: [(CheckedCopy.State, String)] = [
             (.whole, "whole"), (.repaired, "repaired"), (.damaged, "damaged"), (.unchecked, "not checked"),
         ]
@@ -111,7 +119,7 @@ struct VerifyCommand: ParsableCommand {
             let count = report.copies.count { $0.state == state }
             return count > 0 ? "\(count) \(word)" : nil
         }
-        if !copies.isEmpty { words += "; copies: " + copies.joined(separator: ", ") }
-        return words
+        if !copies.isEmpty { text += "; copies: " + copies.joined(separator: ", ") }
+        return text
     }
 }

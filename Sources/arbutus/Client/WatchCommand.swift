@@ -2,15 +2,17 @@ import API
 import ArgumentParser
 import Client
 import Foundation
+import Functions
 import Synchronization
 
+/// `arbutus watch` shows the progress of a cluster job until it ends.
 struct WatchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
         abstract: "Shows the progress of a job until it ends.",
         discussion: """
-            If the node that answers stops, asks the next one. Exit codes: 0 success, 1 failed or cancelled, \
-            3 partial.
+            If the connected node stops, the command switches to the next node. Exit codes: 0 success, 1 \
+            failed or cancelled, 3 partial.
             """)
 
     @OptionGroup var job: JobArgument
@@ -21,7 +23,7 @@ struct WatchCommand: ParsableCommand {
 
     mutating func run() throws {
         let text = job.id
-        let printer = WatchPrinter(.fitting(json: json))
+        let printer = WatchPrinter(.automatic(json: json))
         defer { printer.finish() }
         let last = try cluster.run(stopping: printer.finish) { client in
             let id = try await client.jobID(from: text)
@@ -29,14 +31,14 @@ struct WatchCommand: ParsableCommand {
         }
         printer.finish()
         if json { try Terminal.print(try JSONText.of(last)) }
-        try WatchPrinter.end(last, quietly: json)
+        try WatchPrinter.end(last, quietly: json, on: cluster)
     }
 }
 
-/// Shows how a job goes on, on stderr: one redrawn line on a terminal, a line for each change in a pipe.
+/// Shows a job's progress on stderr: one redrawn line on a terminal, or a line for each change in a pipe.
 final class WatchPrinter: Sendable {
     private struct State {
-        var shown = ""
+        var lastLine = ""
         var isDrawn = false
         var isFinished = false
         var shownAt: ContinuousClock.Instant?
@@ -52,7 +54,7 @@ final class WatchPrinter: Sendable {
 
     /// Shows a job until it ends, and then its summary.
     func follow(_ job: String, on client: ClusterClient) async throws -> JobReport {
-        let names = await NodeNames(askedOf: client)
+        let names = await NodeNames(using: client)
         state.withLock { $0.names = names }
         let last = try await JobWatch(client, job: job).run { report($0) }
         finish()
@@ -61,42 +63,42 @@ final class WatchPrinter: Sendable {
         return last
     }
 
-    /// Takes a piece of news from any thread.
-    func report(_ news: JobWatch.News) {
+    /// Shows an update. Any thread may call this.
+    func report(_ update: JobWatch.Update) {
         state.withLock { state in
             guard !state.isFinished else { return }
-            let line = Self.line(news, state.names)
-            if case .warning = news {
+            let line = Self.line(update, state.names)
+            if case .warning = update {
                 if state.isDrawn { Terminal.write("\r\u{1B}[2K", to: .standardError) }
                 return Terminal.say(line)
             }
             switch style {
             case .silent, .events: return
-            case .lines where line != state.shown && Self.isDue(news, state): Terminal.say(line)
+            case .lines where line != state.lastLine && Self.isDue(update, state): Terminal.say(line)
             case .redrawn(let colour):
                 let text =
-                    Self.bar(news, state.names, columns: Terminal.columns, colour: colour) ?? line
+                    Self.bar(update, state.names, columns: Terminal.columns, colour: colour) ?? line
                 Terminal.write("\r\u{1B}[2K" + text, to: .standardError)
                 state.isDrawn = true
             case .lines: return
             }
-            state.shown = line
+            state.lastLine = line
             state.shownAt = .now
-            if case .stands(let job) = news {
+            if case .status(let job) = update {
                 (state.phase, state.isRunning) = (job.phase, job.ending == nil)
             }
         }
     }
 
-    /// Progress is worth a line every five seconds, a change at once.
-    private static func isDue(_ news: JobWatch.News, _ state: State) -> Bool {
-        guard case .stands(let job) = news, job.phase == state.phase, state.isRunning, job.ending == nil,
+    /// A change of phase is printed at once, and other progress every five seconds.
+    private static func isDue(_ update: JobWatch.Update, _ state: State) -> Bool {
+        guard case .status(let job) = update, job.phase == state.phase, state.isRunning, job.ending == nil,
             let last = state.shownAt
         else { return true }
         return .now - last >= .seconds(5)
     }
 
-    /// Takes the redrawn line away for good.
+    /// Clears the progress line and ignores later updates.
     func finish() {
         state.withLock { state in
             state.isFinished = true
@@ -106,13 +108,13 @@ final class WatchPrinter: Sendable {
         }
     }
 
-    /// `running, 40 %, run 2, coordinated by vm1`
-    static func line(_ news: JobWatch.News, _ names: NodeNames = NodeNames()) -> String {
-        switch news {
-        case .silence(let reason): return "arbutus: " + Terminal.sentence(reason) + "; trying again"
-        case .warning(let warning): return "arbutus: warning: " + Terminal.sentence(warning.text)
-        case .stands(let job):
-            var parts = [job.ending == nil ? JobListing.words(job.phase) : job.state]
+    /// Formats a line such as `running, 40 %, run 2, coordinated by vm1`.
+    static func line(_ update: JobWatch.Update, _ names: NodeNames = NodeNames()) -> String {
+        switch update {
+        case .unreachable(let reason): return "arbutus: " + Terminal.userMessage(reason) + "; trying again"
+        case .warning(let warning): return "arbutus: warning: " + Terminal.userMessage(warning.text)
+        case .status(let job):
+            var parts = [job.ending == nil ? JobListing.splitCamelCase(job.phase) : job.state]
             if let progress = job.tasksPercent, let done = job.tasksDone, let total = job.tasksTotal,
                 job.ending == nil
             {
@@ -124,34 +126,42 @@ final class WatchPrinter: Sendable {
             if job.run > 1 { parts.append("run \(job.run)") }
             if let message = job.message, job.ending == nil { parts.append(message) }
             if job.ending == nil { parts.append("coordinated by \(names[job.coordinator])") }
-            return Terminal.sentence(parts.joined(separator: ", "))
+            return Terminal.userMessage(parts.joined(separator: ", "))
         }
     }
 
-    /// The line with a bar as wide as there is room for; nil when there is nothing to draw one of.
+    /// Returns the line with a progress bar that fits the terminal, or nil if there is no progress to draw.
     static func bar(
-        _ news: JobWatch.News, _ names: NodeNames = NodeNames(), columns: Int, colour: Bool
+        _ update: JobWatch.Update, _ names: NodeNames = NodeNames(), columns: Int, colour: Bool
     ) -> String? {
-        guard case .stands(let job) = news, let progress = job.tasksPercent, job.ending == nil else {
+        guard case .status(let job) = update, let progress = job.tasksPercent, job.ending == nil else {
             return nil
         }
-        let words = line(news, names)
-        let room = min(30, columns - words.count - 3)
-        guard room >= 5 else { return String(words.prefix(max(0, columns - 1))) }
-        let filled = room * max(0, min(100, progress)) / 100
+        let text = line(update, names)
+        let barWidth = min(30, columns - text.count - 3)
+        guard barWidth >= 5 else { return String(text.prefix(max(0, columns - 1))) }
+        let filled = barWidth * max(0, min(100, progress)) / 100
         let full = String(repeating: "█", count: filled)
         let drawn =
-            (colour ? "\u{1B}[32m\(full)\u{1B}[0m" : full) + String(repeating: "░", count: room - filled)
-        return drawn + "  " + words
+            (colour ? "\u{1B}[32m\(full)\u{1B}[0m" : full) + String(repeating: "░", count: barWidth - filled)
+        return drawn + "  " + text
     }
 
     /// Says how the job ended.
     ///
-    /// - Throws: the exit code of Commands.md, unless the job is done.
-    static func end(_ job: JobReport, quietly: Bool = false) throws {
+    /// - Throws: the exit code that Commands.md specifies, unless the job succeeded.
+    static func end(_ job: JobReport, quietly: Bool = false, on cluster: ClientOptions? = nil) throws {
         if !quietly {
-            let why = job.message.map { ": " + Terminal.sentence($0) } ?? ""
+            let why = job.message.map { ": " + Terminal.userMessage($0) } ?? ""
             Terminal.say("arbutus: job \(job.jobID) is \(job.state)\(why)")
+            // Only the job's owner gets the traceback. The message above is all that others may know.
+            if job.message?.contains(FunctionFailure.chunkPrefix) == true,
+                let log = try? cluster?.run({ try await $0.log(of: job.jobID) }),
+                let text = log.nodes.first(where: { $0.text.contains(FunctionFailure.chunkPrefix) })?.text
+            {
+                let last = text.components(separatedBy: FunctionFailure.chunkPrefix).last ?? ""
+                Terminal.say(Terminal.lines(String(last.drop { $0 != "\n" }.dropFirst())))
+            }
         }
         switch job.ending {
         case .done: return

@@ -3,15 +3,20 @@ import Cipher
 import Foundation
 import Web
 
+/// `arbutus certificates` creates a private certificate authority and signs a TLS certificate for each node.
 struct CertificatesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "certificates", abstract: "Creates a private authority and TLS certificates for nodes.",
+        commandName: "certificates",
+        abstract: "Creates a private certificate authority and TLS certificates for nodes.",
         discussion: """
-            Writes ca.pem and ca.key, and HOST.pem and HOST.key for each node. Run it again to add or renew \
-            nodes: the authority stays. Clients trust it with SSL_CERT_FILE=ca.pem. Keep ca.key off the nodes.
+            Writes ca.pem and ca.key, and HOST.pem and HOST.key for each node. Run the command again to add \
+            or renew certificates; it reuses the existing authority. To make clients trust the authority, \
+            set SSL_CERT_FILE=ca.pem. Keep ca.key off the nodes.
             """)
 
-    @Argument(help: "Name of each node; further names or addresses behind commas: vm1,10.0.0.7.")
+    @Argument(
+        help:
+            "Host name of each node. Append further names or IP addresses with commas, such as vm1,10.0.0.7.")
     var hosts: [String]
 
     @Option(
@@ -37,16 +42,16 @@ struct CertificatesCommand: ParsableCommand {
             Terminal.say("warning: the authority and these certificates expire in \(days) days; \(remedy)")
         }
         let signed = try nodes.map { names in
-            guard let own = authority?.signing(hosts: names + ["localhost", "127.0.0.1"]) else {
+            guard let certificate = authority?.signing(hosts: names + ["localhost", "127.0.0.1"]) else {
                 throw SettingsError(
                     "cannot sign for \(names[0]) with \(out)/ca.pem and ca.key; restore both, "
                         + "or choose another --out"
                 )
             }
-            return (names[0], own)
+            return (names[0], certificate)
         }
         if isNew, let authority { try write(authority, as: "ca") }
-        for (name, own) in signed { try write(own, as: name) }
+        for (name, certificate) in signed { try write(certificate, as: name) }
         Terminal.say(
             isNew
                 ? "arbutus: created a new authority, because \(out) had none. Clients reject these "
@@ -55,7 +60,7 @@ struct CertificatesCommand: ParsableCommand {
                 : "arbutus: signed with the existing authority \(out)/ca.pem; clients need no change")
     }
 
-    /// A node that runs sees each file whole.
+    /// Replaces each file atomically, so that a running node never reads half of one.
     private func write(_ certificate: Certificate, as name: String) throws {
         try? FileManager.default.createDirectory(atPath: out, withIntermediateDirectories: true)
         for (path, text, mode) in [
