@@ -1,14 +1,14 @@
-import Mosaic
+import Requests
 
-/// What `arbutus help expressions` prints.
+/// The summary of the expression language that `arbutus help expressions` prints.
 enum ExpressionHelp {
     static var text: String {
-        let indices = SpectralIndex.builtInFormulas.map { "  \($0.name) = \($0.formula)" }
+        let indices = OutputLayer.builtInFormulas.map { "  \($0.name) = \($0.formula)" }
         return """
             An expression computes an output: --expression 'NAME = FORMULA'. Put it in
             quotes. --where, --let and --index 'NAME = FORMULA' take the same language.
 
-            BANDS (reflectance from 0 to 1; also B04, SR_B4, scl, and the scenes' own)
+            BANDS (reflectance from 0 to 1; also B04, SR_B4, scl, and other scene bands)
               \(Wrapping.lines(BandName.common, width: 76).joined(separator: "\n  "))
 
             INDICES
@@ -18,11 +18,11 @@ enum ExpressionHelp {
               + - * / ^  abs sqrt pow log log10 exp  min(A, B)  max(A, B)  bit(X, N)
 
             CONDITIONS
-              < <= > >= == !=  and or not    1 or 0
-              X where C                      X, or no value
-              where(C, A, B)                 A or B
+              < <= > >= == !=  and or not    1 if true, 0 if false
+              X where C                      X if C is true, otherwise nodata
+              where(C, A, B)                 A if C is true, otherwise B
 
-            STATISTICS OVER TIME (they skip clouds and no data)
+            STATISTICS OVER TIME (they skip clouds and nodata)
               mean median min max sum std count earliest latest
               p1 to p99                      percentiles, such as p90(ndvi)
               mode                           the most frequent value, for classes
@@ -32,7 +32,7 @@ enum ExpressionHelp {
             INSIDE A STATISTIC
               X[2020]  X[2020-06/2020-08]    only these dates
               doy month year season_day      the date of an observation
-              lag(X, N)  moving(X, N)        N dates earlier; the mean of N dates
+              lag(X, N)  moving(X, N)        X as of N dates earlier; mean of N dates
 
             MODELS (--model crop=forest.onnx)
               crop()  probability(crop(), CLASS)

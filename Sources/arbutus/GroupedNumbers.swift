@@ -1,10 +1,11 @@
 import Foundation
 
-/// Options whose value is several numbers, written as a list (`--bbox -123,49,-122,50`), as words
-/// (`--corners -17 -179 -16 179`) or as pairs (`--corners 46.9,15.0 47.0,15.1`).
+/// Normalises command-line options that take several numbers. Users may write them as a list (`--bbox
+/// -123,49,-122,50`), separately (`--corners -17 -179 -16 179`) or in pairs (`--corners 46.9,15.0
+/// 47.0,15.1`).
 ///
-/// The parser takes one word for a value, and a word that begins with a minus for an option; so the words are
-/// joined to a list before it sees them.
+/// ArgumentParser accepts one argument per value and reads a leading minus as an option, so the numbers are
+/// joined into a list before it sees them.
 enum GroupedNumbers {
     /// How many numbers follow each option.
     static let counts = ["--bbox": 4, "--corners": 4, "--range": 2, "--at": 2]
@@ -21,35 +22,35 @@ enum GroupedNumbers {
                 continue
             }
             let first = name == argument ? [] : [String(argument.dropFirst(name.count + 1))]
-            guard let (numbers, words) = take(count, from: first + rest) else {
+            guard let (numbers, usedCount) = readNumbers(count, from: first + rest) else {
                 result.append(argument)
                 continue
             }
             result += [name, numbers.joined(separator: ",")]
-            rest = rest.dropFirst(words - first.count)
+            rest = rest.dropFirst(usedCount - first.count)
         }
         return result
     }
 
-    /// So many numbers from the first words, and how many words they were; nil when these hold other things,
-    /// or do not end with the last number.
-    private static func take(_ count: Int, from words: [String]) -> (numbers: [String], words: Int)? {
-        // As many words as numbers: their commas are decimal ones.
-        let own = words.prefix(count)
-        let areNumbers = own.allSatisfy {
+    /// Reads `count` numbers from the leading arguments, and returns them with the number of arguments used.
+    /// Returns nil if an argument is not numeric or has numbers left over.
+    private static func readNumbers(_ count: Int, from words: [String]) -> (numbers: [String], used: Int)? {
+        // If there is one argument per number, any commas are decimal separators.
+        let leading = words.prefix(count)
+        let areNumbers = leading.allSatisfy {
             $0.wholeMatch(of: /[-+]?[0-9]+(,[0-9]+)?/) != nil && !FileManager.default.fileExists(atPath: $0)
         }
-        if own.count == count, areNumbers { return (own.map { $0.replacing(",", with: ".") }, count) }
+        if leading.count == count, areNumbers { return (leading.map { $0.replacing(",", with: ".") }, count) }
         var numbers: [String] = []
-        for (place, word) in words.enumerated() {
+        for (index, word) in words.enumerated() {
             var parts = word.split(separator: ",", omittingEmptySubsequences: false).map { part in
                 String(part.filter { $0 != " " })
             }
-            // `46.9, 15.0` as one reads it: the comma stays at its word.
+            // In `46.9, 15.0` the first argument ends with a comma.
             if parts.count > 1, parts.last == "" { parts.removeLast() }
             guard parts.allSatisfy({ Double($0) != nil }) else { return nil }
             numbers += parts
-            if numbers.count >= count { return numbers.count == count ? (numbers, place + 1) : nil }
+            if numbers.count >= count { return numbers.count == count ? (numbers, index + 1) : nil }
         }
         return nil
     }

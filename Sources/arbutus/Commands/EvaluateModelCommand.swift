@@ -1,9 +1,10 @@
 import ArgumentParser
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Requests
 
-/// Computes a model for given inputs, so that `save_model` can compare the file with its estimator.
+/// `arbutus evaluate-model` runs an ONNX model on given inputs. The Python module's `save_model` uses this
+/// hidden command to compare the exported file with the original estimator.
 struct EvaluateModelCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "evaluate-model", abstract: "Evaluates a model for the Python module.",

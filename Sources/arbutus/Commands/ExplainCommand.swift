@@ -1,11 +1,19 @@
 import ArgumentParser
+import Basics
 import Engine
-import Mosaic
+import Plans
+import Platform
+import Requests
 
+/// `arbutus explain` shows how the value of one pixel, or one row of a table, follows from the scenes.
 struct ExplainCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
-        abstract: "Explains the value of one pixel: what each scene contributes, and which rule decides.",
+        abstract:
+            """
+            Explains the value of one pixel: what each scene contributes, and how the scenes are \
+            composited.
+            """,
         usage: """
             arbutus explain <scene> ... --at <lon> <lat> [<options>]
             arbutus explain <scene> ... --fields <file> --field <name> [--period <date>] [<options>]
@@ -23,10 +31,13 @@ struct ExplainCommand: RequestCommand {
 
     @Option(
         help: ArgumentHelp(
-            "With --fields: explain a row of the table, pixel by pixel; its field.", valueName: "name"))
+            "With --fields: name of the field whose table row to explain, pixel by pixel.", valueName: "name")
+    )
     var field: String?
 
-    @Option(help: ArgumentHelp("Date, month or year of the row, as under --each.", valueName: "date"))
+    @Option(
+        help: ArgumentHelp(
+            "Date, month or year of the table row to explain, depending on --each.", valueName: "date"))
     var period: String?
 
     @Flag(help: "Write the explanation as JSON to stdout.")
@@ -34,31 +45,43 @@ struct ExplainCommand: RequestCommand {
 
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Ignored, so that any line of run works here.", valueName: "dir"))
+        help: ArgumentHelp(
+            "Ignored; accepted so that you can reuse the options of arbutus run.", valueName: "dir"))
     var out: String?
 
     mutating func run() throws {
-        guard try !request.printsOnly() else { return }
-        let wanted = try request.validated()
+        guard try !request.printIfRequested() else { return }
+        var wanted = try request.validated()
+        if wanted.function != nil {
+            Terminal.say(
+                "arbutus: the values shown are the function's input; explain does not run the function")
+            wanted = wanted.withoutFunction
+        }
         let place = try field == nil ? place() : nil
-        let found = try request.search.settled(wanted, on: cluster)
+        let found = try request.search.resolveSearch(wanted, on: cluster)
         let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
-            threads: MachineSize.cores, showing: .fitting(json: json))
+            threads: MachineSize.cores, showing: .automatic(json: json))
         guard let place else {
             let row = try FieldExplanation(plan, from: sources, field: field ?? "", period: period)
             return try Terminal.print(json ? JSONText.of(row) : row.text)
         }
         guard plan.zones == nil else {
-            throw RequestError("the fields of this table lie on several grids; explain one with --field NAME")
+            throw RequestError(
+                "the fields of this table are on several pixel grids; choose one field with --field NAME")
         }
         let explanation = try Explanation(
             plan, from: sources, longitude: place.longitude, latitude: place.latitude)
         try Terminal.print(json ? JSONText.of(explanation) : explanation.text)
     }
 
-    /// The point asked for, in degrees.
+    /// Parses the point of `--at`, in degrees.
     func place() throws -> (longitude: Double, latitude: Double) {
         guard let at else { throw RequestError("explain needs a point in degrees: --at LON LAT") }
+        return try Self.place(at)
+    }
+
+    /// Parses a longitude and a latitude.
+    static func place(_ at: String) throws -> (longitude: Double, latitude: Double) {
         let numbers = try ArgumentText.numbers(at, option: "--at", form: "LON,LAT")
         guard (-180...180).contains(numbers[0]), (-90...90).contains(numbers[1]) else {
             throw RequestError("--at \(at) is not on the globe; give longitude first, then latitude")

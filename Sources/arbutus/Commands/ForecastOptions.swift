@@ -1,15 +1,15 @@
 import ArgumentParser
+import Basics
 import Cluster
 import Engine
 import Foundation
-import Mosaic
 import Simulator
 
-/// "How long would this job take on k nodes of these speeds?": options of `arbutus simulate`, and the answer.
+/// The options with which `arbutus simulate` forecasts how long a job would take on given nodes.
 struct ForecastOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Mean seconds of a task on a core of speed 1; set the number of tasks with --tasks.",
+            "Mean duration of a task in seconds, on a core of speed 1. Set the number of tasks with --tasks.",
             valueName: "s"))
     var taskSeconds: Double?
 
@@ -25,13 +25,14 @@ struct ForecastOptions: ParsableArguments {
             valueName: "rate"))
     var link: String?
 
-    @Option(help: ArgumentHelp("Cores that compute on each node.", valueName: "n"))
+    @Option(help: ArgumentHelp("Number of worker cores on each node.", valueName: "n"))
     var cores = 2
 
     @Option(
         help: ArgumentHelp(
-            "Number of the node that stores the scenes, from 0 (default: all nodes read them at "
-                + "no cost).", valueName: "n"))
+            "Index of the node that stores the scenes, counted from 0 (default: all nodes read them at "
+                + "no cost).",
+            valueName: "n"))
     var scenesAt: Int?
 
     @Option(help: ArgumentHelp("Megabytes that a task reads.", valueName: "MB"))
@@ -42,17 +43,19 @@ struct ForecastOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Cut the mosaic into so many sheets; the tasks are shared out evenly.", valueName: "n"))
+            "Split the mosaic into this many sheets, with the tasks divided evenly among them.",
+            valueName: "n"))
     var sheets: Int?
 
     @Option(
-        help: ArgumentHelp("Number of mosaics of a series; the tasks are shared out evenly.", valueName: "n"))
+        help: ArgumentHelp(
+            "Number of mosaics in a time series, with the tasks divided evenly among them.", valueName: "n"))
     var periods = 1
 
     @Flag(help: "Forecast a table, which one node assembles.")
     var table = false
 
-    @Option(help: ArgumentHelp("Seconds that planning takes on a core of speed 1.", valueName: "s"))
+    @Option(help: ArgumentHelp("Duration of planning in seconds, on a core of speed 1.", valueName: "s"))
     var planSeconds = 0.1
 
     @Option(
@@ -63,23 +66,26 @@ struct ForecastOptions: ParsableArguments {
 
     @Option(
         name: [.customLong("costly"), .customLong("dear")],
-        help: ArgumentHelp("Share of the tasks, in clusters, that take 20 times as long.", valueName: "share")
+        help: ArgumentHelp(
+            "Fraction of the tasks that take 20 times as long; these tasks occur in groups.",
+            valueName: "share")
     )
     var costly = 0.0
 
     @Option(
-        help: ArgumentHelp("Error of the predicted task costs: 0.4 is 40 %.", valueName: "share"))
+        help: ArgumentHelp(
+            "Relative error of the predicted task costs, such as 0.4 for 40 %.", valueName: "share"))
     var error = 0.4
 
     @Option(
         help: ArgumentHelp(
-            "Measure one row of the protocol's figures (see scripts/bench).", visibility: .hidden))
+            "Run one of the protocol benchmarks (see scripts/bench).", visibility: .hidden))
     var figure: String?
 
     /// Whether a forecast is asked for, not a run with faults.
-    var isAsked: Bool { taskSeconds != nil || speeds != nil || link != nil }
+    var isRequested: Bool { taskSeconds != nil || speeds != nil || link != nil }
 
-    /// Turns a run into a forecast's: a warm cluster, and a job one second after its start.
+    /// Configures the simulation for a forecast: an established cluster, and one job soon after the start.
     func apply(to options: inout Simulation.Options, tasks: Int) throws {
         guard (1...100_000).contains(tasks) else {
             throw RequestError("a forecast needs the number of tasks: --tasks N, from 1 to 100000")
@@ -119,23 +125,23 @@ struct ForecastOptions: ParsableArguments {
         options.jobs = [job]
     }
 
-    /// The command that gives the same forecast, every option named.
+    /// Returns the command line that repeats this forecast, with every option spelled out.
     func command(_ options: Simulation.Options, tasks: Int, schedule: String?, extra: String?) -> String {
-        var words = ["arbutus simulate --seed \(options.seed) --nodes \(options.nodes) --tasks \(tasks)"]
-        words.append("--task-seconds \(taskSeconds ?? 1.2) --speeds \(speeds ?? "1") --cores \(cores)")
-        words.append("--spread \(spread) --costly \(costly) --error \(error)")
-        words.append("--plan-seconds \(planSeconds) --result-mb \(resultMB)")
-        if let link { words.append("--link \(link) --input-mb \(inputMB)") }
-        if table || periods > 1 { words.append(table ? "--table" : "--periods \(periods)") }
-        if let extra { words.append("--extra '\(extra)'") }
-        if let schedule { words.append("--schedule \(schedule)") }
-        if let sheets { words.append("--sheets \(sheets)") }
-        if let scenesAt { words.append("--scenes-at \(scenesAt)") }
-        return words.joined(separator: " ")
+        var arguments = ["arbutus simulate --seed \(options.seed) --nodes \(options.nodes) --tasks \(tasks)"]
+        arguments.append("--task-seconds \(taskSeconds ?? 1.2) --speeds \(speeds ?? "1") --cores \(cores)")
+        arguments.append("--spread \(spread) --costly \(costly) --error \(error)")
+        arguments.append("--plan-seconds \(planSeconds) --result-mb \(resultMB)")
+        if let link { arguments.append("--link \(link) --input-mb \(inputMB)") }
+        if table || periods > 1 { arguments.append(table ? "--table" : "--periods \(periods)") }
+        if let extra { arguments.append("--extra '\(extra)'") }
+        if let schedule { arguments.append("--schedule \(schedule)") }
+        if let sheets { arguments.append("--sheets \(sheets)") }
+        if let scenesAt { arguments.append("--scenes-at \(scenesAt)") }
+        return arguments.joined(separator: " ")
     }
 
-    /// Seconds that the slowest node needs alone: the job takes less.
-    func alone(_ options: Simulation.Options) -> Double {
+    /// Returns the seconds that the slowest node would need alone, an upper bound for the job.
+    func slowestNodeSeconds(_ options: Simulation.Options) -> Double {
         let work = options.jobs.flatMap(\.tasks).reduce(0) { $0 + $1.seconds }
         let slowest = options.speeds.min() ?? 1
         let bytes = options.jobs.flatMap(\.tasks).reduce(0) { $0 + $1.inputBytes + 2 * $1.resultBytes }
@@ -175,7 +181,7 @@ struct ForecastOptions: ParsableArguments {
         return value
     }
 
-    /// `1Gb/s`, `100Mb/s`: bits, as networks are sold.
+    /// Parses a bandwidth in bits per second, such as `1Gb/s` or `100Mb/s`.
     static func capacity(_ text: String) throws -> LinkCapacity {
         for (unit, factor) in [("gb/s", 1.0), ("gbit/s", 1.0), ("mb/s", 0.001), ("mbit/s", 0.001)] {
             guard text.lowercased().hasSuffix(unit) else { continue }
@@ -188,17 +194,17 @@ struct ForecastOptions: ParsableArguments {
 }
 
 extension SimulateCommand {
-    /// Prints the numbers of one row of the protocol's figures as JSON.
+    /// Runs one protocol benchmark and prints its measurements as JSON.
     func measure(_ name: String) throws {
         guard let row = FigureRow(rawValue: name) else {
             let known = FigureRow.allCases.map(\.rawValue).joined(separator: ", ")
-            throw RequestError("there is no figure called \(name); use one of \(known)")
+            throw RequestError("unknown benchmark \(name); use one of \(known)")
         }
-        try Terminal.print(JSONText.of(FigureFacts(row, seed: seed, seeds: seeds)))
+        try Terminal.print(JSONText.of(BenchmarkReport(row, seed: seed, seeds: seeds)))
     }
 
-    /// Runs a job on machines as described, without faults unless some are asked for.
-    func foresee(_ seed: UInt64) throws {
+    /// Simulates the job and prints the forecast. Faults are injected only on request.
+    func runForecast(_ seed: UInt64) throws {
         var options = Simulation.Options()
         if schedule != nil || extra != nil { options = try self.options(seed: seed) }
         if schedule == nil { options.kinds = [] }
@@ -210,33 +216,35 @@ extension SimulateCommand {
         if !json {
             try Terminal.print(forecast.command(options, tasks: tasks, schedule: schedule, extra: extra))
         }
-        let limit = Span.seconds(100) + .seconds(3 * forecast.alone(options))
+        let limit = Span.seconds(100) + .seconds(3 * forecast.slowestNodeSeconds(options))
         if options.kinds.isEmpty { options.faultSpan = .seconds(2) }
-        let alone = Simulation.runJob(options.onFastestNode, limit: limit).makespan
+        let singleNodeTime = Simulation.runJob(options.onFastestNode, limit: limit).makespan
         if forecast.sheets != nil {
-            var facts = SheetFacts(Simulation.runSheets(options, limit: limit))
-            facts.scaling = ScalingFacts(facts.makespanSeconds, oneNode: alone, options)
-            try Terminal.print(json ? JSONText.of(facts) : facts.text)
-            guard facts.violation == nil, facts.makespanSeconds != nil else {
+            var result = SheetForecast(Simulation.runSheets(options, limit: limit))
+            result.scaling = ScalingForecast(result.makespanSeconds, oneNode: singleNodeTime, options)
+            try Terminal.print(json ? JSONText.of(result) : result.text)
+            guard result.violation == nil, result.makespanSeconds != nil else {
                 throw ExitCode(ExitStatus.failed)
             }
             return
         }
-        var facts = ForecastFacts(Simulation.runJob(options, limit: limit), options: options)
-        facts.scaling = ScalingFacts(facts.makespanSeconds, oneNode: alone, options)
-        try Terminal.print(json ? JSONText.of(facts) : facts.text)
-        guard facts.violation == nil, facts.makespanSeconds != nil else { throw ExitCode(ExitStatus.failed) }
+        var result = JobForecast(Simulation.runJob(options, limit: limit), options: options)
+        result.scaling = ScalingForecast(result.makespanSeconds, oneNode: singleNodeTime, options)
+        try Terminal.print(json ? JSONText.of(result) : result.text)
+        guard result.violation == nil, result.makespanSeconds != nil else {
+            throw ExitCode(ExitStatus.failed)
+        }
     }
 }
 
-/// What the forecast of a mosaic in sheets shows.
-struct SheetFacts: Codable {
-    /// From the submission to the complete mosaic; nil when it did not end in time.
+/// The forecast for a mosaic that is split into sheets.
+struct SheetForecast: Codable {
+    /// The time from submission to the complete mosaic, or nil if the job timed out.
     var makespanSeconds: Double?
-    var scaling: ScalingFacts?
-    /// What the computing alone takes on all cores.
+    var scaling: ScalingForecast?
+    /// The time that computing alone takes on all cores.
     var computingSeconds: Double
-    /// A node, in order: the most bytes on its disk, and the job data that it received.
+    /// The peak disk usage and the job data received, per node.
     var diskBytes: [Int]
     var receivedBytes: [Int]
     var violation: String?
@@ -249,7 +257,7 @@ struct SheetFacts: Codable {
 
     var text: String {
         var table = Table([.left, .left])
-        table.add("makespan", makespanSeconds.map(Quantity.duration) ?? "not in the given time")
+        table.add("makespan", makespanSeconds.map(Quantity.duration) ?? "not finished within the time limit")
         scaling?.addRows(to: &table)
         table.add("computing", Quantity.duration(computingSeconds) + " on all cores")
         table.add(
@@ -261,27 +269,27 @@ struct SheetFacts: Codable {
     }
 }
 
-/// What a forecast shows.
-struct ForecastFacts: Codable {
+/// The forecast for a job.
+struct JobForecast: Codable {
     var seed: UInt64
     var nodes: Int
     var speeds: [Double]
     var tasks: Int
-    /// From the submission to the published outputs; nil when the job did not end in time.
+    /// The time from submission to the published outputs, or nil if the job timed out.
     var makespanSeconds: Double?
-    var scaling: ScalingFacts?
-    /// From the first task to the last result.
+    var scaling: ScalingForecast?
+    /// The time from the first task to the last result.
     var computingSeconds: Double?
-    /// Core seconds at speed 1.
+    /// The total work, in seconds on one core of speed 1.
     var workSeconds: Double
-    /// Work ÷ (cores × speed × computing).
+    /// The work divided by what all cores could do in the computing time, given their speeds.
     var efficiency: Double
     var steals: Int
-    /// Shares of the work: on tasks with rescue copies, and on others.
+    /// The fractions of the work done twice: to rescue stuck tasks, and for other reasons.
     var rescuedTwice: Double
     var duplicates: Double
     var detections: [Double]
-    /// A node, in order: job data sent and received, control traffic sent.
+    /// The job data sent and received and the control traffic sent, per node.
     var sentBytes: [Int]
     var receivedBytes: [Int]
     var controlBytes: [Int]
@@ -305,13 +313,13 @@ struct ForecastFacts: Codable {
 
     var text: String {
         func percent(_ share: Double) -> String { String(format: "%.1f %%", share * 100) }
-        func most(_ bytes: [Int]) -> String { Quantity.bytes(bytes.max() ?? 0) }
+        func largest(_ bytes: [Int]) -> String { Quantity.bytes(bytes.max() ?? 0) }
         var table = Table([.left, .left])
-        table.add("makespan", makespanSeconds.map(Quantity.duration) ?? "not in the given time")
+        table.add("makespan", makespanSeconds.map(Quantity.duration) ?? "not finished within the time limit")
         scaling?.addRows(to: &table)
         table.add(
             "computing",
-            (computingSeconds.map(Quantity.duration) ?? "not all tasks")
+            (computingSeconds.map(Quantity.duration) ?? "not finished")
                 + "; the rest is planning and writing")
         table.add(
             "work", "\(tasks) tasks, \(Quantity.duration(workSeconds)) of one core of speed 1")
@@ -322,22 +330,22 @@ struct ForecastFacts: Codable {
             detections.isEmpty ? "nobody died" : detections.map(Quantity.duration).joined(separator: ", "))
         table.add(
             "bytes per node",
-            "at most \(most(sentBytes)) sent and \(most(receivedBytes)) received, of which "
-                + "\(most(controlBytes)) control")
+            "at most \(largest(sentBytes)) sent and \(largest(receivedBytes)) received, of which "
+                + "\(largest(controlBytes)) control")
         table.add("lost", lostTasks == 0 && makespanSeconds != nil ? "nothing" : "\(lostTasks) tasks")
         if let violation { table.add("violated", violation) }
         return table.text
     }
 }
 
-/// One row of the protocol's figures, seed by seed.
-struct FigureFacts: Codable {
+/// The measurements of one protocol benchmark over a range of seeds.
+struct BenchmarkReport: Codable {
     var row: String
     var firstSeed: UInt64
     var seeds: Int
-    /// All numbers of all seeds, by what they are; infinite ones are written as 1e300.
+    /// The values of all seeds, keyed by metric. Infinity is written as 1e300.
     var numbers: [String: [Double]]
-    /// Invariants that were violated: the seed, which and how.
+    /// Each violated invariant, with its seed and a description.
     var violated: [String] = []
 
     init(_ row: FigureRow, seed: UInt64, seeds: Int) {

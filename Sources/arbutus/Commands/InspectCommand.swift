@@ -1,20 +1,28 @@
 import ArgumentParser
+import Basics
 import Engine
 import Foundation
-import Mosaic
-import Raster
+import Platform
+import Products
+import Projection
+import Requests
 import Scenes
 import Services
 
+/// `arbutus inspect` describes the bands, dates, grid and mask of scenes or of a catalogue's collection, and
+/// suggests a command that processes them.
 struct InspectCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "inspect",
         abstract:
-            "Shows what scenes or a collection hold: bands, dates, grid, mask, and a command that runs.",
+            """
+            Describes scenes or a collection (bands, dates, grid and mask), and suggests a command to \
+            process them.
+            """,
         usage: "arbutus inspect <scene> ... [<options>]",
         discussion: """
-            For a catalogue, give --stac and --collection; an area and dates are optional. Options such as \
-            --product, --nodata and --filter show what a job with them would read.
+            For a catalogue, give --stac and --collection; an area and dates are optional. Add options such \
+            as --product, --nodata or --filter to see how they change what a job reads.
             """)
 
     var request = RequestOptions()
@@ -23,20 +31,21 @@ struct InspectCommand: RequestCommand {
     var json = false
 
     mutating func run() throws {
-        guard try !request.printsOnly() else { return }
+        guard try !request.printIfRequested() else { return }
         var wanted = try request.request()
-        var placed = wanted
-        if placed.like == nil {
-            placed.area = placed.area ?? Area(west: -180, south: -90, east: 180, north: 90)
+        var withArea = wanted
+        if withArea.like == nil {
+            withArea.area = withArea.area ?? Area(west: -180, south: -90, east: 180, north: 90)
         }
-        try placed.validateNew()
-        guard wanted.search?.asksNodes != true else {
-            throw RequestError("inspect reads files and catalogues; arbutus scenes lists what the nodes have")
+        try withArea.validateNew()
+        guard wanted.search?.searchesNodes != true else {
+            throw RequestError(
+                "inspect reads files and catalogues; to list the scenes on the nodes, use arbutus scenes")
         }
         var properties: [[String: ItemFilter.Value]] = []
         if let query = wanted.search, wanted.found == nil {
             if wanted.clip ?? wanted.fields ?? wanted.like != nil {
-                wanted.area = try wanted.searchedArea(SceneOwners()).parts[0]
+                wanted.area = try wanted.searchedArea(SceneProviders()).parts[0]
             }
             let search = SceneSearch(
                 try request.search.services(), environment: ProcessInfo.processInfo.environment)
@@ -56,21 +65,22 @@ struct InspectCommand: RequestCommand {
         }
     }
 
-    /// Has the options that decided the description. Of a catalogue it takes one day and a small area.
+    /// Builds an `arbutus run` command with the options that affected the description. For a catalogue it
+    /// selects one day and a small area.
     private func command(for wanted: MosaicRequest, _ index: String, _ series: SeriesDescription) -> String {
         let list = { (numbers: [Double]) in
-            numbers.isEmpty ? "none" : numbers.map(RequestError.shown).joined(separator: ",")
+            numbers.isEmpty ? "none" : numbers.map(RequestError.formatted).joined(separator: ",")
         }
         let scene = wanted.found?.first { $0.bands[index] != nil } ?? wanted.found?.first
         let bands = wanted.bands.map { "\($0)=\($1)" }.sorted().joined(separator: ",")
         let options: KeyValuePairs<String, String?> = [
             "config": request.search.config, "stac": wanted.search?.stac, "collection": scene?.collection,
-            "bbox": (wanted.area ?? scene.flatMap { Self.spot(in: $0, series.grids) })?.numbers,
+            "bbox": (wanted.area ?? scene.flatMap { Self.sampleArea(in: $0, series.grids) })?.numbers,
             "datetime": (wanted.search?.datetime ?? wanted.datetime)?.text
                 ?? scene?.acquired.map(Timestamp.day),
             "filter": wanted.filter, "product": request.general.given["product"]?.last ?? wanted.product,
-            "bands": bands.isEmpty ? nil : bands, "scale": wanted.scale.map(RequestError.shown),
-            "offset": wanted.offset.map(RequestError.shown), "nodata": wanted.nodata.map(list),
+            "bands": bands.isEmpty ? nil : bands, "scale": wanted.scale.map(RequestError.formatted),
+            "offset": wanted.offset.map(RequestError.formatted), "nodata": wanted.nodata.map(list),
             "valid": wanted.valid.map { list([$0.low, $0.high]) },
             "mask": wanted.mask == .none ? "none" : nil,
             "index": index,
@@ -84,9 +94,9 @@ struct InspectCommand: RequestCommand {
         return (["arbutus", "run"] + words.map(Self.forShell)).joined(separator: " ")
     }
 
-    /// Some 500 pixels a side in the middle of a scene.
-    private static func spot(in scene: FoundScene, _ grids: [Grid]) -> Area? {
-        // A grid that PROJ cannot place leaves it to the footprint.
+    /// Returns an area of about 500 × 500 pixels in the middle of a scene.
+    private static func sampleArea(in scene: FoundScene, _ grids: [Grid]) -> Area? {
+        // If PROJ cannot transform a grid, the footprint is used instead.
         var areas = grids.compactMap { grid in
             let window = PixelWindow(
                 x: grid.columns / 2 - 256, y: grid.rows / 2 - 256, width: 512, height: 512)
@@ -117,9 +127,9 @@ struct InspectCommand: RequestCommand {
 }
 
 extension SeriesDescription {
-    /// Classes have no median.
+    /// Chooses a compositing method. A median makes no sense for a categorical band.
     fileprivate func select(for index: String) -> String {
-        bands.first { $0.names[0] == BandWords.written(index) }?.facts?.isClasses?.value == true
+        bands.first { $0.names[0] == FormulaNames.quotedIfNeeded(index) }?.facts?.isClasses?.value == true
             ? "newest" : "median"
     }
 }

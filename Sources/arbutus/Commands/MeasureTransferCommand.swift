@@ -1,7 +1,7 @@
 import ArgumentParser
-import NodeRuntime
+import Transfers
 
-/// `arbutus measure-transfer`: for `scripts/bench cluster`.
+/// `arbutus measure-transfer` measures encrypted transfers over loopback. `scripts/bench cluster` uses it.
 struct MeasureTransferCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "measure-transfer",
@@ -19,7 +19,7 @@ struct MeasureTransferCommand: ParsableCommand {
 
     mutating func run() throws {
         let bytes = megabytes * 1_000_000
-        let figures = try AsyncWork.run { try await SealedTransferTrial.run(bytes: bytes) }
+        let figures = try AsyncWork.run { try await EncryptedTransferBenchmark.run(bytes: bytes) }
         try Terminal.print(JSONText.of(figures))
     }
 }

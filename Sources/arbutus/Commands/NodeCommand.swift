@@ -1,23 +1,24 @@
 import ArgumentParser
 import Cluster
-import Engine
+import Files
 import Foundation
+import HTTP
 import Logging
-import Mosaic
 import NodeRuntime
-import Raster
+import Platform
 import Services
 import Threads
 import Web
 
+/// `arbutus node` reads the settings and runs a cluster node with its HTTP API and web UI.
 struct NodeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "node",
         abstract: "Runs a cluster node with its HTTP API and web UI.",
         discussion: """
-            Options override ARBUTUS_* variables (ARBUTUS_CLUSTER_LISTEN sets cluster.listen), which \
-            override the settings file. Without a cluster key, the node listens on loopback only. To stop \
-            the node, press Ctrl-C or send SIGTERM; other nodes continue its jobs.
+            Options override ARBUTUS_* environment variables (ARBUTUS_CLUSTER_LISTEN sets cluster.listen), \
+            which override the settings file. Without a cluster key, the node listens on loopback only. To \
+            stop the node, press Ctrl-C or send SIGTERM; other nodes continue its jobs.
 
             Settings: \(NodeSettings.keys).
             """)
@@ -36,7 +37,8 @@ struct NodeCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Address and port for other nodes, TCP and UDP; port 0 takes a free one.", valueName: "host:port")
+            "Address and port for other nodes, TCP and UDP; port 0 selects a free port.",
+            valueName: "host:port")
     )
     var listen: String?
 
@@ -56,13 +58,16 @@ struct NodeCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The address by which browsers reach this node's pages, such as vm1:8480.",
+            "Address at which browsers reach this node's web UI, such as vm1:8480.",
             valueName: "host:port|url"))
     var webAdvertise: String?
 
     @Option(
         help: ArgumentHelp(
-            "File with the token that writes over HTTP need; required when --web is not on loopback.",
+            """
+            File with the token that HTTP clients need to make changes; required when --web is not a \
+            loopback address.
+            """,
             valueName: "file"), completion: .file())
     var webTokenFile: String?
 
@@ -75,7 +80,8 @@ struct NodeCommand: ParsableCommand {
     var tlsCertificateFile: String?
 
     @Option(
-        help: ArgumentHelp("Private key of that certificate (PEM).", valueName: "file"), completion: .file())
+        help: ArgumentHelp("Private key of the HTTPS certificate (PEM).", valueName: "file"),
+        completion: .file())
     var tlsKeyFile: String?
 
     @Option(
@@ -87,6 +93,13 @@ struct NodeCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
+            "Run users' Python functions with this interpreter, in a sandbox (default: none).",
+            valueName: "path"),
+        completion: .file())
+    var python: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Folder or object storage for finished mosaics, such as s3://bucket/mosaics.",
             valueName: "dir|url"))
     var outputs: String?
@@ -94,23 +107,25 @@ struct NodeCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Number of tasks to run at a time.", valueName: "n"))
     var slots: String?
 
-    @Option(help: ArgumentHelp("Memory limit: 8GB or 60%.", valueName: "size"))
+    @Option(
+        help: ArgumentHelp("Memory limit, as a size or a percentage, such as 8GB or 60%.", valueName: "size"))
     var memory: String?
 
     @Option(
         help: ArgumentHelp(
             "Lowest level to log: trace, debug, info (default), notice, warning, error, critical.",
-            valueName: "level"), completion: .list(LogLines.levels))
+            valueName: "level"), completion: .list(LogfmtHandler.levels))
     var logLevel: String?
 
     @Flag(
         help: ArgumentHelp(
-            "Join as a guest: a node that only renders and may vanish at any time.",
-            discussion: "Unless they are set, a guest takes free ports and a temporary data folder."))
+            "Join as a guest: a node that only computes tasks and may disappear at any time.",
+            discussion: "By default, a guest uses free ports and a temporary data folder."))
     var guest = false
 
     @Option(
-        help: ArgumentHelp("Leave after this time without work, such as 5m; for guests.", valueName: "time"))
+        help: ArgumentHelp(
+            "For guests: leave the cluster after this much idle time, such as 5m.", valueName: "time"))
     var leaveWhenIdle: String?
 
     @Flag(name: .shortAndLong, help: "Same as --log-level debug.")
@@ -118,7 +133,10 @@ struct NodeCommand: ParsableCommand {
 
     @Flag(
         help: ArgumentHelp(
-            "Check settings, files and addresses, say all that is wrong, and start nothing.",
+            """
+            Check the settings, files and addresses, report all problems, and exit without starting the \
+            node.
+            """,
             discussion: "Exit codes: 0 the node can start, 2 it cannot."))
     var check = false
 
@@ -129,17 +147,20 @@ struct NodeCommand: ParsableCommand {
         defer { temporary?.remove() }
         let settings = try Self.settings(table)
         MemoryBudget.shared.setLimit(settings.memory)
+        if let seconds = settings.retrySeconds { RetryPolicy.configure(seconds: seconds) }
         NodeCredentials(configuredHosts: settings.credentialHosts).enforce()
         let level = settings.logLevel
-        let log = LogLines.queue(node: settings.name)
+        let log = LogfmtHandler.queue(node: settings.name)
         defer { log.flush() }
-        let logger = Logger(label: settings.name) { LogLines(node: $0, level: level, write: log.add) }
+        let logger = Logger(label: settings.name) { LogfmtHandler(node: $0, level: level, write: log.add) }
+        HostOutages.shared.observe { logger.warning("\($0)") }
         for text in SettingsAdvice.warnings(table, from: config, Self.environment) {
             logger.warning("\(text)")
         }
         let token = try Self.token(settings)
         var setup = try Self.setup(settings, logger, secret: try Self.secret(settings))
         setup.isTemporary = temporary != nil
+        setup.python = try settings.pythonSetup(config: config)
         let cancellation = StopSignal()
         let stop = DispatchSemaphore(value: 0)
         // To a service SIGHUP means "reload", and its supervisor would not restart it after a clean end.
@@ -150,13 +171,13 @@ struct NodeCommand: ParsableCommand {
             stop.signal()
         }
         try withExtendedLifetime(signals) {
-            // It makes the node's key: only when nothing is wrong with the settings.
-            while try life(settings, setup, token: token).run(until: stop) {}
+            // Creating the node writes its identity key, so that comes after all settings are validated.
+            while try makeRunner(settings, setup, token: token).run(until: stop) {}
         }
     }
 
-    /// Gives a guest without a data folder one of its own: the home folder is that of all hosts of a batch
-    /// system.
+    /// Gives a guest a temporary data folder if none is set. The default is in the home folder, which all
+    /// hosts of a batch system share.
     private static func temporaryData(in table: inout SettingsTable) throws -> TemporaryData? {
         guard table.list("node.guest")?.first?.lowercased() == "true", table.values["node.data"] == nil else {
             return nil
@@ -166,28 +187,28 @@ struct NodeCommand: ParsableCommand {
         return data
     }
 
-    /// A node with its server, which have not started.
-    private func life(
+    /// Creates a node and its web server without starting them.
+    private func makeRunner(
         _ settings: NodeSettings, _ setup: ClusterNode.Setup, token: String?
-    ) throws -> NodeLife {
+    ) throws -> NodeRunner {
         let tls = try Self.tls(settings, setup.logger)
         let (node, logger) = (try ClusterNode(setup), setup.logger)
-        // The server's framework logs its own start and end; what matters of these is said here.
-        var quiet = logger
-        quiet.logLevel = settings.logLevel <= .debug ? settings.logLevel : .critical
+        // Silence the web framework's start and stop messages, because the node logs the relevant ones.
+        var webLogger = logger
+        webLogger.logLevel = settings.logLevel <= .debug ? settings.logLevel : .critical
         var server = WebServer(
             node, host: settings.web.host, port: Int(settings.web.port),
             access: AccessRules(
                 token: token, names: settings.names, origins: settings.origins,
                 isPrivate: settings.isPrivate, isOwnUserOnly: settings.isOwnUserOnly),
-            parts: settings.isGuest ? [] : ShareExtension.routes, logger: quiet)
+            parts: settings.isGuest ? [] : ShareExtension.routes, logger: webLogger)
         if let path = settings.tokenFile {
             server.access.adminToken.follow(path, logger: logger) {
                 try SecretFile.text(path, called: "token")
             }
         }
         (server.tls, server.advertised) = (tls, settings.webAdvertise)
-        return NodeLife(node: node, server: server, settings: settings, logger: logger)
+        return NodeRunner(node: node, server: server, settings: settings, logger: logger)
     }
 
     private func runCheck() throws {
@@ -205,21 +226,22 @@ struct NodeCommand: ParsableCommand {
                 check.warn(SettingsAdvice.warnings(table, from: config, Self.environment))
             }
             _ = check.attempt { try Self.token(settings) }
+            _ = check.attempt { try settings.pythonSetup(config: config) }
             let secret = check.attempt { try Self.secret(settings) }
             let logger = Logger(label: settings.name) { _ in SwiftLogNoOpLogHandler() }
             check.warn(check.attempt { try Self.tls(settings, logger)?.warnings ?? [] } ?? [])
-            // Any key has this length; what is wrong with the file was said.
+            // An invalid key file is already reported, so a dummy key of the right length will do.
             let setup = check.attempt {
                 try Self.setup(settings, logger, secret: secret ?? Array(repeating: 0, count: 32))
             }
-            if let setup { check.take(setup.preflight(web: Address("\(settings.web)"))) }
+            if let setup { check.record(setup.preflight(web: Address("\(settings.web)"))) }
         }
         try check.report()
     }
 
     private static let environment = ProcessInfo.processInfo.environment
 
-    /// The token that writes over HTTP must show; nil: none is needed on this machine.
+    /// Reads the token that HTTP writes require. Only a node on loopback may have none.
     private static func token(_ settings: NodeSettings) throws -> String? {
         let token = try settings.tokenFile.map { try SecretFile.text($0, called: "token") }
         guard token != nil || settings.web.isLoopback else {
@@ -239,8 +261,8 @@ struct NodeCommand: ParsableCommand {
         } catch { throw SettingsError("\(error)") }
     }
 
-    /// The cluster key. Nodes of one machine that were given none may find each other: they reach nobody
-    /// else.
+    /// Reads the cluster key. Nodes without a key file share a fixed key, and can only reach each other on
+    /// the same machine.
     private static func secret(_ settings: NodeSettings) throws -> [UInt8] {
         try settings.keyFile.map { try SecretFile.key($0) } ?? Array("this machine only".utf8)
     }
@@ -250,11 +272,11 @@ struct NodeCommand: ParsableCommand {
         return try NodeSettings(table, hostName: ProcessInfo.processInfo.hostName, home: home)
     }
 
-    /// File, variables and options, one over the other.
-    func table(_ complain: SettingsTable.Complaint = { throw $0 }) throws -> SettingsTable {
-        var table = SettingsTable(known: NodeSettings.known)
-        if let config { try table.lay(yaml: SettingsFile.text(config), from: config, complain) }
-        do { try table.lay(environment: Self.environment) } catch { try complain(error) }
+    /// Merges the settings file, environment variables and options, in rising order of precedence.
+    func table(_ onError: SettingsTable.ErrorHandler = { throw $0 }) throws -> SettingsTable {
+        var table = SettingsTable(known: NodeSettings.validValues)
+        if let config { try table.merge(yaml: SettingsFile.text(config), from: config, onError) }
+        do { try table.merge(environment: Self.environment) } catch { try onError(error) }
         let flags: [(String, String?, String)] = [
             ("node.name", name, "--name"), ("node.data", data, "--data"),
             ("cluster.listen", listen, "--listen"), ("cluster.advertise", advertise, "--advertise"),
@@ -265,6 +287,7 @@ struct NodeCommand: ParsableCommand {
             ("web.tls.certificate_file", tlsCertificateFile, "--tls-certificate-file"),
             ("web.tls.key_file", tlsKeyFile, "--tls-key-file"),
             ("work.slots", slots, "--slots"), ("work.memory", memory, "--memory"),
+            ("work.python", python, "--python"),
             ("outputs.store", outputs, "--outputs"), ("node.guest", guest ? "true" : nil, "--guest"),
             ("node.leave_when_idle", leaveWhenIdle, "--leave-when-idle"),
             ("log.level", logLevel ?? (verbose ? "debug" : nil), "--log-level"),
@@ -288,11 +311,11 @@ struct NodeCommand: ParsableCommand {
         setup.isOwnUserOnly = settings.isOwnUserOnly && settings.keyFile == nil
         setup.store = settings.store
         setup.isGuest = settings.isGuest
-        if !settings.isGuest { settings.share.join(&setup) }
+        if !settings.isGuest { settings.share.configure(&setup) }
         setup.keepJobs = settings.keepJobs
-        settings.services.boundRequests()
+        settings.services.applyConnectionLimits()
         let search = SceneSearch(settings.services, environment: Self.environment)
-        setup.search = search.forNodes
+        setup.search = search.blockingSearch
         setup.signer = ServiceSigner(FileSignatures(search))
         setup.catalogues = ServiceCatalogues(search)
         setup.advertise = settings.advertise.map { Address("\($0)") }

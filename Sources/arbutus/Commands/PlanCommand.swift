@@ -1,9 +1,10 @@
 import ArgumentParser
 import Blobs
 import Engine
-import Mosaic
+import Platform
 import Threads
 
+/// `arbutus plan` plans a job and prints its scenes, tasks and estimated cost without running it.
 struct PlanCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
@@ -16,7 +17,7 @@ struct PlanCommand: RequestCommand {
     @OptionGroup(title: "Cluster, for --stac nodes")
     var cluster: ClientOptions
 
-    @OptionGroup(title: "Machine")
+    @OptionGroup(title: "Local resources")
     var machine: MachineOptions
 
     @Flag(help: "Write the plan as JSON to stdout.")
@@ -24,19 +25,26 @@ struct PlanCommand: RequestCommand {
 
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Ignored, so that any line of run works here.", valueName: "dir"))
+        help: ArgumentHelp(
+            "Ignored; accepted so that you can reuse the options of arbutus run.", valueName: "dir"))
     var out: String?
 
     mutating func run() throws {
-        guard try !request.printsOnly() else { return }
-        let wanted = try request.validated()
+        guard try !request.printIfRequested() else { return }
+        let wanted = try request.runnable()
         let limits = try machine.limits()
+        try machine.configureRetries()
         MemoryBudget.shared.setLimit(limits.memory)
-        let found = try request.search.settled(wanted, on: cluster)
-        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
-            threads: limits.threads, showing: .fitting(json: json))
+        let found = try request.search.resolveSearch(wanted, on: cluster)
+        let host = try request.interpreter.host(for: wanted, slots: 1)
+        let (input, sources) = try JobPlanner(found.request, signer: found.signer).planned(
+            threads: limits.threads, showing: .automatic(json: json))
+        let (planned, plan) =
+            try host?.applied(to: input, of: found.request, from: sources, memory: limits.memory) ?? (
+                found.request, input
+            )
         try machine.verify(plan, from: sources)
-        let job = RenderPlan(request: found.request, plan: plan, fingerprint: try EngineFingerprint().text)
+        let job = RenderPlan(request: planned, plan: plan, fingerprint: try EngineFingerprint().text)
         let store = BlobStore(reading: try machine.place.folder())
         let finished = job.parts.flatMap(\.keys).filter { store.find($0, verify: false) != nil }
         let report = try PlanReport(job, finished: Set(finished), limits: limits)

@@ -1,16 +1,22 @@
 import ArgumentParser
 import Foundation
-import Mosaic
-import Scenes
+import Products
 
+/// `arbutus products` lists the built-in satellite products, or prints the YAML profile that describes one.
 struct ProductsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "products",
         abstract: "Lists the products that are recognised, or shows the profile of one.",
-        discussion: "A profile of your own begins best as a copy. Give it to a job with --product FILE.")
+        discussion:
+            """
+            To write your own profile, start from a copy of a built-in one. Pass it to a job with \
+            --product FILE.
+            """
+    )
 
     @Argument(
-        help: "A product's name, or a profile to check.", completion: .file(extensions: ["yaml", "yml"]))
+        help: "Name of a product to show, or a profile file to check.",
+        completion: .file(extensions: ["yaml", "yml"]))
     var name: String?
 
     @Flag(help: "Write the list as JSON to stdout.")

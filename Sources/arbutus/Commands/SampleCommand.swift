@@ -1,23 +1,24 @@
 public import ArgumentParser
-import Engine
 import Foundation
+import Platform
 public import Sample
 
-/// `arbutus sample`: granules to try the program on.
+/// `arbutus sample` writes synthetic Sentinel-2 granules for demonstrations and benchmarks.
 struct SampleCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "sample",
         abstract: "Creates realistic synthetic Sentinel-2 granules for demonstrations and benchmarks.",
         discussion: """
-            Two neighbouring tiles, acquired alternately every five days, with mountains, rivers, fields, \
-            towns, snow, clouds with shadows, and the edge of a swath. Bands B02 B03 B04 B08 (10 m) and B11 \
-            B12 SCL (20 m), Level 2A, baseline 05.10 with an offset of -1000. Each granule's labels.json \
-            lists the true shares of its classes. The same options always give the same files.
+            The sample has two neighbouring tiles, acquired alternately every five days, with mountains, \
+            rivers, fields, towns, snow, clouds with shadows, and the edge of a swath. The bands are B02 \
+            B03 B04 B08 (10 m) and B11 B12 SCL (20 m), at Level 2A and baseline 05.10 with an offset of \
+            -1000. Each granule's labels.json lists the true fractions of its classes. The same options \
+            always give the same files.
             """)
 
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Output folder; each granule gets a folder of its own.", valueName: "dir"),
+        help: ArgumentHelp("Output folder; each granule gets its own subfolder.", valueName: "dir"),
         completion: .directory)
     var out: String
 
@@ -73,9 +74,7 @@ struct SampleCommand: ParsableCommand {
         }
         if Terminal.canRedraw { Terminal.write("\r\u{1B}[2K", to: .standardError) }
         if json {
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-            try Terminal.print(String(decoding: try encoder.encode(["granules": paths]), as: UTF8.self))
+            try Terminal.print(JSONText.of(["granules": paths]))
         } else {
             for path in paths { try Terminal.print(path) }
         }
@@ -90,12 +89,7 @@ struct SampleCommand: ParsableCommand {
     }
 }
 
-/// The user stopped a sample; nothing of it is left.
-struct SampleStopped: Error, CustomStringConvertible {
-    var description: String { "stopped; nothing was written" }
-}
-
 extension SampleFormat: ExpressibleByArgument {
-    /// One of the words in any case.
+    /// Parses a format name, ignoring case.
     public init?(argument: String) { self.init(rawValue: argument.lowercased()) }
 }

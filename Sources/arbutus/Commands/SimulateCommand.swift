@@ -1,22 +1,24 @@
 import ArgumentParser
+import Basics
 import Cluster
-import Mosaic
 import Simulator
 
+/// `arbutus simulate` runs the cluster protocol in a deterministic simulator, either to check its invariants
+/// under faults or to forecast a job's duration.
 struct SimulateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate",
         abstract: "Simulates the cluster protocol with faults and checks its invariants.",
         discussion: """
-            Injects faults first and checks safety after every event. Then the faults stop; the cluster must \
-            settle and every job must end. Each run starts with the command that repeats it. If an invariant \
-            is violated, the run is reduced to the shortest command found that fails in the same way; it is \
-            printed with the last events of the nodes involved, and the exit code is 1. scripts/fuzz-seeds \
-            runs new seeds and keeps those that fail.
+            The simulation first injects faults and checks safety after every event. Then the faults stop; \
+            the cluster must settle and every job must end. Each report starts with a command to reproduce \
+            it. If an invariant is violated, the run is reduced to the shortest command found that fails in \
+            the same way; it is printed with the last events of the nodes involved, and the exit code is 1. \
+            scripts/fuzz-seeds runs new seeds and keeps those that fail.
 
-            With --task-seconds, --speeds or --link, predicts instead how long a job takes on given nodes. \
-            For example: 'arbutus simulate --nodes 4 --speeds 1,1,0.5 --tasks 230 --task-seconds 1.2 --link \
-            1Gb/s'.
+            With --task-seconds, --speeds or --link, the command instead predicts how long a job takes on \
+            given nodes. For example: 'arbutus simulate --nodes 4 --speeds 1,1,0.5 --tasks 230 \
+            --task-seconds 1.2 --link 1Gb/s'.
             """)
 
     @Option(
@@ -26,7 +28,7 @@ struct SimulateCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Tasks of a job to submit; each takes one second without --task-seconds.",
+            "Number of tasks in the simulated job; each takes one second unless --task-seconds is set.",
             valueName: "n"))
     var tasks = 0
 
@@ -38,20 +40,35 @@ struct SimulateCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Faults to inject, separated by commas: none, or of "
+            "Faults to inject, separated by commas: none, or any of "
                 + ScheduleKind.allCases.map(\.rawValue).joined(separator: ", ")
-                + " (default: a mixture chosen by the seed).", valueName: "list"))
+                + " (default: a mixture chosen by the seed).",
+            discussion: """
+                Kinds: network (lost, duplicated or delayed packets), effectKills (a process dies between \
+                two actions), crashes (nodes die), restarts (nodes restart), identities (new node keys, new \
+                addresses, clones), disks (rollbacks, torn writes, full disks), stalls (processes pause), \
+                partitions (the network splits), blocks (UDP or TCP is blocked), clocks (drift and offsets), \
+                keys (key rotation), hostile (a member sends invalid data), bearers (a job's coordinator \
+                and replica nodes die), holders (both nodes with a task's result crash), tasks (tasks hang \
+                or fail), messages (each message type is dropped or duplicated), engines (mixed versions), \
+                floods (invalid messages and floods of handshakes), requests (users cancel, resume and \
+                resubmit jobs), firstMinutes (jobs arrive while nodes start), deletions (users delete jobs), \
+                drains (nodes are drained), replacements (every machine is replaced), sheets (jobs are split \
+                into sub-jobs), guests (guest nodes vanish), years (replicas become corrupt over time), \
+                homes (several nodes assemble a job's files), deadlyJobs (jobs kill the processes that plan \
+                or assemble them).
+                """, valueName: "list"))
     var schedule: String?
 
-    @Option(help: ArgumentHelp("Virtual minutes during which faults occur.", valueName: "n"))
+    @Option(help: ArgumentHelp("Duration of the fault phase, in simulated minutes.", valueName: "n"))
     var minutes: Double?
 
-    @Option(help: ArgumentHelp("Virtual seconds within which the nodes start.", valueName: "n"))
+    @Option(help: ArgumentHelp("Time within which the nodes start, in simulated seconds.", valueName: "n"))
     var join: Double?
 
     @Option(
         help: ArgumentHelp(
-            "Leave out single faults or jobs: crashes:2,job:0,keys:3-7.", valueName: "list"))
+            "Omit individual faults or jobs, such as crashes:2,job:0,keys:3-7.", valueName: "list"))
     var without: String?
 
     @Option(
@@ -62,7 +79,10 @@ struct SimulateCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Network: latency and jitter in ms; shares lost, duplicated, reordered and replayed.",
+            """
+            Network model: latency and jitter in ms, then the fractions of messages that are lost, \
+            duplicated, reordered and replayed.
+            """,
             valueName: "numbers"))
     var network: String?
 
@@ -80,16 +100,16 @@ struct SimulateCommand: ParsableCommand {
             throw RequestError("--seed \(seed) is too large for \(seeds) seeds; use a smaller one")
         }
         if let name = forecast.figure { return try measure(name) }
-        if forecast.isAsked {
-            for number in seed..<seed + UInt64(seeds) { try foresee(number) }
+        if forecast.isRequested {
+            for number in seed..<seed + UInt64(seeds) { try runForecast(number) }
             return
         }
         for number in seed..<seed + UInt64(seeds) {
             let options = try options(seed: number)
             if !json { try Terminal.print("\(options.command)\(tasks > 0 ? " --tasks \(tasks)" : "")") }
             let report = Simulation.run(options)
-            let facts = SimulationFacts(report, options: options)
-            try Terminal.print(json ? JSONText.of(facts) : facts.text)
+            let summary = SimulationSummary(report, options: options)
+            try Terminal.print(json ? JSONText.of(summary) : summary.text)
             guard report.violation == nil else {
                 if !json { try explain(report) }
                 throw ExitCode(ExitStatus.failed)
@@ -97,16 +117,16 @@ struct SimulateCommand: ParsableCommand {
         }
     }
 
-    /// The smallest run that fails in the same way, and what its nodes heard last.
+    /// Prints the smallest run that fails in the same way, with the last events of its nodes.
     private func explain(_ failed: Simulation.Report) throws {
-        let small = Simulation.shrunk(failed)
-        guard let violation = small.violation, let command = small.command else { return }
+        let reduced = Simulation.shrunk(failed)
+        guard let violation = reduced.violation, let command = reduced.command else { return }
         try Terminal.print("\nreduced, \(violation.invariant): \(violation.what)")
-        try Terminal.print("\(small.recent.joined(separator: "\n"))\n\n\(command)")
+        try Terminal.print("\(reduced.recent.joined(separator: "\n"))\n\n\(command)")
     }
 
     func options(seed: UInt64) throws -> Simulation.Options {
-        var choices = Choices()
+        var choices = SimulationArguments()
         choices.nodes = nodes
         choices.schedule = schedule
         choices.minutes = minutes
@@ -130,23 +150,23 @@ struct SimulateCommand: ParsableCommand {
     }
 }
 
-/// What `simulate` shows of a run.
-struct SimulationFacts: Codable {
+/// The report of one simulated run.
+struct SimulationSummary: Codable {
     var seed: UInt64
     var nodes: Int
     var violation: String?
-    /// Of the whole run; equal seeds give equal traces.
+    /// A hash of the whole run. Equal seeds give equal hashes.
     var trace: String
     var virtualSeconds: Double
-    /// From the end of the faults to rest; nil when it was not reached.
+    /// The time from the last fault until the cluster settled, or nil if it did not.
     var restedAfterSeconds: Double?
-    /// From a node's silence until every running node knew, in seconds.
+    /// The seconds from each node's failure until every running node knew of it.
     var detections: [Double]
     var falseDeaths: Int
     var completedJobs: Int
     /// Starts of tasks, repeated ones included.
     var taskRuns: Int
-    /// A node and second.
+    /// The traffic in bytes per node and second.
     var datagramBytes: Double
     var frameBytes: Double
 
@@ -156,7 +176,7 @@ struct SimulationFacts: Codable {
         violation = report.violation.map { "\($0.invariant) after \($0.at.seconds) s: \($0.what)" }
         trace = String(report.trace, radix: 16)
         virtualSeconds = report.span.seconds
-        restedAfterSeconds = report.restedAfter?.seconds
+        restedAfterSeconds = report.convergedAfter?.seconds
         detections = report.detections.map(\.span.seconds).sorted()
         falseDeaths = report.falseDeaths
         completedJobs = report.completedJobs

@@ -1,8 +1,9 @@
 import ArgumentParser
+import Basics
 import Blobs
 import Foundation
-import Raster
 
+/// `arbutus store` shows the size of the local cache of task results and downloads, or frees space in it.
 struct StoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "store",
@@ -16,13 +17,13 @@ struct StoreSize: ParsableCommand {
 
     @OptionGroup var place: StoreOptions
 
-    @Flag(help: "Write the figures as JSON to stdout.")
+    @Flag(help: "Write the cache statistics as JSON to stdout.")
     var json = false
 
     mutating func run() throws {
         let store = BlobStore(reading: try place.existing())
-        let facts = StoreFacts(folder: store.folder, usage: store.usage())
-        try Terminal.print(json ? JSONText.of(facts) : facts.text)
+        let report = CacheReport(folder: store.folder, usage: store.usage())
+        try Terminal.print(json ? JSONText.of(report) : report.text)
     }
 }
 
@@ -36,19 +37,19 @@ struct StoreCollect: ParsableCommand {
     @Flag(help: "Delete everything that no running job needs.")
     var all = false
 
-    @Flag(help: "Write the figures as JSON to stdout.")
+    @Flag(help: "Write the cache statistics as JSON to stdout.")
     var json = false
 
     mutating func run() throws {
         let store = try BlobStore(folder: place.existing())
         let freed = store.collect(everything: all)
-        let facts = StoreFacts(folder: store.folder, usage: store.usage(), freed: freed)
-        try Terminal.print(json ? JSONText.of(facts) : facts.text)
+        let report = CacheReport(folder: store.folder, usage: store.usage(), freed: freed)
+        try Terminal.print(json ? JSONText.of(report) : report.text)
     }
 }
 
 extension StoreOptions {
-    /// The store's folder, which is not made here: one that is not there is a slip of the name.
+    /// Returns the cache folder without creating it, because a missing folder is probably a typo.
     fileprivate func existing() throws -> String {
         let folder = try folder()
         guard BlobStore.exists(in: folder) else {
@@ -60,11 +61,11 @@ extension StoreOptions {
     }
 }
 
-/// What `store size` and `store gc` show.
-struct StoreFacts: Codable, Equatable {
+/// The report of `store size` and `store gc`.
+struct CacheReport: Codable, Equatable {
     var folder: String
     var usage: BlobStore.Usage
-    /// Bytes that `gc` gave back to the disk.
+    /// The bytes that `gc` freed.
     var freed: Int?
 
     var text: String {

@@ -1,16 +1,19 @@
 import ArgumentParser
+import Basics
 import Blobs
 import Engine
-import Mosaic
+import Plans
+import Requests
 
+/// `arbutus table` computes zonal statistics for polygons or points from the GeoTIFFs of a finished mosaic.
 struct TableCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "table",
-        abstract: "Writes tables of fields from a finished mosaic.",
+        abstract: "Computes zonal statistics from a finished mosaic and writes them as tables.",
         usage: "arbutus table <mosaic> --fields <file> --out <dir> [<options>]",
         discussion: """
-            Reads the GeoTIFFs in the folder of the mosaic, and no scenes. To make a table without a mosaic, \
-            use arbutus run --fields.
+            The command reads only the GeoTIFFs in the mosaic's folder, not the scenes. To make a table \
+            without a mosaic, use arbutus run --fields.
             """)
 
     @Argument(help: "Output folder of arbutus run or fetch.", completion: .directory)
@@ -21,7 +24,8 @@ struct TableCommand: ParsableCommand {
 
     @Option(
         name: .customLong("index"),
-        help: ArgumentHelp("Indices of the mosaic, separated by commas (default: all).", valueName: "name"))
+        help: ArgumentHelp(
+            "Indices of the mosaic to use, separated by commas (default: all).", valueName: "name"))
     var indices: [String] = []
 
     @Option(
@@ -31,13 +35,14 @@ struct TableCommand: ParsableCommand {
     @Flag(help: "Write the summary as JSON to stdout.")
     var json = false
 
-    @Flag(help: "Write progress, warnings and the summary to stdout, one JSON object a line.")
+    @Flag(help: "Write progress, warnings and the summary to stdout, one JSON object per line.")
     var jsonLines = false
 
-    @OptionGroup(title: "Machine")
+    @OptionGroup(title: "Local resources")
     var machine: MachineOptions
 
     mutating func run() throws {
+        try machine.configureRetries()
         guard ["fields", "by", "columns"].contains(where: table.given.keys.contains) else {
             throw RequestError("table needs a file with polygons or points: `fields=FILE`")
         }
@@ -47,7 +52,7 @@ struct TableCommand: ParsableCommand {
         let job = try FinishedMosaic(in: mosaic).job(
             measuring: request, of: indices.flatMap(ArgumentText.list),
             fingerprint: try EngineFingerprint().text)
-        try output.warn(job.plan.findings.filter { $0.code == .fields })
+        try output.warn(job.plan.mergedWarnings.filter { $0.code == .fields })
         let store = try BlobStore(folder: machine.place.folder())
         let summary = try JobRunner(job: job, store: store, limits: try machine.limits()).run(into: out)
         try output.finish(summary)

@@ -1,17 +1,17 @@
 import ArgumentParser
 import Foundation
-import Raster
+import MapTiles
 
-/// `arbutus thumbnail`: for notebooks, which show a mosaic in a cell.
+/// `arbutus thumbnail` writes a downscaled copy of a PNG to stdout. Notebooks use it to preview a mosaic.
 struct ThumbnailCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "thumbnail", abstract: "Writes a small copy of a picture to stdout.",
+        commandName: "thumbnail", abstract: "Writes a thumbnail of an image to stdout.",
         shouldDisplay: false)
 
     @Argument(help: "PNG file of a mosaic.", completion: .file(extensions: ["png"]))
     var picture: String
 
-    @Option(help: "Pixels of the longer side at most, from 16 to 2048.")
+    @Option(help: "Maximum length of the longer side in pixels, from 16 to 2048.")
     var side = 512
 
     mutating func validate() throws {
@@ -21,7 +21,7 @@ struct ThumbnailCommand: ParsableCommand {
     }
 
     mutating func run() throws {
-        let bytes = try UserPicture(picture, as: .png).small(side: side)
+        let bytes = try UserImage(picture, as: .png).thumbnail(side: side)
         try FileHandle.standardOutput.write(contentsOf: Data(bytes))
     }
 }

@@ -1,8 +1,9 @@
 import ArgumentParser
+import Basics
 import Engine
-import Mosaic
-import Raster
+import Files
 
+/// `arbutus version` prints the versions of the program and of its raster libraries.
 struct VersionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "version",
@@ -12,17 +13,17 @@ struct VersionCommand: ParsableCommand {
     var json = false
 
     mutating func run() throws {
-        let facts = VersionFacts(
+        let report = VersionReport(
             arbutus: ArbutusVersion.string, libraries: .loaded(), engine: try EngineFingerprint().text)
-        try Terminal.print(json ? JSONText.of(facts) : facts.text)
+        try Terminal.print(json ? JSONText.of(report) : report.text)
     }
 }
 
-/// What `version` shows.
-struct VersionFacts: Codable, Equatable {
+/// The report of `arbutus version`.
+struct VersionReport: Codable, Equatable {
     var arbutus: String
     var libraries: LibraryVersions
-    /// The engine fingerprint: engines that differ in it share no results.
+    /// The fingerprint of the rendering engine. Nodes share task results only if their fingerprints match.
     var engine: String
 
     var text: String {

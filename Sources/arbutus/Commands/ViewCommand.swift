@@ -3,18 +3,21 @@ import Cluster
 import Engine
 import Foundation
 import Logging
-import Mosaic
 import NodeRuntime
+import NodeState
+import Platform
 import Services
 import Web
 
+/// `arbutus view` starts a temporary local node that shows an output folder on a map in the browser.
 struct ViewCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "view",
         abstract: "Opens a finished result on a map in the browser.",
         discussion: """
-            Prints the URL, and serves it until Ctrl-C. Only you can open it, from this machine. The folder \
-            is not changed; download the results of jobs that you start there before you stop.
+            The command prints a URL and serves the result there until you press Ctrl-C. Only you can open \
+            the URL, and only from this machine. The folder is not changed. If you start jobs from the \
+            page, download their results before you stop the command.
             """)
 
     @Argument(help: "Output folder of arbutus run or fetch.", completion: .directory)
@@ -23,36 +26,39 @@ struct ViewCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Port on 127.0.0.1 (default: a free one).", valueName: "n"))
     var port: UInt16?
 
-    @Flag(help: "Also read scenes that lie on servers, for true colour and the history of pixels.")
+    @Flag(help: "Also read remote scenes, to show true colour and the time series of pixels.")
     var online = false
 
-    @Flag(help: "Only print the URL; start no browser.")
+    @Flag(help: "Print the URL without opening a browser.")
     var noBrowser = false
 
     mutating func run() throws {
         let result = try ResultFolder(folder)
         let data = try TemporaryData()
         defer { data.remove() }
-        var table = SettingsTable(known: NodeSettings.known)
+        var table = SettingsTable(known: NodeSettings.validValues)
         for (key, value) in [
             "node.data": data.path, "cluster.listen": "127.0.0.1:0", "web.listen": "127.0.0.1:\(port ?? 0)",
         ] {
             try table.set(key, [value], from: "arbutus view")
         }
         let settings = try NodeSettings(table, hostName: "view", home: data.path)
-        let log = LogLines.queue(node: settings.name)
+        let log = LogfmtHandler.queue(node: settings.name)
         defer { log.flush() }
-        let logger = Logger(label: settings.name) { LogLines(node: $0, level: .critical, write: log.add) }
-        // With a key that nobody has, no other node joins.
+        let logger = Logger(label: settings.name) {
+            LogfmtHandler(node: $0, level: .critical, write: log.add)
+        }
+        // A random cluster key keeps other nodes from joining.
         var setup = try NodeCommand.setup(
             settings, logger, secret: (0..<32).map { _ in .random(in: 0...255) })
         setup.isTemporary = true
         let (node, job) = try ClusterNode.viewing(result, planned: try plan(of: result, setup), setup)
-        let server = WebServer(
+        var server = WebServer(
             node, host: "127.0.0.1", port: Int(port ?? 0), access: AccessRules(isOwnUserOnly: true),
             logger: logger)
-        var life = NodeLife(node: node, server: server, settings: settings, logger: logger)
-        life.listening = { [page = result.hasTables ? "job" : "map", noBrowser] port in
+        server.viewedJob = "\(job)"
+        var runner = NodeRunner(node: node, server: server, settings: settings, logger: logger)
+        runner.onListening = { [page = result.hasTables ? "job" : "map", noBrowser] port in
             let url = "http://127.0.0.1:\(port)/#/\(page)/\(job)"
             Terminal.write(url + "\n", to: .standardOutput)
             Terminal.say("arbutus: open this URL in a browser; Ctrl-C stops")
@@ -60,7 +66,7 @@ struct ViewCommand: ParsableCommand {
         }
         let stop = DispatchSemaphore(value: 0)
         try withExtendedLifetime(StopSignals(StopSignal(), hangUp: nil) { stop.signal() }) {
-            _ = try life.run(until: stop)
+            _ = try runner.run(until: stop)
         }
     }
 
@@ -68,14 +74,15 @@ struct ViewCommand: ParsableCommand {
         let fingerprint = try EngineFingerprint().text
         do {
             guard online || result.hasTables || !result.isFromServers else {
-                throw RuntimeError("the scenes lie on servers; add --online")
+                throw RuntimeError("the scenes are on remote servers; add --online to read them")
             }
             return try result.replanned(signer: setup.signer, fingerprint: fingerprint)
         } catch {
             guard !result.hasTables else {
-                throw RuntimeError("tables are shown with their scenes and fields: \(error)")
+                throw RuntimeError("showing a table needs its scenes and fields: \(error)")
             }
-            Terminal.say("arbutus: pixels are shown without their history: " + Terminal.sentence("\(error)"))
+            Terminal.say(
+                "arbutus: pixels are shown without their time series: " + Terminal.userMessage("\(error)"))
             return try result.withoutScenes(fingerprint: fingerprint)
         }
     }
@@ -84,7 +91,7 @@ struct ViewCommand: ParsableCommand {
         let environment = ProcessInfo.processInfo.environment
         guard isatty(STDOUT_FILENO) == 1, (environment["DISPLAY"] ?? environment["WAYLAND_DISPLAY"]) != nil
         else { return }
-        // The URL is printed for whoever has no such program.
+        // If xdg-open is missing, the user can still open the printed URL.
         _ = try? Process.run(URL(filePath: "/usr/bin/xdg-open"), arguments: [url])
     }
 }

@@ -1,18 +1,19 @@
 import ArgumentParser
+import CDispatch
 import Cluster
 import Foundation
-import Mosaic
 import NodeRuntime
 
-/// What `arbutus node --check` says: all that a start would complain of, and not the first of it alone.
+/// Collects the errors and warnings for `arbutus node --check`. Unlike a real start, it continues after the
+/// first error.
 struct NodeCheck {
     private(set) var errors: [String] = []
     private(set) var warnings: [String] = []
 
-    /// The settings as far as they make sense: a wrong value is said, and its default taken instead. Nil when
-    /// no node can be made of the rest.
+    /// Reads the settings, recording each invalid value and using its default instead. Returns nil if the
+    /// remaining settings are still unusable.
     mutating func settings(
-        of layers: (SettingsTable.Complaint) throws -> SettingsTable,
+        of layers: (SettingsTable.ErrorHandler) throws -> SettingsTable,
         _ read: (SettingsTable) throws -> NodeSettings
     ) -> NodeSettings? {
         do {
@@ -30,7 +31,7 @@ struct NodeCheck {
         }
     }
 
-    /// Notes an error in something that can be left out.
+    /// Runs one check. If it throws, records the error and returns nil.
     mutating func attempt<T>(_ body: () throws -> T) -> T? {
         do { return try body() } catch {
             let text = "\(error)"
@@ -41,7 +42,7 @@ struct NodeCheck {
 
     mutating func warn(_ texts: [String]) { warnings += texts }
 
-    mutating func take(_ findings: [PreflightFinding]) {
+    mutating func record(_ findings: [PreflightFinding]) {
         for finding in findings where !errors.contains(finding.text) {
             if finding.isFatal { errors.append(finding.text) } else { warnings.append(finding.text) }
         }
@@ -58,10 +59,10 @@ struct NodeCheck {
     }
 }
 
-/// What is worth a warning in settings that are valid.
+/// Finds settings that are valid but deserve a warning.
 enum SettingsAdvice {
     /// - Parameters:
-    ///   - file: the settings file; nil: none.
+    ///   - file: the settings file, if any.
     ///   - table: all settings as they were written.
     static func warnings(
         _ table: SettingsTable, from file: String?, _ environment: [String: String]
@@ -69,38 +70,38 @@ enum SettingsAdvice {
         let unknown = table.unknownVariables(environment).map {
             "ignoring unknown setting \($0); see arbutus node --help for the settings"
         }
-        return unknown + [file.flatMap { openSecret(table, in: $0) }].compactMap(\.self)
-            + literalTildes(table) + openTLSKey(table)
+        return unknown + [file.flatMap { exposedPassword(table, in: $0) }].compactMap(\.self)
+            + literalTildes(table) + exposedTLSKey(table)
     }
 
-    private static func openTLSKey(_ table: SettingsTable) -> [String] {
-        var facts = stat()
+    private static func exposedTLSKey(_ table: SettingsTable) -> [String] {
+        var info = stat()
         guard let path = (table.values["web.tls.key_file"]?.texts.first).map({ HomeFolder.path($0) }),
-            stat(path, &facts) == 0, !SecretFile.isClosed(facts)
+            stat(path, &info) == 0, !SecretFile.isPrivate(info)
         else { return [] }
         return ["other users can read the TLS key \(path); run: chmod 600 \(path)"]
     }
 
-    /// A file that others may read should hold no password.
-    private static func openSecret(_ table: SettingsTable, in file: String) -> String? {
-        var facts = stat()
-        guard let value = table.values["share.postgres"], value.origin == file, stat(file, &facts) == 0,
-            facts.st_mode & 0o044 != 0,
+    /// Warns if a settings file that other users can read contains a password.
+    private static func exposedPassword(_ table: SettingsTable, in file: String) -> String? {
+        var info = stat()
+        guard let value = table.values["share.postgres"], value.origin == file, stat(file, &info) == 0,
+            info.st_mode & 0o044 != 0,
             value.texts.contains(where: { $0.contains(/:\/\/[^\/@]*:[^\/@]+@|password *=/) })
         else { return nil }
         return
             "other users can read \(file), which holds the password of share.postgres; run: chmod 600 \(file)"
     }
 
-    /// Earlier versions took `~` for the name of a folder, and may have left data there.
+    /// Warns of folders named `~`. Earlier releases did not expand `~`, and may have left data there.
     private static func literalTildes(_ table: SettingsTable) -> [String] {
         ["node.data", "outputs.store"].compactMap { key in
             guard let text = table.values[key]?.texts.first, text.hasPrefix("~"),
                 access("./" + text, F_OK) == 0
             else { return nil }
             let here = FileManager.default.currentDirectoryPath
-            return "\(key): \(text) now means \(HomeFolder.path(text)). An earlier version left data in "
-                + "\(here)/\(text); stop this node and move that folder there, if it is needed"
+            return "\(key): \(text) now expands to \(HomeFolder.path(text)). An earlier version left data in "
+                + "\(here)/\(text); to keep that data, stop this node and move it to the new path"
         }
     }
 }
