@@ -1,40 +1,41 @@
+import Basics
 import Cluster
 import Foundation
 import Logging
-import Mosaic
 import NodeRuntime
+import NodeState
 import Synchronization
 import Web
 
-/// A node and its server from start to end.
-struct NodeLife {
+/// Runs a cluster node and its web server from start-up to shutdown.
+struct NodeRunner {
     let node: ClusterNode
     let server: WebServer
     let settings: NodeSettings
     let logger: Logger
-    /// Is told the port of the server.
-    var listening: @Sendable (Int) -> Void = { _ in }
+    /// Receives the web server's port once it is listening.
+    var onListening: @Sendable (Int) -> Void = { _ in }
 
-    /// Starts both, waits for `stop` or for an end of their own, and takes leave.
+    /// Starts the node and the server, waits until `stop` is signalled or either ends, and shuts them down.
     ///
-    /// - Returns: whether it is to start again, as a new node.
-    /// - Throws: a sentence: an address is in use, or this node was told to stop.
+    /// - Returns: whether the caller should start again with a new node identity.
+    /// - Throws: `RuntimeError` if an address is in use, or the cluster told this node to stop.
     func run(until stop: DispatchSemaphore) throws -> Bool {
         let ended = DispatchSemaphore(value: 0)
         let outcome = Outcome()
         Task {
             do { try await serve(until: stop, outcome) } catch { outcome.fail("\(error)") }
-            let farewell = outcome.farewell
-            logger.info("shutting down", metadata: farewell == .left ? ["for": "good"] : nil)
-            await node.shutDown(farewell)
+            let departure = outcome.departure
+            logger.info("shutting down", metadata: departure == .left ? ["for": "good"] : nil)
+            await node.shutDown(departure)
             ended.signal()
         }
         ended.wait()
         if let reason = outcome.failure { throw RuntimeError(reason) }
-        return outcome.isRenewed
+        return outcome.needsNewIdentity
     }
 
-    /// Returns when the node is to end.
+    /// Serves until the node has to shut down.
     private func serve(until stop: DispatchSemaphore, _ outcome: Outcome) async throws {
         let port = try await node.start()
         logger.info(
@@ -43,11 +44,13 @@ struct NodeLife {
         let serving = Task {
             try await server.run {
                 logger.info("HTTP API on port \($0)")
-                listening($0)
+                onListening($0)
             }
         }
-        let sharing = Task { if !settings.isGuest { await settings.share.serve(node, settings, logger) } }
-        let idling = Task {
+        let dataShare = Task {
+            if !settings.isGuest { await settings.share.serve(node, named: settings.name, logger) }
+        }
+        let idleTimer = Task {
             guard let seconds = settings.leaveWhenIdle else { return }
             try await node.idle(for: .seconds(seconds))
             logger.notice("leaving: no work for \(Quantity.duration(seconds))")
@@ -55,7 +58,7 @@ struct NodeLife {
         }
         DispatchQueue(label: "arbutus stop").async {
             stop.wait()
-            // Also for whoever waits in the next life.
+            // Signal again, because a restarted node waits on the same semaphore.
             stop.signal()
             serving.cancel()
         }
@@ -69,9 +72,9 @@ struct NodeLife {
             serving.cancel()
         }
         let end = await serving.result
-        idling.cancel()
-        sharing.cancel()
-        await sharing.value
+        idleTimer.cancel()
+        dataShare.cancel()
+        await dataShare.value
         if case .failure(let error) = end, !(error is CancellationError) {
             throw RuntimeError(
                 "the HTTP API at \(settings.web) stopped: \(error); stop the program that uses this "
@@ -81,13 +84,14 @@ struct NodeLife {
 
     /// How a node ended.
     private final class Outcome: Sendable {
-        private let state = Mutex<(reason: String?, hasLeft: Bool, isRenewed: Bool)>((nil, false, false))
+        private let state = Mutex<(reason: String?, hasLeft: Bool, needsNewIdentity: Bool)>(
+            (nil, false, false))
 
         func fail(_ reason: String) { state.withLock { $0.reason = reason } }
         func leave() { state.withLock { $0.hasLeft = true } }
-        func renew() { state.withLock { $0.isRenewed = true } }
-        var isRenewed: Bool { state.withLock { $0.isRenewed } }
+        func renew() { state.withLock { $0.needsNewIdentity = true } }
+        var needsNewIdentity: Bool { state.withLock { $0.needsNewIdentity } }
         var failure: String? { state.withLock { $0.reason } }
-        var farewell: Farewell { state.withLock { $0.hasLeft } ? .left : .restarting }
+        var departure: Farewell { state.withLock { $0.hasLeft } ? .left : .restarting }
     }
 }

@@ -1,12 +1,16 @@
 import ArgumentParser
-import Mosaic
+import Basics
+import Requests
 
-/// Which scenes of a catalogue are wanted, besides their area.
+/// The options that filter scenes by collection, date, cloud cover and count.
 struct FilterOptions: ParsableArguments {
     @Option(
         name: .customLong("collection"),
         help: ArgumentHelp(
-            "Collection to search, in order of preference; repeatable (default for jobs: Sentinel-2 L2A).",
+            """
+            Collection to search; repeat the option to list several in order of preference (default for \
+            jobs: Sentinel-2 L2A).
+            """,
             valueName: "name"))
     var collections: [String] = []
 
@@ -14,23 +18,27 @@ struct FilterOptions: ParsableArguments {
         parsing: .unconditional,
         help: ArgumentHelp(
             "Use only scenes of these dates: 2024-07, 2024-07-01/2024-07-31 or 2024-07-01/.. (default: "
-                + "all; in catalogues, the periods of the formulas, or the last 12 months).",
+                + "all; a catalogue search uses the dates in the formulas, or else the last 12 months).",
             valueName: "period"))
     var datetime: String?
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Exclude scenes with a higher cloud cover.", valueName: "percent"))
+        help: ArgumentHelp("Exclude scenes whose cloud cover is above this percentage.", valueName: "percent")
+    )
     var maxCloud: String?
 
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp(
-            "Maximum acquisitions per tile: the newest, or the clearest with --select least-cloud.",
+            """
+            Maximum number of acquisitions per tile. Keeps the newest, or the clearest with --select \
+            least-cloud.
+            """,
             valueName: "n"))
     var limit: String?
 
-    /// The first of the options that was given.
+    /// The name of the first of these options that the user gave, for error messages.
     var given: String? {
         let options = [
             ("--collection", !collections.isEmpty), ("--datetime", datetime != nil),
@@ -39,12 +47,12 @@ struct FilterOptions: ParsableArguments {
         return options.first { $0.1 }?.0
     }
 
-    /// The first of the options that only a search understands.
+    /// The name of the first given option that requires a catalogue search.
     var givenForSearch: String? {
         !collections.isEmpty ? "--collection" : limit != nil ? "--limit" : nil
     }
 
-    /// Lays the options that also choose among named scenes over a request.
+    /// Applies the date and cloud filters, which also work on scenes given by path, to a request.
     ///
     /// - Throws: `RequestError` for a value that cannot be understood.
     func apply(to request: inout MosaicRequest) throws {
@@ -54,7 +62,7 @@ struct FilterOptions: ParsableArguments {
         (request.datetime, request.maxCloud) = (query.datetime, query.maxCloud)
     }
 
-    /// Lays the options over a query.
+    /// Overrides a query's values with the options that were given.
     ///
     /// - Throws: `RequestError` for a value that cannot be understood.
     func apply(to query: inout SceneQuery) throws {
@@ -70,7 +78,7 @@ struct FilterOptions: ParsableArguments {
         if let limit {
             guard let count = Int(limit) else {
                 throw RequestError(
-                    "invalid limit \(RequestError.quoted(limit)): use --limit with a whole number from 1")
+                    "invalid limit \(RequestError.quoted(limit)): use --limit with an integer of at least 1")
             }
             query.limit = count
         }

@@ -1,32 +1,32 @@
 import Foundation
 
-/// `~/scenes` where no shell has turned it into the home folder: behind an equals sign (`--out=~/mosaic`) and
-/// in files.
+/// Expands `~` to the home folder where the shell does not: after an equals sign (`--out=~/mosaic`) and in
+/// files.
 enum HomeFolder {
     /// Options whose value is text, not a path.
-    private static let texts = ["--title", "--expression"]
+    private static let textOptions = ["--title", "--expression"]
 
     /// The arguments with `--out=~/x` turned into `--out=/home/name/x`.
     static func expanded(_ arguments: [String]) -> [String] {
         let end = arguments.firstIndex(of: "--") ?? arguments.endIndex
         return arguments[..<end].map { argument in
-            guard argument.hasPrefix("--"), let mark = argument.firstIndex(of: "="),
-                !texts.contains(String(argument[..<mark]))
+            guard argument.hasPrefix("--"), let equals = argument.firstIndex(of: "="),
+                !textOptions.contains(String(argument[..<equals]))
             else { return argument }
-            return argument[...mark] + path(String(argument[argument.index(after: mark)...]))
+            return argument[...equals] + path(String(argument[argument.index(after: equals)...]))
         } + arguments[end...]
     }
 
-    /// A path that may begin with `~` or `~name`.
+    /// Expands a leading `~` or `~name` in a path.
     static func path(
         _ text: String, environment: [String: String] = ProcessInfo.processInfo.environment
     ) -> String {
         guard text.hasPrefix("~") else { return text }
         let name = text.dropFirst().prefix { $0 != "/" }
-        let own = environment["HOME"].flatMap { $0.hasPrefix("/") ? $0 : nil }
+        let homeVariable = environment["HOME"].flatMap { $0.hasPrefix("/") ? $0 : nil }
         let home =
             name.isEmpty
-            ? own ?? FileManager.default.homeDirectoryForCurrentUser.path
+            ? homeVariable ?? FileManager.default.homeDirectoryForCurrentUser.path
             : FileManager.default.homeDirectory(forUser: String(name))?.path
         return home.map { $0 + text.dropFirst(1 + name.count) } ?? text
     }

@@ -1,10 +1,13 @@
 import ArgumentParser
+import Basics
 import Engine
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import HTTP
+import Plans
+import Platform
 
-/// What a job may use of this machine, and where its files are.
+/// The options for a job on this machine: threads, memory, retries, input verification and the cache folder.
 struct MachineOptions: ParsableArguments {
     @Option(
         parsing: .unconditional,
@@ -17,6 +20,12 @@ struct MachineOptions: ParsableArguments {
             "Memory limit: 2GB, 512MB or 60% (default: the smaller of 2GB and 60%).", valueName: "size")
     )
     var memory: String?
+
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp(
+            "Seconds to keep retrying a server that stops responding (default: 300).", valueName: "n"))
+    var retrySeconds: String?
 
     @Flag(
         help: ArgumentHelp(
@@ -32,52 +41,67 @@ struct MachineOptions: ParsableArguments {
 
     @OptionGroup var place: StoreOptions
 
-    /// Does what `--verify-inputs` asks for; says on stderr what was found sound and what nobody can check.
+    /// Implements `--verify-inputs`, and reports on stderr which files are intact and which have no checksum.
     ///
-    /// - Throws: a sentence about the first damaged file.
+    /// - Throws: an error that names the first damaged file.
     func verify(_ plan: MosaicPlan, from sources: any SourceOpener) throws {
         guard verifyInputs else { return }
         for line in try InputCheck.run(plan, from: sources, threads: threadCount()).lines {
-            Terminal.say("arbutus: " + Terminal.sentence(line))
+            Terminal.say("arbutus: " + Terminal.userMessage(line))
         }
     }
 
-    /// What a job may use of this machine.
+    /// Applies `--retry-seconds`, or checks its environment variable.
+    func configureRetries() throws {
+        guard let text = retrySeconds ?? ProcessInfo.processInfo.environment[RetryPolicy.variable] else {
+            return
+        }
+        guard let seconds = RetryPolicy.parse(text) else {
+            let origin = retrySeconds == nil ? RetryPolicy.variable : "--retry-seconds"
+            throw RequestError(
+                "invalid value \(RequestError.quoted(text)) for \(origin): use \(RetryPolicy.validSeconds)")
+        }
+        if retrySeconds != nil { RetryPolicy.configure(seconds: seconds) }
+    }
+
     func limits() throws -> MachineLimits {
         MachineLimits(threads: try threadCount(), memory: try memoryBytes())
     }
 
-    /// Worker threads, from 1.
+    /// Returns the number of worker threads, at least 1.
     func threadCount(cores: Int = MachineSize.cores) throws -> Int {
         guard let threads else { return cores }
         guard let count = Int(threads), (1...1024).contains(count) else {
             throw RequestError(
-                "invalid thread count \(RequestError.quoted(threads)): use a whole number from 1 to 1024")
+                "invalid thread count \(RequestError.quoted(threads)): use an integer from 1 to 1024")
         }
         return count
     }
 
-    /// Bytes of memory to stay below.
+    /// Returns the memory limit in bytes.
     func memoryBytes(of installed: Int = MemorySize.installed()) throws -> Int {
-        guard installed >= MemorySize.least else {
+        guard installed >= MemorySize.minimumBytes else {
             throw RequestError(
-                "the memory limit of this process leaves \(Quantity.bytes(installed)) for data, "
-                    + "which is too little; raise ulimit -v or the limit of the control group")
+                "the memory limit of this process leaves only \(Quantity.bytes(installed)) for data, which "
+                    + "is too little; raise ulimit -v or the limit of the control group"
+            )
         }
         guard let memory else { return min(2_000_000_000, MemorySize.share(60, of: installed)) }
         let bytes = try MemorySize.bytes(memory, of: installed)
-        guard bytes >= MemorySize.least else {
-            throw RequestError("--memory \(memory) is too little; give at least 192MB")
+        guard bytes >= MemorySize.minimumBytes else {
+            throw RequestError("--memory \(memory) is too small; give at least 192MB")
         }
         guard bytes <= installed else {
             throw RequestError(
-                "--memory \(memory) is more than this machine has (\(Quantity.bytes(installed))); give less")
+                "--memory \(memory) is more than this machine has (\(Quantity.bytes(installed))); use a "
+                    + "smaller limit"
+            )
         }
         return bytes
     }
 }
 
-/// Where decoded results are kept for later runs.
+/// The option that selects the folder in which task results are cached for later runs.
 struct StoreOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -98,17 +122,17 @@ struct StoreOptions: ParsableArguments {
     }
 }
 
-/// Amounts of memory as people write them.
+/// Parses memory sizes, and finds how much memory this process may use.
 enum MemorySize {
-    /// Less than this leaves no room for a task beside the program itself.
-    static let least = 192_000_000
+    /// The smallest limit that fits the program itself and one task.
+    static let minimumBytes = 192_000_000
 
     private static let units: [String: Double] = [
         "": 1, "B": 1, "K": 1e3, "KB": 1e3, "M": 1e6, "MB": 1e6, "G": 1e9, "GB": 1e9, "T": 1e12, "TB": 1e12,
         "KIB": 1024, "MIB": 1_048_576, "GIB": 1_073_741_824, "TIB": 1_099_511_627_776,
     ]
 
-    /// `2GB`, `1.5 GiB`, `512MB`, `60%` or plain bytes.
+    /// Parses `2GB`, `1.5 GiB`, `512MB`, `60%` or a plain number of bytes.
     static func bytes(_ text: String, of installed: Int) throws -> Int {
         let upper = text.filter { $0 != " " }.uppercased()
         let digits = upper.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
@@ -127,16 +151,16 @@ enum MemorySize {
 
     static func share(_ percent: Double, of installed: Int) -> Int { Int(Double(installed) * percent / 100) }
 
-    /// What the program, its libraries and the stacks of its threads take of the address space.
-    private static let program = 500_000_000
+    /// The address space that the program, its libraries and its thread stacks occupy.
+    private static let programBytes = 500_000_000
 
     /// Bytes of address space that `ulimit -v` leaves beside the program.
     private static func addressSpace() -> Int {
         var limit = rlimit()
         guard getrlimit(__rlimit_resource_t(RLIMIT_AS.rawValue), &limit) == 0 else { return .max }
-        return max(0, Int(clamping: limit.rlim_cur) - program)
+        return max(0, Int(clamping: limit.rlim_cur) - programBytes)
     }
 
-    /// Memory of the machine, or of the control group or address space that this process may not outgrow.
+    /// Returns the smallest of the machine's memory, the cgroup limit and the available address space.
     static func installed() -> Int { min(MachineSize.memory, addressSpace()) }
 }

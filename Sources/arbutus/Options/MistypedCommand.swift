@@ -1,13 +1,13 @@
 import ArgumentParser
-import Mosaic
+import Basics
 
-/// A first word that is no command: ArgumentParser calls it an unexpected argument and does not say what
-/// there is.
+/// The error for an unknown subcommand, with suggestions for mistyped commands and options. ArgumentParser
+/// alone only reports an unexpected argument and names no alternatives.
 struct MistypedCommand: Error, CustomStringConvertible {
     let description: String
 
-    /// Options of other programs, with spaces between them, and ours with an example.
-    private static let foreign = [
+    /// Maps option names known from other programs, separated by spaces, to an example of our equivalent.
+    private static let equivalents = [
         "year years start end from to since until after before begin": "--datetime 2016/2020",
         "start-date end-date dates time period date-range time-range": "--datetime 2020-06-01/2020-08-31",
         "cloud clouds cloud-cover cloudcover cloudy max-cc cloud-max": "--max-cloud 20",
@@ -27,13 +27,13 @@ struct MistypedCommand: Error, CustomStringConvertible {
         "interpolate smooth": "--fill linear:60", "threshold": "--where 'ndvi > 0.5'",
     ]
 
-    /// The parser's complaint about an unknown option, with those that begin alike in place of its own guess:
-    /// it counts letters, and offers `--title` for `--date`.
+    /// Rewrites the parser's error for an unknown option to suggest an equivalent or one with the same
+    /// prefix. The parser's suggestion uses edit distance alone, and offers `--title` for `--date`.
     ///
     /// - Parameter hint: the line that names the command's help.
-    static func option(in complaint: String, _ hint: String?, of root: any ParsableCommand.Type) -> String {
-        guard let typed = complaint.firstMatch(of: /^Unknown option '(--[a-z_-]{2,})'/), let hint else {
-            return complaint
+    static func option(in message: String, _ hint: String?, of root: any ParsableCommand.Type) -> String {
+        guard let typed = message.firstMatch(of: /^Unknown option '(--[a-z_-]{2,})'/), let hint else {
+            return message
         }
         var command = root
         for word in hint.split(separator: " ") {
@@ -41,22 +41,25 @@ struct MistypedCommand: Error, CustomStringConvertible {
         }
         let all = Set(command.helpMessage(columns: 1000).matches(of: /\n  (?:-[a-z], )?(--[a-z-]+)/).map(\.1))
         let word = typed.1.replacing("_", with: "-")
-        if let own = foreign.first(where: { $0.key.split(separator: " ").contains(word.dropFirst(2)) })?
-            .value, all.contains(own.prefix { $0 != " " })
-        {
-            return "\(typed.0). Use \(own)"
+        if let equivalent = equivalents.first(where: {
+            $0.key.split(separator: " ").contains(word.dropFirst(2))
+        })?
+        .value, all.contains(equivalent.prefix { $0 != " " }) {
+            return "\(typed.0). Use \(equivalent)"
         }
         if word == "--dry-run" { return "\(typed.0). 'arbutus plan' shows what a job would do" }
         var near = all.filter { $0.hasPrefix(word) || word.hasPrefix($0) }.sorted()
         if near.isEmpty {
-            near = all.filter { NearNames.distance(String($0), String(word)) <= (word.count > 8 ? 2 : 1) }
-                .sorted()
+            near = all.filter {
+                NameSuggestions.distance(String($0), String(word)) <= (word.count > 8 ? 2 : 1)
+            }
+            .sorted()
         }
         guard !near.isEmpty else { return String(typed.0) }
         return "\(typed.0). Did you mean \(near.map { "'\($0)'" }.joined(separator: " or "))?"
     }
 
-    /// - Throws: itself, when `arguments` lead to no command of `root`.
+    /// - Throws: `MistypedCommand` if `arguments` name no subcommand of `root`.
     static func check(_ arguments: [String], of root: any ParsableCommand.Type) throws {
         var (command, path) = (root, root._commandName)
         for word in arguments {
@@ -66,7 +69,7 @@ struct MistypedCommand: Error, CustomStringConvertible {
                 (command, path) = (next, "\(path) \(word)")
                 continue
             }
-            let near = known.map { ($0._commandName, NearNames.distance($0._commandName, word)) }.min {
+            let near = known.map { ($0._commandName, NameSuggestions.distance($0._commandName, word)) }.min {
                 $0.1 < $1.1
             }
             let guess =

@@ -1,7 +1,8 @@
 import ArgumentParser
-import Mosaic
+import Basics
+import Requests
 
-/// Names a group of a request's options as a type, which is what ArgumentParser asks for flags.
+/// Identifies a group of request options by a type, because ArgumentParser derives flags from types.
 protocol FlagGroup: SendableMetatype {
     static var group: RequestOption.Group { get }
 }
@@ -11,6 +12,7 @@ enum AreaGroup: FlagGroup { static let group = RequestOption.Group.area }
 enum TableGroup: FlagGroup { static let group = RequestOption.Group.table }
 enum RulesGroup: FlagGroup { static let group = RequestOption.Group.rules }
 enum TimeGroup: FlagGroup { static let group = RequestOption.Group.time }
+enum FunctionGroup: FlagGroup { static let group = RequestOption.Group.function }
 enum OutputsGroup: FlagGroup { static let group = RequestOption.Group.outputs }
 
 /// The flags of a group of `RequestOption`s. ArgumentParser finds a type's flags in its mirror and decodes
@@ -18,13 +20,13 @@ enum OutputsGroup: FlagGroup { static let group = RequestOption.Group.outputs }
 struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
     private static var options: [RequestOption] { RequestOption.byGroup[Group.group] ?? [] }
 
-    /// By key: one text for each time that a flag was given.
+    /// The values on the command line, keyed by option, with one entry for each use of the flag.
     private(set) var given: [String: [String]] = [:]
 
     init() {}
 
     init(from decoder: any Decoder) throws {
-        let keys = try decoder.container(keyedBy: WrittenKey.self)
+        let keys = try decoder.container(keyedBy: StringCodingKey.self)
         for option in Self.options {
             let texts = try option.texts(in: keys)
             if !texts.isEmpty { given[option.key] = texts }
@@ -35,12 +37,12 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
         Mirror(self, children: Self.options.map { Mirror.Child(label: $0.key, value: $0.declaration) })
     }
 
-    /// Lays what was given over a request.
+    /// Overrides a request's values with the flags that were given.
     ///
-    /// - Parameter left: keys that the caller reads.
+    /// - Parameter excluded: the keys that the caller handles itself.
     /// - Throws: `RequestError` for a value that cannot be understood.
-    func apply(to request: inout MosaicRequest, except left: Set<String> = []) throws {
-        for option in Self.options where !left.contains(option.key) {
+    func apply(to request: inout MosaicRequest, except excluded: Set<String> = []) throws {
+        for option in Self.options where !excluded.contains(option.key) {
             if let texts = given[option.key] { try option.parse(&request, texts) }
         }
     }
@@ -49,13 +51,13 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
 extension RequestOption {
     // ArgumentParser asks for the flags many times during one start.
     fileprivate static let byGroup = Dictionary(grouping: all) { $0.flag?.group }
-    private static let wordedHelp = Dictionary(
-        uniqueKeysWithValues: all.map { ($0.key, OptionWords.worded($0.help)) })
+    private static let helpWithFlags = Dictionary(
+        uniqueKeysWithValues: all.map { ($0.key, OptionMarkup.withFlags($0.help)) })
 
-    /// What a property for its flag would be.
+    /// The ArgumentParser property wrapper that declares this option's flag.
     fileprivate var declaration: Any {
         let name = NameSpecification.customLong(flagName)
-        let help = ArgumentHelp(Self.wordedHelp[key] ?? help, valueName: flag?.valueName)
+        let help = ArgumentHelp(Self.helpWithFlags[key] ?? help, valueName: flag?.valueName)
         let completion: CompletionKind? = flag?.completion.map {
             switch $0 {
             case .files(let extensions): .file(extensions: extensions)
@@ -76,8 +78,8 @@ extension RequestOption {
         }
     }
 
-    fileprivate func texts(in keys: KeyedDecodingContainer<WrittenKey>) throws -> [String] {
-        let key = WrittenKey(stringValue: key)
+    fileprivate func texts(in keys: KeyedDecodingContainer<StringCodingKey>) throws -> [String] {
+        let key = StringCodingKey(stringValue: key)
         switch form {
         case .value, .signedValue:
             return try keys.decode(Option<String?>.self, forKey: key).wrappedValue.map { [$0] } ?? []
@@ -92,7 +94,7 @@ extension RequestOption {
     }
 }
 
-/// One of the words of a choice, in any case.
+/// An argument that must be one of a fixed set of words, ignoring case.
 private struct Word<Choice: OptionChoice>: ExpressibleByArgument {
     let text: String
 
@@ -110,7 +112,8 @@ extension OptionChoice {
         Option<Word<Self>?>(name: name, help: help)
     }
 
-    fileprivate static func texts(in keys: KeyedDecodingContainer<WrittenKey>, _ key: WrittenKey) throws
+    fileprivate static func texts(in keys: KeyedDecodingContainer<StringCodingKey>, _ key: StringCodingKey)
+        throws
         -> [String]
     {
         try keys.decode(Option<Word<Self>?>.self, forKey: key).wrappedValue.map { [$0.text] } ?? []

@@ -1,23 +1,26 @@
-import Mosaic
-import Raster
+import Basics
+import Projection
+import Requests
 
-/// `--resolution` as people write it.
+/// Parses the value of `--resolution`, which may have a unit.
 enum PixelSize {
-    /// In units of the coordinate system, of `10`, `10m` or `1km`.
+    /// Converts `10`, `10m` or `1km` to units of the CRS.
     ///
-    /// - Throws: `RequestError` for what is no size, and for metres in a system of degrees.
+    /// - Throws: `RequestError` for an invalid size, or for metres with a geographic CRS.
     static func units(_ text: String, in crs: String?) throws -> Double {
         guard let match = text.wholeMatch(of: /([0-9.]+) ?(k?m)/), let number = Double(match.1) else {
             return try ArgumentText.number(text, option: "--resolution", unit: "CRS units")
         }
+        let metresPerDegree = 111_195.0
         let metres = number * (match.2 == "km" ? 1000 : 1)
-        // Planning says what is wrong with the system.
-        guard let system = crs.flatMap({ try? CoordinateSystem(text: $0) }) else { return metres }
-        guard !system.isGeographic else {
+        // The planner reports an invalid CRS later.
+        guard let target = crs.flatMap({ try? CoordinateSystem(text: $0) }) else { return metres }
+        guard !target.isGeographic else {
             throw RequestError(
-                "--resolution \(text) is in metres, and \(system.crs.title) in degrees; use degrees, such as "
-                    + "\(Float(metres / 111_195)), or another --crs")
+                "--resolution \(text) is in metres, but \(target.crs.title) is in degrees; use degrees, such "
+                    + "as \(Float(metres / metresPerDegree)), or another --crs"
+            )
         }
-        return metres / system.metresPerUnit
+        return metres / target.metresPerUnit
     }
 }

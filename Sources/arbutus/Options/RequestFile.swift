@@ -1,36 +1,37 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import Yams
 
-/// A request in a JSON or YAML file, as `--request FILE` reads it and `--print-request` writes it.
+/// Reads a request from a JSON or YAML file for `--request FILE`. `--print-request` writes such files.
 enum RequestFile {
-    /// Fields take up to 48 MiB of a request; what is larger is some other file.
+    /// Embedded field geometries take up to 48 MiB, so a file above this limit cannot be a request.
     static let maximumBytes = 64 << 20
 
     /// Reads a file, or stdin for `-`.
     ///
     /// - Throws: `RequestError` that names the file and what is wrong with it.
     static func read(_ path: String) throws -> MosaicRequest {
-        let shown = path == "-" ? "request from stdin" : "request \(RequestError.quoted(path))"
-        let bytes = try content(path, shown)
+        let label = path == "-" ? "request from stdin" : "request \(RequestError.quoted(path))"
+        let bytes = try content(path, label)
         guard bytes.count <= maximumBytes else {
             throw RequestError(
-                "cannot read \(shown): it is larger than \(maximumBytes >> 20) MiB, so it is not a request")
+                "cannot read \(label): it is larger than \(maximumBytes >> 20) MiB, so it is not a request")
         }
         do {
             var request = try decode(bytes)
             if path != "-" { request.findFiles(beside: path) }
             return request
         } catch let error as RequestError {
-            throw RequestError("cannot read \(shown): \(error)")
+            throw RequestError("cannot read \(label): \(error)")
         }
     }
 
-    private static func content(_ path: String, _ shown: String) throws -> Data {
+    private static func content(_ path: String, _ label: String) throws -> Data {
         let remedy = "use --request with a JSON or YAML file"
         let descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
-            throw RequestError("cannot read \(shown): \(String(cString: strerror(errno))); \(remedy)")
+            throw RequestError("cannot read \(label): \(String(cString: strerror(errno))); \(remedy)")
         }
         defer { close(descriptor) }
         var bytes = Data()
@@ -39,7 +40,7 @@ enum RequestFile {
             let found = Foundation.read(descriptor, &buffer, buffer.count)
             if found < 0, errno == EINTR { continue }
             guard found >= 0 else {
-                throw RequestError("cannot read \(shown): \(String(cString: strerror(errno))); \(remedy)")
+                throw RequestError("cannot read \(label): \(String(cString: strerror(errno))); \(remedy)")
             }
             if found == 0 { break }
             bytes.append(contentsOf: buffer[..<found])
@@ -47,7 +48,8 @@ enum RequestFile {
         return bytes
     }
 
-    /// Reads YAML, and JSON, which begins with a brace, by a reader of its own: YAML's knows fewer escapes.
+    /// Decodes YAML or JSON. Text that begins with a brace goes to the JSON decoder, which knows more
+    /// escapes.
     ///
     /// - Throws: `RequestError`.
     static func decode(_ bytes: Data) throws -> MosaicRequest {
@@ -60,25 +62,25 @@ enum RequestFile {
         do {
             return try first == "{" ? decode(json: text) : YAMLDecoder().decode(from: text)
         } catch {
-            throw RequestError(sentence(error))
+            throw RequestError(message(error))
         }
     }
 
-    /// Foundation's decoder names neither the place of a syntax error nor a number of the wrong kind, so
-    /// others are asked about them.
+    /// `JSONDecoder` reports neither the position of a syntax error nor which number has the wrong type, so
+    /// other parsers provide these messages.
     private static func decode(json text: String) throws -> MosaicRequest {
         let bytes = Data(text.utf8)
         let composed = Result { try Yams.compose(yaml: text) }
         do {
             _ = try JSONSerialization.jsonObject(with: bytes)
         } catch {
-            // Braces are YAML, too: {scenes: [a]}.
+            // Text in braces may also be YAML, such as {scenes: [a]}.
             guard case .success = composed else { throw error }
             return try YAMLDecoder().decode(from: text)
         }
-        // Of a key that is given twice Foundation silently takes the first, others the last.
+        // For a duplicate key, Foundation silently takes the first value and other tools the last.
         if case .failure(let error as YamlError) = composed, case .duplicatedKeysInMapping = error {
-            throw RequestError(sentence(error))
+            throw RequestError(message(error))
         }
         do {
             return try JSONDecoder().decode(MosaicRequest.self, from: bytes)
@@ -87,37 +89,37 @@ enum RequestFile {
         }
     }
 
-    private static func sentence(_ error: any Error) -> String {
+    private static func message(_ error: any Error) -> String {
         guard let decoding = error as? DecodingError else {
             if error is RequestError { return "\(error)" }
             return "it is not valid JSON or YAML: " + Terminal.printable((error as NSError).shownReason)
         }
         switch decoding {
         case .typeMismatch(let type, let context), .valueNotFound(let type, let context):
-            return "\(place(context)) must be \(noun(type))"
+            return "\(keyPath(context)) must be \(noun(type))"
         case .keyNotFound(let key, let context):
-            return "\(place(context)) lacks \(key.stringValue)"
+            return "\(keyPath(context)) lacks \(key.stringValue)"
         case .dataCorrupted(let context):
             guard let reason = context.underlyingError else {
-                return "\(place(context)): \(Terminal.printable(context.debugDescription))"
+                return "\(keyPath(context)): \(Terminal.printable(context.debugDescription))"
             }
             if reason is RequestError { return "\(reason)" }
-            let text = (reason as? YamlError).map(sentence) ?? (reason as NSError).shownReason
+            let text = (reason as? YamlError).map(message) ?? (reason as NSError).shownReason
             return "it is not valid JSON or YAML: " + Terminal.printable(text)
         @unknown default: return "it is not a request"
         }
     }
 
-    /// Yams' own words without the lines of the file that it adds to them.
-    private static func sentence(_ error: YamlError) -> String {
+    /// Returns the message of a Yams error without the source lines that it quotes.
+    private static func message(_ error: YamlError) -> String {
         let lines = "\(error)".split(separator: "\n")
         let end = lines.firstIndex { $0.hasSuffix(":") } ?? 0
         let words = lines.prefix(end + 1).joined(separator: ", ").prefix(200)
         return String(words.hasSuffix(":") ? words.dropLast() : words)
     }
 
-    private static func place(_ context: DecodingError.Context) -> String {
-        let text = JSONFlaw.path(context.codingPath)
+    private static func keyPath(_ context: DecodingError.Context) -> String {
+        let text = DecodingErrorText.path(context.codingPath)
         return text.isEmpty ? "the request" : Terminal.printable(text)
     }
 
@@ -125,7 +127,7 @@ enum RequestFile {
         switch type {
         case is String.Type: "a text"
         case is Double.Type: "a number"
-        case is Int.Type: "a whole number"
+        case is Int.Type: "an integer"
         case is Bool.Type: "true or false"
         case is Node.Scalar.Type: "a single value"
         case is Node.Sequence.Type: "a list"
@@ -135,8 +137,8 @@ enum RequestFile {
 }
 
 extension MosaicRequest {
-    /// Names the scenes and the clip of a request file so that this process finds them: relative paths are
-    /// looked for in the current folder, then beside the file.
+    /// Resolves the paths in a request file. A relative path is looked up in the current folder, then beside
+    /// the file.
     fileprivate mutating func findFiles(beside file: String) {
         let folder = URL(filePath: file).deletingLastPathComponent().relativePath
         func found(_ address: String) -> String {
@@ -149,14 +151,14 @@ extension MosaicRequest {
         }
         scenes = scenes.map(found)
         clip = clip.map(found)
-        product = product.map { ProfileFile.isMeant($0) ? found($0) : $0 }
+        product = product.map { ProfileFile.isPath($0) ? found($0) : $0 }
         models = models?.mapValues { PlannedModel.isAddress($0) ? found($0) : $0 }
         (layers, like) = (layers?.mapValues(found), like.map(found))
     }
 }
 
 extension NSError {
-    /// What Foundation's JSON reader says, with the place.
+    /// The message of Foundation's JSON parser, including the position.
     fileprivate var shownReason: String {
         userInfo[NSDebugDescriptionErrorKey] as? String ?? localizedDescription
     }

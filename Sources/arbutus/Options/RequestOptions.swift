@@ -1,18 +1,21 @@
 import ArgumentParser
+import Basics
 import Foundation
-import Mosaic
+import Requests
 
-/// REQUEST on the command line: flags, a request file, or both; a flag replaces the file's value.
+/// The command-line options that make up a request. They may name a request file, whose values flags
+/// override.
 struct RequestOptions: ParsableArguments {
     @Argument(
-        help: "Scenes: SAFE folders or zips, folders of band files, or rasters (same as --scene).",
+        help: "Input scenes: SAFE folders or zip files, folders of band files, or rasters (same as --scene).",
         completion: .file())
     var scenes: [String] = []
 
     @Option(
         name: .customLong("scene"), parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Scene; repeatable. Added in this order after scenes without an option.", valueName: "path"),
+            "Add a scene; repeatable. These scenes follow the positional ones, in the order given.",
+            valueName: "path"),
         completion: .file())
     var moreScenes: [String] = []
 
@@ -40,29 +43,38 @@ struct RequestOptions: ParsableArguments {
     @OptionGroup(title: "Area")
     var area: OptionFlags<AreaGroup>
 
-    @OptionGroup(title: "Table")
+    @OptionGroup(title: "Zonal statistics")
     var table: OptionFlags<TableGroup>
 
-    @OptionGroup(title: "Rules")
+    @OptionGroup(title: "Compositing and pixel values")
     var rules: OptionFlags<RulesGroup>
 
     @OptionGroup(title: "Time")
     var time: OptionFlags<TimeGroup>
 
+    @OptionGroup(title: "Python function")
+    var function: OptionFlags<FunctionGroup>
+
+    @OptionGroup(title: "Python function")
+    var interpreter: FunctionOptions
+
     @OptionGroup(title: "Outputs")
     var outputs: OptionFlags<OutputsGroup>
 }
 
-/// A rectangle on the map.
+/// The options that give a bounding box in degrees.
 struct BoxOptions: ParsableArguments {
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Area in degrees; west > east crosses the 180° meridian.", valueName: "w,s,e,n"))
+        help: ArgumentHelp(
+            "Bounding box in degrees. If west > east, the box crosses the 180° meridian.",
+            valueName: "w,s,e,n"))
     var bbox: String?
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Area given by two opposite corners, in any order.", valueName: "lat lon lat lon"))
+        help: ArgumentHelp(
+            "Bounding box given by two opposite corners, in any order.", valueName: "lat lon lat lon"))
     var corners: String?
 
     /// The area asked for, if any.
@@ -92,13 +104,13 @@ extension RequestOptions {
         let filter = request.filter
         try general.apply(to: &request)
         request.models = request.models?.mapValues { HomeFolder.path($0) }
-        // What was found has met another filter.
+        // Stored search results are stale once the filter changes.
         if request.filter != filter, request.search != nil { request.found = nil }
         if !(scenes + moreScenes).isEmpty { request.scenes = scenes + moreScenes }
         if search.filter.given != nil,
             let date = scenes.first(where: { (try? DateRange($0)) != nil && access($0, F_OK) != 0 })
         {
-            throw RequestError("\(date) is no file; write a period with a slash: --datetime FIRST/\(date)")
+            throw RequestError("\(date) is not a file; write a period with a slash: --datetime FIRST/\(date)")
         }
         request.product = try request.product.map(ProfileFile.product)
         request.area = try box.area() ?? request.area
@@ -107,7 +119,7 @@ extension RequestOptions {
             request.resolution = try PixelSize.units(size, in: request.crs)
         }
         try table.apply(to: &request)
-        // Steps have another default rule.
+        // Temporal resampling has a different default compositing method.
         if time.given["step"] != nil, request.step == nil, request.select == .first {
             request.select = .median
         }
@@ -115,28 +127,49 @@ extension RequestOptions {
         if time.given["layers"] != nil { request.layers = request.layers?.mapValues { HomeFolder.path($0) } }
         try search.apply(to: &request)
         try rules.apply(to: &request)
+        // A function that is named here replaces the code and the outputs that the request file has.
+        if function.given["function"] != nil { (request.functionCode, request.functionProbe) = (nil, nil) }
+        try function.apply(to: &request)
+        request.functionFiles = request.functionFiles?.mapValues { HomeFolder.path($0) }
         try outputs.apply(to: &request)
         return request
     }
 
-    /// The request, checked.
+    /// Builds and validates the request.
     func validated() throws -> MosaicRequest {
         let request = try request()
         try request.validateNew()
         return request
     }
 
+    /// Builds and validates the request for a command that runs its function, and reads the function's
+    /// source.
+    ///
+    /// - Throws: `RequestError`, also if a request file names a function that the user has not allowed.
+    func runnable() throws -> MosaicRequest {
+        var request = try validated()
+        if let name = request.function, function.given["function"] == nil, !interpreter.allowFunction {
+            throw RequestError(
+                "the request file runs the Python function \(RequestError.quoted(name)) with your "
+                    + "permissions; if you trust it, add --allow-function"
+            )
+        }
+        request.functionProbe = nil
+        try request.embedFunctionSource()
+        return request
+    }
+
     /// Does what `--print-request` and `--print-request-schema` ask for.
     ///
-    /// - Returns: whether there was such a wish, so that nothing is left to do.
-    func printsOnly() throws -> Bool {
+    /// - Returns: true if either flag was given, so that the command has nothing more to do.
+    func printIfRequested() throws -> Bool {
         if printRequestSchema {
             try Terminal.print(RequestSchema.text)
             return true
         }
         guard printRequest else { return false }
         let request = try request()
-        // A request without scenes is a template; everything else of it must still be right.
+        // A request without scenes is a template, whose other values must still be valid.
         var complete = request
         if complete.scenes.isEmpty { complete.scenes = ["SCENE"] }
         try complete.validateNew()

@@ -1,19 +1,27 @@
 import ArgumentParser
-import Mosaic
+import Basics
+import Requests
 import Services
 
-/// Scenes that are to be found, by place and date.
+/// The options that choose a catalogue and search it for scenes.
 struct SearchOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Find scenes in --bbox, --corners or --clip: on the nodes of the cluster (nodes) or "
-                + "in a catalogue (earth-search, planetary-computer, cdse, earthdaily, or the address "
-                + "of a STAC API). Repeat it for catalogues that fill the passes that those before lack.",
+            "Search for scenes within --bbox, --corners or --clip, either on the cluster's nodes (nodes) or "
+                + "in a catalogue (earth-search, planetary-computer, cdse, earthdaily, or the URL of a STAC "
+                + "API). Repeat the option to add catalogues; each supplies only the acquisitions that the "
+                + "earlier ones lack.",
             valueName: "service"),
         completion: .list([SceneQuery.nodes] + SceneService.builtIn.map(\.name)))
     var stac: [String] = []
 
-    @Flag(help: "Same as --stac earthdaily: its mosaics, or its clearest scenes where it has none.")
+    @Flag(
+        help:
+            """
+            Same as --stac earthdaily. Uses EarthDaily's mosaics, or its clearest scenes where there is \
+            no mosaic.
+            """
+    )
     var earthdaily = false
 
     @OptionGroup
@@ -27,10 +35,9 @@ struct SearchOptions: ParsableArguments {
         completion: .file())
     var config: String?
 
-    /// Lays the options over what a request file says.
+    /// Overrides the search of a request with the options that were given.
     ///
-    /// - Throws: `RequestError` for a value that cannot be understood, or one that has no search to belong
-    ///   to.
+    /// - Throws: `RequestError` for an invalid value, or a search option without a catalogue.
     func apply(to request: inout MosaicRequest) throws {
         if earthdaily, let stac = stac.first, stac != SceneQuery.earthDaily {
             throw RequestError("--earthdaily and --stac \(stac) both choose a service; use one of them")
@@ -38,18 +45,18 @@ struct SearchOptions: ParsableArguments {
         let service = earthdaily ? SceneQuery.earthDaily : stac.first
         let given = filter.given
         if !request.scenes.isEmpty { try filter.apply(to: &request) }
-        let isForOwn = service == nil && request.search == nil && !request.scenes.isEmpty
-        guard service != nil || given != nil, !isForOwn || filter.givenForSearch != nil else { return }
+        let hasOnlyPaths = service == nil && request.search == nil && !request.scenes.isEmpty
+        guard service != nil || given != nil, !hasOnlyPaths || filter.givenForSearch != nil else { return }
         guard var query = service.map(SceneQuery.init) ?? request.search else {
             throw RequestError(
-                "\((isForOwn ? filter.givenForSearch : given) ?? "it") needs a catalogue to search; "
+                "\((hasOnlyPaths ? filter.givenForSearch : given) ?? "it") needs a catalogue to search; "
                     + "choose one with --stac, such as "
                     + "--stac earth-search")
         }
         if service != nil, let old = request.search, old.stac == service { query = old }
         if stac.count > 1 { query.also = Array(stac.dropFirst()) }
         try filter.apply(to: &query)
-        // What was found for another query is of no use for this one.
+        // Stored search results are stale once the query changes.
         if query != request.search { request.found = nil }
         request.search = query
     }

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Mosaic
+import Basics
 
 /// A command that takes the options of a request. It is listed as `WithRequest<Self>`, which fills `request`.
 protocol RequestCommand: ParsableCommand {
@@ -19,7 +19,7 @@ struct WithRequest<Command: RequestCommand>: ParsableCommand, CustomReflectable 
 
     init(from decoder: any Decoder) throws {
         // The validation compares the mirror with the first container, which therefore has to take any key.
-        _ = try decoder.container(keyedBy: WrittenKey.self)
+        _ = try decoder.container(keyedBy: StringCodingKey.self)
         command = try Command(from: decoder)
         command.request = try RequestOptions(from: decoder)
     }
@@ -33,5 +33,8 @@ struct WithRequest<Command: RequestCommand>: ParsableCommand, CustomReflectable 
         return Mirror(self, children: children)
     }
 
-    mutating func run() throws { try command.run() }
+    mutating func run() throws {
+        ProgressPrinter.showWaits(.automatic(json: false))
+        try command.run()
+    }
 }

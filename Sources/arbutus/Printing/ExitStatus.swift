@@ -1,12 +1,12 @@
-/// How a command ends; a contract with scripts (Commands.md, Exit codes).
+/// The program's exit codes, on which scripts rely (Commands.md, Exit codes).
 enum ExitStatus {
     static let done: Int32 = 0
     static let failed: Int32 = 1
     static let usage: Int32 = 2
     /// The mosaic was written, with holes where tasks failed.
     static let partial: Int32 = 3
-    /// 128 + SIGINT, as shells count.
+    /// The command was interrupted: 128 + SIGINT, by shell convention.
     static let stopped: Int32 = 130
-    /// 128 + SIGPIPE: the reader of stdout went away before it had all.
-    static let unread: Int32 = 141
+    /// The reader of stdout closed the pipe early: 128 + SIGPIPE.
+    static let brokenPipe: Int32 = 141
 }

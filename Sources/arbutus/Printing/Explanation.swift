@@ -1,11 +1,16 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Plans
+import Projection
+import Render
+import Requests
 
-/// What is known about one pixel of a mosaic.
+/// The report of `arbutus explain` for one pixel: the values that each scene has there, and the value that
+/// the mosaic gets.
 struct Explanation: Codable {
     var longitude: Double
     var latitude: Double
-    /// Of the mosaic, from 0 at its upper left.
+    /// The pixel's position in the mosaic, counted from 0 at the upper left.
     var column: Int
     var row: Int
     var crs: String
@@ -14,40 +19,41 @@ struct Explanation: Codable {
     var y: Double
     var select: SelectionRule
     var indices: [String]
-    /// Under `--each`: what `decision` is about, an index and period each.
+    /// With `--each`, the names of the mosaics, one per index and period.
     var mosaics: [String]?
-    var scenes: [SceneAccount]
-    /// For each index, or for each of `mosaics`.
+    var scenes: [ExplainedScene]
+    /// The pixel's final value for each index, or for each of `mosaics`.
     var decision: [PixelVerdict]
-    /// Of formulas over time: what the verdicts of `scenes` are about, in place of `indices`.
+    /// The per-scene inputs of temporal expressions. If set, `scenes` has their values instead of the
+    /// indices.
     var inputs: [String]?
-    /// The statistics that expressions name; under `--each`, for each period.
+    /// The statistics that the expressions use. With `--each`, they are repeated for each period.
     var statistics: [Statistic]?
-    /// That of `--where`.
+    /// The expression given with `--where`.
     var condition: String?
     /// Whether `--clip` leaves the pixel out.
     var isClipped: Bool
 
-    /// A part of an expression.
+    /// The value of one temporal statistic within an expression.
     struct Statistic: Codable {
-        /// As it is written.
+        /// The statistic's source text, such as `median(ndvi)`.
         var text: String
         var period: String?
         var verdict: PixelVerdict
     }
 
-    /// What one scene says.
-    struct SceneAccount: Codable {
+    /// The values of one scene at the pixel.
+    struct ExplainedScene: Codable {
         var id: String
-        /// `2024-07-03`.
+        /// The acquisition date, such as `2024-07-03`.
         var date: String?
         var finding: SceneFinding
         var radiometry: [String: Radiometry]
-        /// Why it has these offsets, each once.
+        /// Each distinct radiometric offset, with the reason why it applies.
         var offsets: [String]
     }
 
-    /// - Parameter sources: says how files are read here.
+    /// - Parameter sources: opens the input files on this machine.
     /// - Throws: `RequestError` when the point lies outside the mosaic.
     init(
         _ plan: MosaicPlan, from sources: any SourceOpener = SourceLocations(), longitude: Double,
@@ -73,18 +79,18 @@ struct Explanation: Codable {
         mosaics = plan.periods.map { periods in
             periods.flatMap { period in plan.indices.map { $0.during(period).name } }
         }
-        let observed = plan.observed(allInputs: true)
+        let observed = plan.withSceneInputsAsOutputs(allInputs: true)
         inputs = plan.hasTimeFormulas ? observed.indices.map(\.name) : nil
         statistics = try plan.statistics.map { try Self.statistics(of: $0, at: pixel, from: sources) }
-        let ofScenes = plan.hasTimeFormulas ? try PixelProbe(plan: observed, sources: sources) : probe
-        scenes = try ofScenes.findings(column: column, row: row).map { finding in
+        let sceneProbe = plan.hasTimeFormulas ? try PixelProbe(plan: observed, sources: sources) : probe
+        scenes = try sceneProbe.findings(column: column, row: row).map { finding in
             let scene = plan.scenes[finding.scene]
             let used = Set(plan.usedBands)
-            return SceneAccount(
+            return ExplainedScene(
                 id: scene.id, date: scene.acquired.map(Timestamp.day), finding: finding,
                 radiometry: scene.bands.filter { used.contains($0.key) }.mapValues(\.radiometry),
                 offsets: scene.radiometries(of: plan.usedBands).map { radiometry, reason in
-                    "offset \(Self.shown(radiometry.offset)): \(reason)"
+                    "offset \(Self.formatted(radiometry.offset)): \(reason)"
                 })
         }
         if plan.hasTimeFormulas {
@@ -118,20 +124,20 @@ struct Explanation: Codable {
                 + Terminal.printable(CRS(crs).title)
         ]
         lines.append(scenes.isEmpty ? "no scene covers it" : sceneTable)
-        lines += scenes.compactMap { account in
-            account.finding.failure.map { "\(account.id) cannot be read from this machine: \($0)" }.map(
-                Terminal.sentence)
+        lines += scenes.compactMap { scene in
+            scene.finding.failure.map { "\(scene.id) cannot be read from this machine: \($0)" }.map(
+                Terminal.userMessage)
         }
         if inputs != nil, Set(scenes.map(\.offsets)).count == 1 {
-            lines += scenes[0].offsets.map { "all scenes: \(Terminal.sentence($0))" }
+            lines += scenes[0].offsets.map { "all scenes: \(Terminal.userMessage($0))" }
         } else {
-            lines += scenes.flatMap { account in
-                account.offsets.map { "\(account.id): \(Terminal.sentence($0))" }
+            lines += scenes.flatMap { scene in
+                scene.offsets.map { "\(scene.id): \(Terminal.userMessage($0))" }
             }
         }
-        lines += (statistics ?? []).map { part in
-            Terminal.printable(part.text) + (part.period.map { " in \($0)" } ?? "")
-                + " = \(part.verdict.shown ?? "no value")"
+        lines += (statistics ?? []).map { statistic in
+            Terminal.printable(statistic.text) + (statistic.period.map { " in \($0)" } ?? "")
+                + " = \(statistic.verdict.valueText ?? "nodata")"
         }
         lines += zip(mosaics ?? indices, decision).map { "\($0): \(sentence($1))" }
         return lines.joined(separator: "\n")
@@ -139,21 +145,21 @@ struct Explanation: Codable {
 
     private var sceneTable: String {
         let bands = Set(scenes.flatMap(\.radiometry.keys)).sorted()
-        let numbers = bands.map { _ in Table.Side.right }
-        let values = (inputs ?? indices).map { _ in Table.Side.right }
-        let heads = inputs == nil ? ["scene"] : ["date", "scene"]
-        var table = Table(heads.map { _ in Table.Side.left } + numbers + [.left] + values)
-        table.add(heads + bands.map { "\($0) DN" } + ["SCL"] + (inputs ?? indices))
-        for account in scenes {
-            let finding = account.finding
+        let numbers = bands.map { _ in Table.Alignment.right }
+        let values = (inputs ?? indices).map { _ in Table.Alignment.right }
+        let headings = inputs == nil ? ["scene"] : ["date", "scene"]
+        var table = Table(headings.map { _ in Table.Alignment.left } + numbers + [.left] + values)
+        table.add(headings + bands.map { "\($0) DN" } + ["SCL"] + (inputs ?? indices))
+        for scene in scenes {
+            let finding = scene.finding
             let cells = bands.map { band in
                 guard let number = finding.numbers[band] else { return "–" }
-                let offset = account.radiometry[band]?.offset ?? 0
-                return Self.shown(number) + (offset == 0 ? "" : offset < 0 ? " − " : " + ")
-                    + (offset == 0 ? "" : Self.shown(offset.magnitude))
+                let offset = scene.radiometry[band]?.offset ?? 0
+                return Self.formatted(number) + (offset == 0 ? "" : offset < 0 ? " − " : " + ")
+                    + (offset == 0 ? "" : Self.formatted(offset.magnitude))
             }
-            let verdicts = finding.verdicts.map { $0.shown ?? $0.reason }
-            let names: [String] = inputs == nil ? [account.id] : [account.date ?? "–", account.id]
+            let verdicts = finding.verdicts.map { $0.valueText ?? $0.reason }
+            let names: [String] = inputs == nil ? [scene.id] : [scene.date ?? "–", scene.id]
             table.add(names + cells + [finding.className ?? "–"] + verdicts)
         }
         return table.text
@@ -161,10 +167,10 @@ struct Explanation: Codable {
 
     private func sentence(_ verdict: PixelVerdict) -> String {
         if isClipped { return "excluded by --clip" }
-        guard let value = verdict.shown else {
-            let isHidden = condition != nil && verdict.reason == "\(Reason.masked)"
-            return "no value: \(Self.words[verdict.reason] ?? verdict.reason)"
-                + (isHidden ? ", or by --where" : "")
+        guard let value = verdict.valueText else {
+            let mayFailCondition = condition != nil && verdict.reason == "\(Reason.masked)"
+            return "nodata: \(Self.reasonTexts[verdict.reason] ?? verdict.reason)"
+                + (mayFailCondition ? ", or by --where" : "")
         }
         guard inputs == nil || verdict.scene != nil else { return value }
         let origin = verdict.scene.flatMap { number in scenes.first { $0.finding.scene == number }?.id }
@@ -172,23 +178,23 @@ struct Explanation: Codable {
             + select.rawValue
     }
 
-    /// What a reason means to a reader.
-    private static let words = [
-        "\(Reason.outside)": "no scene covers the pixel", "\(Reason.nodata)": "the scenes have no data there",
+    /// The text that explains each reason for a missing value.
+    private static let reasonTexts = [
+        "\(Reason.outside)": "no scene covers the pixel", "\(Reason.nodata)": "the scenes have nodata there",
         "\(Reason.masked)": "masked by the scene classification (--mask)",
         "\(Reason.undefined)":
-            "the formula has no value there (division by 0, an infinite result, or only one valid band)",
+            "the formula is undefined there (division by 0, an infinite result, or only one valid band)",
         "\(Reason.readFailed)": "a scene that could provide the value cannot be read",
     ]
 
-    private static func shown(_ number: Double) -> String {
+    private static func formatted(_ number: Double) -> String {
         number == number.rounded() && number.magnitude < 1e15 ? "\(Int(number))" : "\(number)"
     }
 }
 
 extension PixelVerdict {
-    /// The value, or red, green and blue; nil without one.
-    fileprivate var shown: String? {
+    /// The value or the RGB triple as text, or nil for nodata.
+    fileprivate var valueText: String? {
         (value.map { [$0] } ?? reflectances).map { values in
             values.map { "\(Float($0))" }.joined(separator: " ")
         }

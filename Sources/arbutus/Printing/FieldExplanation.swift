@@ -1,24 +1,28 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Plans
+import Render
+import Requests
 
-/// What one number of a table is made of: the pixels of a field in one period.
+/// The report of `arbutus explain --field`. It lists the pixels behind one row of zonal statistics, which
+/// covers one field (a polygon or point) in one period.
 struct FieldExplanation: Codable {
     var field: String
-    /// The dates of its row.
+    /// The first and last date of the row's period.
     var from: String
     var to: String
     var crs: String
     var indices: [String]
-    /// Ids of the scenes that pixels may name by their place here.
+    /// The scene ids, to which pixels refer by index.
     var scenes: [String]
     var pixels: [FieldPixel]
 
-    /// Pixels that are listed for people; JSON has them all.
-    private static let listed = 40
+    /// The text output lists at most this many pixels. JSON has them all.
+    private static let maxListed = 40
 
     /// - Parameters:
-    ///   - name: as the table has it.
-    ///   - period: a date, month or year; nil where there is only one.
+    ///   - name: the field's name in the table.
+    ///   - period: a date, month or year; may be nil if the table has only one period.
     /// - Throws: `RequestError` when there is no such field or period.
     init(
         _ plan: MosaicPlan, from sources: any SourceOpener, field name: String, period: String?
@@ -32,8 +36,8 @@ struct FieldExplanation: Codable {
                     + fields.names.prefix(5).map { RequestError.quoted($0) }.joined(separator: ", "))
         }
         let periods = plan.periods?.map(\.name) ?? []
-        let isOnly = periods.count < 2 && period == nil
-        guard let number = isOnly ? 0 : periods.firstIndex(of: period ?? "")
+        let hasSinglePeriod = periods.count < 2 && period == nil
+        guard let number = hasSinglePeriod ? 0 : periods.firstIndex(of: period ?? "")
         else {
             throw RequestError(
                 (period.map { "there is no period \(RequestError.quoted($0))" } ?? "choose a row")
@@ -42,7 +46,7 @@ struct FieldExplanation: Codable {
         }
         self.field = name
         (from, to) = plan.days(ofMosaic: number)
-        crs = plan.zonePlans[plan.fieldPlaces(ofMosaic: number)[field]?.zone ?? 0].grid.crs.name
+        crs = plan.zonePlans[plan.zoneAndIndexOfFields(ofMosaic: number)[field]?.zone ?? 0].grid.crs.name
         indices = plan.indices.map(\.name)
         scenes = plan.scenes.map(\.id)
         pixels = try FieldProbe.pixels(of: field, ofMosaic: number, in: plan, from: sources)
@@ -53,27 +57,27 @@ struct FieldExplanation: Codable {
         let area = pixels.reduce(0) { $0 + $1.share }
         var lines = [
             "field \(Terminal.printable(field)), \(from)\(to == from ? "" : " to \(to)"): \(pixels.count) "
-                + "pixel\(pixels.count == 1 ? "" : "s"), \(Self.shown(area)) of them inside"
+                + "pixel\(pixels.count == 1 ? "" : "s"), area inside the field: \(Self.formatted(area)) px"
         ]
-        guard !pixels.isEmpty else { return lines[0] + "; it lies outside all scenes, or has no polygon" }
-        lines.append(sources)
+        guard !pixels.isEmpty else { return lines[0] + "; it is outside all scenes, or has no polygon" }
+        lines.append(originTable)
         var table = Table([.right, .right, .right] + indices.map { _ in .right } + [.left])
         table.add(["column", "row", "inside"] + indices + ["scene"])
-        for pixel in pixels.prefix(Self.listed) {
+        for pixel in pixels.prefix(Self.maxListed) {
             let scene = pixel.verdicts.compactMap(\.scene).first.map { scenes[$0] }
             table.add(
-                ["\(pixel.column)", "\(pixel.row)", Self.shown(pixel.share)]
+                ["\(pixel.column)", "\(pixel.row)", Self.formatted(pixel.share)]
                     + pixel.verdicts.map { $0.value.map { "\(Float($0))" } ?? $0.reason } + [scene ?? "–"])
         }
         lines.append(table.text)
-        if pixels.count > Self.listed {
-            lines.append("and \(pixels.count - Self.listed) more pixels; --json lists all")
+        if pixels.count > Self.maxListed {
+            lines.append("and \(pixels.count - Self.maxListed) more pixels; --json lists all")
         }
         return lines.joined(separator: "\n")
     }
 
-    /// What each scene, or reason, has of the field, and the mean of its values.
-    private var sources: String {
+    /// A table of the pixel count and mean value for each source scene or reason for nodata.
+    private var originTable: String {
         var table = Table([.left, .left, .right, .right])
         table.add(["index", "from", "pixels", "mean"])
         for index in indices.indices {
@@ -89,7 +93,7 @@ struct FieldExplanation: Codable {
             }
             for (origin, sum) in sums.sorted(by: { $0.key < $1.key }) {
                 table.add([
-                    indices[index], origin, Self.shown(sum.weight),
+                    indices[index], origin, Self.formatted(sum.weight),
                     sum.hasValue ? "\(Float(sum.sum / sum.weight))" : "–",
                 ])
             }
@@ -97,5 +101,5 @@ struct FieldExplanation: Codable {
         return table.text
     }
 
-    private static func shown(_ share: Double) -> String { "\((share * 1000).rounded() / 1000)" }
+    private static func formatted(_ share: Double) -> String { "\((share * 1000).rounded() / 1000)" }
 }

@@ -1,6 +1,7 @@
 import Foundation
 
-/// JSON as all commands write it: indented, keys sorted, so that two outputs can be compared line by line.
+/// Encodes JSON for all commands. It is indented and has sorted keys, so that outputs can be compared by
+/// line.
 enum JSONText {
     static func of(_ value: some Encodable) throws -> String {
         let encoder = JSONEncoder()
