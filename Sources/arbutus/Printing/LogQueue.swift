@@ -1,8 +1,8 @@
 import Foundation
 import Threads
 
-/// Writes a node's log on a thread of its own, so that a reader that hangs stops nothing else. Lines wait up
-/// to a limit; later ones are dropped, and the log then says how many.
+/// Writes a node's log on a dedicated thread, so that a stalled reader does not block the node. When the
+/// buffer is full, further lines are dropped, and the log then reports how many.
 final class LogQueue: Sendable {
     private struct State {
         var lines: [String] = []
@@ -15,8 +15,8 @@ final class LogQueue: Sendable {
     private let maxBytes: Int
 
     /// - Parameters:
-    ///   - loss: words the line that stands for so many dropped ones.
-    ///   - write: may block for ever.
+    ///   - loss: formats the message that reports the number of dropped lines.
+    ///   - write: writes one line, and may block indefinitely.
     init(
         maxBytes: Int = 4 << 20, loss: @escaping @Sendable (Int) -> String,
         write: @escaping @Sendable (String) -> Void
@@ -37,7 +37,7 @@ final class LogQueue: Sendable {
         thread.start()
     }
 
-    /// Takes a line without waiting.
+    /// Queues a line without blocking.
     func add(_ line: String) {
         state.change { state in
             state.bytes += line.utf8.count
@@ -45,7 +45,7 @@ final class LogQueue: Sendable {
         }
     }
 
-    /// Waits until all is written, but not for a reader that hangs.
+    /// Waits until all lines are written, or until the timeout if the reader has stalled.
     func flush(within span: Duration = .seconds(2)) {
         _ = state.wait(atMost: span) { $0.lines.isEmpty && $0.dropped == 0 && !$0.isWriting ? true : nil }
     }

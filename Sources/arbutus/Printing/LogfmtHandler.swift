@@ -1,11 +1,10 @@
 import Foundation
 import Logging
-import Mosaic
 
-/// Log lines that people and programs read (logfmt), on stderr:
+/// A log handler that formats a node's messages as logfmt lines, for example:
 /// `2026-07-01T10:00:00.000Z info node=vm1 msg="a member is dead" member=1f0e…`
-struct LogLines: LogHandler {
-    /// The levels by their names, the least important first.
+struct LogfmtHandler: LogHandler {
+    /// The names of the log levels, least severe first.
     static let levels = Logger.Level.allCases.map(\.rawValue)
 
     var metadata: Logger.Metadata = [:]
@@ -13,17 +12,18 @@ struct LogLines: LogHandler {
     private let node: String
     private let write: @Sendable (String) -> Void
 
-    /// - Parameter node: named in every line.
+    /// - Parameter node: the node's name, which appears in every line.
     init(node: String, level: Logger.Level, write: @escaping @Sendable (String) -> Void) {
         (self.node, logLevel, self.write) = (node, level, write)
     }
 
-    /// The way to stderr for the lines of a node.
+    /// Creates the queue that writes a node's log to stderr.
     static func queue(node: String) -> LogQueue {
         LogQueue(
             loss: { count in
                 line(
-                    time: Date(), .warning, node: node, "dropped lines, because nobody read the log",
+                    time: Date(), .warning, node: node,
+                    "dropped log lines, because the log was not being read",
                     ["lines": "\(count)"])
             }, write: { Terminal.say($0) })
     }
@@ -40,7 +40,7 @@ struct LogLines: LogHandler {
                 time: Date(), event.level, node: node, "\(event.message)", extra.mapValues { "\($0)" }))
     }
 
-    /// One line, without its end.
+    /// Formats one log line, without the newline.
     static func line(
         time: Date, _ level: Logger.Level, node: String, _ message: String, _ extra: [String: String]
     ) -> String {
@@ -49,7 +49,7 @@ struct LogLines: LogHandler {
         return "\(stamp)Z \(level.rawValue) node=\(value(node)) msg=\(quoted(message))\(pairs)"
     }
 
-    /// Bare when it is one plain word.
+    /// Quotes a value unless it is one plain word.
     private static func value(_ text: String) -> String {
         let isPlain =
             !text.isEmpty && text.unicodeScalars.allSatisfy { $0.value > 32 && $0 != "\"" && $0 != "=" }

@@ -1,21 +1,24 @@
-import Mosaic
+import Basics
+import Requests
 
-/// Messages and help mark the options that they name, with the key and the value of a written request:
-/// `clip`, `offset=-1000`. The marks travel in the text, through HTTP and through nodes of any version. Here
-/// they become flags: --clip, --offset -1000. The words around them play no part.
-enum OptionWords {
-    /// By key. Those of the machine are no options of a request.
+/// Rewrites the request keys in messages and help as command-line flags. Messages mark a key with backticks,
+/// as in `clip` or `offset=-1000`, which become --clip and --offset -1000 regardless of the surrounding text.
+/// The markup is plain text, so it passes through HTTP and nodes of any version.
+enum OptionMarkup {
+    /// The flag name for each key, including flags such as --threads that are not request options.
     private static let flags =
         Dictionary(uniqueKeysWithValues: RequestOption.all.map { ($0.key, $0.flagName) })
-        .merging(["out", "store", "memory", "threads", "stac"].map { ($0, $0) } + [("scenes", "scene")]) {
+        .merging(
+            ["out", "store", "memory", "threads", "stac", "python"].map { ($0, $0) } + [("scenes", "scene")]
+        ) {
             $1
         }
 
-    /// A text with flags in the place of its marks.
-    static func worded(_ text: String) -> String {
+    /// Replaces each marked key in a text with its flag.
+    static func withFlags(_ text: String) -> String {
         guard text.utf8.contains(UInt8(ascii: "`")) else { return text }
         return text.replacing(compiled(/`([a-z_]+)(?:=([^`]*))?`/)) { match in
-            // Some messages quote other words so.
+            // Some messages put other words in backticks, too.
             guard let flag = flags[String(match.1)] else { return String(match.0) }
             switch match.2 {
             case nil, "true": return "--\(flag)"

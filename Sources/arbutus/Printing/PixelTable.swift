@@ -1,38 +1,44 @@
 import Engine
 import Foundation
-import Mosaic
+import Requests
 
-/// What became of the pixels of each output, as a table that fits a width.
+/// Formats the table in a job's summary that shows, per output, the percentages of valid, masked and missing
+/// pixels and the mean and range of the values.
 enum PixelTable {
     private typealias Column = (title: String, cell: (JobSummary.Product) -> String)
 
-    /// Reasons that no pixel has get no column. Where it is still too wide, the number of pixels goes, then
-    /// the rare reasons become one, then the range goes.
+    /// Omits the columns of nodata reasons that do not occur. While the table exceeds `width`, it drops the
+    /// pixel count, then merges the rare reasons, then drops the range.
     static func text(_ products: [JobSummary.Product], width: Int) -> String {
-        func share(_ title: String, _ reasons: [Reason]) -> Column {
+        func percentage(_ title: String, _ reasons: [Reason]) -> Column {
             (
                 title,
-                { own in Quantity.percent(reasons.reduce(0) { $0 + own.counts[$1] }, of: own.counts.total) }
+                { output in
+                    Quantity.percent(reasons.reduce(0) { $0 + output.counts[$1] }, of: output.counts.total)
+                }
             )
         }
         let named: [(String, Reason)] = [
-            ("no data", .nodata), ("no scene", .outside), ("undefined", .undefined), ("failed", .readFailed),
+            ("nodata", .nodata), ("no scene", .outside), ("undefined", .undefined), ("failed", .readFailed),
         ]
         let rare = named.filter { _, reason in products.contains { $0.counts[reason] > 0 } }
-        let (each, joined) = (
-            rare.map { share($0, [$1]) }, rare.isEmpty ? [] : [share("other", rare.map(\.1))]
+        let (rareColumns, mergedRareColumn) = (
+            rare.map { percentage($0, [$1]) }, rare.isEmpty ? [] : [percentage("other", rare.map(\.1))]
         )
         let pixels: Column = ("pixels", { Quantity.pixels($0.counts.total) })
         let mean: Column = ("mean", { $0.mean.map(value) ?? "–" })
-        let span: Column = (
+        let range: Column = (
             "min…max",
-            { own in own.minimum.flatMap { low in own.maximum.map { "\(value(low))…\(value($0))" } } ?? "–" }
+            { output in
+                output.minimum.flatMap { low in output.maximum.map { "\(value(low))…\(value($0))" } } ?? "–"
+            }
         )
-        let usual = [share("valid", [.valid]), share("masked", [.masked])]
+        let commonColumns = [percentage("valid", [.valid]), percentage("masked", [.masked])]
         let layouts: [[[Column]]] = [
-            [[pixels], usual, each, [mean, span]], [usual, each, [mean, span]],
-            [usual, joined, [mean, span]],
-            [usual, joined, [mean]],
+            [[pixels], commonColumns, rareColumns, [mean, range]],
+            [commonColumns, rareColumns, [mean, range]],
+            [commonColumns, mergedRareColumn, [mean, range]],
+            [commonColumns, mergedRareColumn, [mean]],
         ]
         var text = ""
         for columns in layouts.map({ $0.flatMap(\.self) }) {

@@ -1,45 +1,48 @@
+import Basics
 import Blobs
 import Engine
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Platform
+import Requests
 
-/// What `arbutus plan` shows: the mosaic, its cost, and what was found out about each scene.
+/// The report of `arbutus plan`: the mosaic's grid and outputs, its estimated cost, and each scene's
+/// metadata.
 struct PlanReport: Codable {
-    /// Rows × columns of the mosaic and where they lie.
+    /// The mosaic's pixel grid.
     var grid: Grid
     var indices: [String]
-    /// How many fields a job that makes tables has.
+    /// The number of fields (polygons or points), if the job computes zonal statistics.
     var fields: Int?
     var select: SelectionRule
-    /// Under `--each`: the periods that get a mosaic, with the places of their scenes in `scenes`.
+    /// With `--each`, the periods that get a mosaic. They refer to `scenes` by index.
     var periods: [MosaicPeriod]?
-    /// Months, step and filling; nil without any.
+    /// Describes the month filter, temporal resampling and gap filling, if any.
     var time: String?
-    /// The periods that expressions name; nil without any.
+    /// The periods that expressions select in brackets, as in `ndvi[2020]`, with their numbers of dates.
     var brackets: [BracketCount]?
-    /// What each output holds, where formulas over time make them.
+    /// Describes each output, if the job has temporal expressions.
     var outputs: [String]?
-    /// Of a table whose scenes lie on several grids: those of its fields. `grid` is then a map of them.
+    /// The grids on which fields are measured, if the scenes have several. `grid` then only serves as a map.
     var fieldGrids: [Grid]?
     var fieldNaming: String?
     var fieldNotes: [String]?
     var tasks: Int
-    /// Those of them that the store has.
+    /// The number of tasks whose results are already cached.
     var tasksFinished: Int
-    /// Side of a task in pixels.
+    /// The side length of a task in pixels.
     var taskEdge: Int
     var estimate: JobEstimate
     var threads: Int
-    /// Bytes that the job will hold on this machine, at most.
+    /// The upper bound of the job's memory use on this machine, in bytes.
     var memory: Int
-    /// In plan order, with the bands that the job reads.
+    /// The scenes in plan order, with the bands that the job reads.
     var scenes: [Scene]
-    /// Of the scenes, in the mosaic's CRS.
+    /// The extent of each scene in the mosaic's CRS.
     var extents: [Bounds]
-    /// As what the scenes and their masks were read.
-    var readAs: [ReadingCount]?
-    /// What the scenes' readers noticed.
+    /// The products and mask types that the scenes were recognised as.
+    var readAs: [RecognitionCount]?
+    /// The warnings from reading the scenes' metadata.
     var warnings: [String]
 
     /// - Parameter finished: keys of the tasks that the store has.
@@ -51,7 +54,7 @@ struct PlanReport: Codable {
         threads = min(try need.threads(within: limits), isShared ? .max : max(1, plan.tasks.count))
         memory = need.bytes(within: limits, threads: threads)
         grid = plan.grid
-        indices = plan.indices.map(\.name)
+        indices = plan.variables.map(\.name)
         fields = plan.fields?.count
         (fieldGrids, fieldNaming) = (plan.zones?.map(\.grid), plan.fieldNaming)
         fieldNotes = plan.fieldNotes
@@ -59,40 +62,40 @@ struct PlanReport: Codable {
         periods = plan.periods
         time = plan.rules.time.flatMap { $0.sentence.isEmpty ? nil : $0.sentence }
         brackets = plan.brackets.isEmpty ? nil : plan.brackets
-        outputs = plan.hasTimeFormulas ? plan.indices.map(Self.shown) : nil
+        outputs = plan.hasTimeFormulas ? plan.indices.map(Self.formatted) : nil
         tasks = job.parts.reduce(0) { $0 + $1.plan.tasks.count }
         tasksFinished = finished.count
         taskEdge = plan.taskEdge
         estimate = JobEstimate(job, finished: finished, threads: threads)
         scenes = plan.scenes.map(\.withoutSecrets)
         extents = plan.extents
-        (readAs, warnings) = (plan.readings, plan.warnings)
+        (readAs, warnings) = (plan.recognitionCounts, plan.warnings)
     }
 
     /// The report as tables.
     ///
-    /// - Parameter width: of the terminal; nil: lines may have any length.
+    /// - Parameter width: the terminal's width, or nil for lines of any length.
     func text(width: Int? = nil) -> String {
         let scenes = width.map(sceneTable.text(width:)) ?? sceneTable.text
-        let text = ([overview, "", scenes] + warnings.map { "warning: " + Terminal.sentence($0) }).joined(
+        let text = ([overview, "", scenes] + warnings.map { "warning: " + Terminal.userMessage($0) }).joined(
             separator: "\n")
         return width.map { Wrapping.hanging(text, width: $0) } ?? text
     }
 
     private var overview: String {
         var table = Table([.left, .left])
-        for (place, grid) in (fieldGrids ?? [grid]).enumerated() {
-            let size = Self.shown(grid.pixelWidth) + " × " + Self.shown(grid.pixelHeight)
+        for (index, grid) in (fieldGrids ?? [grid]).enumerated() {
+            let size = Self.formatted(grid.pixelWidth) + " × " + Self.formatted(grid.pixelHeight)
             table.add(
-                place > 0 ? "" : fields == nil ? "mosaic" : "grid",
+                index > 0 ? "" : fields == nil ? "mosaic" : "grid",
                 "\(grid.columns) × \(grid.rows) pixels of \(size), \(grid.crs.title)")
         }
-        table.add("extent", Self.shown(grid.bounds))
+        table.add("extent", Self.formatted(grid.bounds))
         if let fields { table.add("fields", "\(fields)") }
         if let fieldNaming { table.add("", Terminal.printable(fieldNaming)) }
-        for note in fieldNotes ?? [] { table.add("", Terminal.sentence(note)) }
-        for (place, line) in (readAs ?? []).flatMap(\.lines).enumerated() {
-            table.add(place == 0 ? "read as" : "", Terminal.printable(line))
+        for note in fieldNotes ?? [] { table.add("", Terminal.userMessage(note)) }
+        for (index, line) in (readAs ?? []).flatMap(\.lines).enumerated() {
+            table.add(index == 0 ? "read as" : "", Terminal.printable(line))
         }
         table.add("indices", indices.joined(separator: ", "))
         for output in outputs ?? [] { table.add("", Terminal.printable(output)) }
@@ -101,7 +104,7 @@ struct PlanReport: Codable {
         for bracket in brackets ?? [] {
             table.add("[\(bracket.period)]", "\(bracket.dates) date\(bracket.dates == 1 ? "" : "s")")
         }
-        if let periods { table.add(fields == nil ? "mosaics" : "periods", Self.shown(periods)) }
+        if let periods { table.add(fields == nil ? "mosaics" : "periods", Self.formatted(periods)) }
         table.add(
             "tasks",
             "\(tasks) of at most \(taskEdge) × \(taskEdge) pixels"
@@ -115,23 +118,23 @@ struct PlanReport: Codable {
             "time",
             (estimate.secondsHigh < 1
                 ? "less than a second" : low == high ? "about \(low)" : "about \(low) to \(high)")
-                + (files.allSatisfy(PeerAddress.isOnDisk) ? "" : ", longer if servers are slow"))
+                + (files.allSatisfy { Location(fileOf: $0).isOnDisk } ? "" : ", longer if servers are slow"))
         return table.text
     }
 
-    /// `wet: share of observations, coloured from 0 to 1 (viridis)`.
-    private static func shown(_ index: SpectralIndex) -> String {
+    /// Describes an output, such as `wet: share of observations, coloured from 0 to 1 (viridis)`.
+    private static func formatted(_ index: OutputLayer) -> String {
         if let classes = index.classes { return "\(index.name): \(classes.count) classes" }
         guard !index.isTrueColour else {
             return "\(index.name): \(index.isStretched == true ? "three values" : "reflectance")"
         }
         return
             "\(index.name): \(index.unit.map { $0 + ", " } ?? "")coloured from "
-            + "\(shown(index.range.low)) to \(shown(index.range.high)) (\(index.colormap.rawValue))"
+            + "\(formatted(index.range.low)) to \(formatted(index.range.high)) (\(index.colormap.rawValue))"
     }
 
-    /// `3: 2024-06 (2 scenes), 2024-07 (1 scene), 2024-08 (4 scenes)`; the middle of a long list is left out.
-    private static func shown(_ periods: [MosaicPeriod]) -> String {
+    /// Lists periods, such as `2024-06 (2 scenes), 2024-07 (1 scene)`, omitting the middle of a long list.
+    private static func formatted(_ periods: [MosaicPeriod]) -> String {
         var parts = periods.map { period in
             "\(period.name) (\(period.scenes.count) scene\(period.scenes.count == 1 ? "" : "s"))"
         }
@@ -142,41 +145,41 @@ struct PlanReport: Codable {
     private var sceneTable: Table {
         var table = Table([.left, .left, .left, .right, .left, .right, .left, .left, .left, .left])
         table.add(
-            "scene", "product", "date", "cloud", "CRS", "pixel", "radiometry", "no data", "SCL", "extent")
+            "scene", "product", "date", "cloud", "CRS", "pixel", "radiometry", "nodata", "SCL", "extent")
         for (scene, extent) in zip(scenes, extents) {
             let finest = scene.bands.values.map(\.grid).min { $0.pixelWidth < $1.pixelWidth }
             table.add(
                 scene.id, Self.product(scene), Self.date(scene.acquired),
-                scene.cloudCover.map { "\(Self.shown(($0 * 10).rounded() / 10)) %" } ?? "–",
-                finest?.crs.title ?? "–", finest.map { Self.shown($0.pixelWidth) } ?? "–",
+                scene.cloudCover.map { "\(Self.formatted(($0 * 10).rounded() / 10)) %" } ?? "–",
+                finest?.crs.title ?? "–", finest.map { Self.formatted($0.pixelWidth) } ?? "–",
                 Self.radiometry(scene), Self.nodata(scene), scene.classification == nil ? "no" : "yes",
-                Self.shown(extent))
+                Self.formatted(extent))
         }
         return table
     }
 
     private static func product(_ scene: Scene) -> String {
         let baseline = scene.baseline.map { String(format: "%05.2f", $0) }
-        let isUsual = scene.sensor != .plain && scene.pass == nil
+        let isNamedBySensor = scene.sensor != .plain && scene.pass == nil
         return
-            ([isUsual ? scene.sensor.rawValue : scene.reading?.product ?? "plain"]
+            ([isNamedBySensor ? scene.sensor.rawValue : scene.reading?.product ?? "plain"]
             + [scene.level, scene.tile, baseline].compactMap { $0 })
             .joined(separator: " ")
     }
 
     /// Each offset and scale that occurs, with the rule that gave it.
     private static func radiometry(_ scene: Scene) -> String {
-        let words = scene.bands.values.map { band in
-            "(DN \(band.radiometry.offset < 0 ? "−" : "+") \(shown(band.radiometry.offset.magnitude))) × "
+        let formulas = scene.bands.values.map { band in
+            "(DN \(band.radiometry.offset < 0 ? "−" : "+") \(formatted(band.radiometry.offset.magnitude))) × "
                 + "\(band.radiometry.scale) (\(band.radiometry.origin.rawValue))"
         }
-        return Set(words).sorted().joined(separator: "; ")
+        return Set(formulas).sorted().joined(separator: "; ")
     }
 
     /// The values that stand for no data (Radiometry.md, No data and zero).
     private static func nodata(_ scene: Scene) -> String {
         let values = scene.bands.values.flatMap(\.missing)
-        return values.isEmpty ? "NaN" : Set(values).sorted().map(shown).joined(separator: ", ")
+        return values.isEmpty ? "NaN" : Set(values).sorted().map(formatted).joined(separator: ", ")
     }
 
     private static func date(_ seconds: Double?) -> String {
@@ -184,12 +187,13 @@ struct PlanReport: Codable {
         return Date(timeIntervalSince1970: seconds).formatted(.iso8601)
     }
 
-    private static func shown(_ bounds: Bounds) -> String {
-        "\(shown(bounds.left)),\(shown(bounds.bottom)) to \(shown(bounds.right)),\(shown(bounds.top))"
+    private static func formatted(_ bounds: Bounds) -> String {
+        "\(formatted(bounds.left)),\(formatted(bounds.bottom)) to "
+            + "\(formatted(bounds.right)),\(formatted(bounds.top))"
     }
 
-    /// At most eight digits after the point, without trailing zeros.
-    private static func shown(_ number: Double) -> String {
+    /// Formats a number with at most eight decimals and no trailing zeros.
+    private static func formatted(_ number: Double) -> String {
         var text = String(format: "%.8f", number)
         while text.hasSuffix("0") { text.removeLast() }
         return text.hasSuffix(".") ? String(text.dropLast()) : text
@@ -197,16 +201,15 @@ struct PlanReport: Codable {
 }
 
 extension Scene {
-    /// The scene with the addresses of its files as others may see them: a query may hold keys that are no
-    /// signature.
+    /// The scene with secrets removed from its URLs. Even an unsigned URL may have an API key in its query.
     fileprivate var withoutSecrets: Scene {
         var scene = self
         for (name, band) in bands { scene.bands[name]?.file.address = band.file.address.withoutSecrets }
         if let address = classification?.file.address {
             scene.classification?.file.address = address.withoutSecrets
         }
-        for (place, part) in (classification?.parts ?? []).enumerated() {
-            scene.classification?.parts?[place].file.address = part.file.address.withoutSecrets
+        for (index, part) in (classification?.parts ?? []).enumerated() {
+            scene.classification?.parts?[index].file.address = part.file.address.withoutSecrets
         }
         return scene
     }

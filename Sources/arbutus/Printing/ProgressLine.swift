@@ -1,8 +1,9 @@
 import Engine
 
-/// What a running job says of itself, as text; pure, so that it can be tested without a clock or a terminal.
+/// Formats a running job's progress, speed and remaining time. It does no I/O, so tests need no clock or
+/// terminal.
 ///
-/// Speed is that of the last `window` seconds: tasks differ, and what was is no guide to what comes.
+/// The speed covers only the last `window` seconds, because tasks differ and early ones predict little.
 struct ProgressLine: Equatable {
     /// Seconds over which the speed is taken.
     static let window = 20.0
@@ -15,7 +16,7 @@ struct ProgressLine: Equatable {
     private var samples: [Sample] = []
     private(set) var progress = RenderProgress()
 
-    /// Takes a report at a time in seconds; times do not fall.
+    /// Records a progress report. `time` is in seconds and must not decrease.
     mutating func update(_ report: RenderProgress, at time: Double) {
         if report.phase != progress.phase { samples = [] }
         progress = report
@@ -28,13 +29,13 @@ struct ProgressLine: Equatable {
         while samples.count > 2, samples[1].time <= time - Self.window { samples.removeFirst() }
     }
 
-    /// Pixels of this run: reused tasks, which cost nothing, are taken for tasks of the common size.
+    /// Counts the pixels rendered in this run. Cached tasks cost nothing, and are subtracted at average size.
     private static func rendered(_ report: RenderProgress) -> Int {
         guard report.tasksTotal > 0 else { return 0 }
         return max(0, report.pixelsDone - report.tasksReused * (report.pixelsTotal / report.tasksTotal))
     }
 
-    /// Pixels per second; nil until two reports lie apart.
+    /// The speed in pixels per second, or nil until there are two reports far enough apart.
     var speed: Double? {
         guard let first = samples.first, let last = samples.last, last.time - first.time >= 0.2,
             last.pixels > first.pixels
@@ -48,8 +49,8 @@ struct ProgressLine: Equatable {
         return Double(max(0, progress.pixelsTotal - progress.pixelsDone)) / speed
     }
 
-    /// What is done of the phase, from 0 to 1: pixels rendered, or bytes written.
-    var share: Double {
+    /// The completed fraction of the current phase, by pixels rendered or bytes written.
+    var fraction: Double {
         let (done, total) =
             switch progress.phase {
             case .rendering: (progress.pixelsDone, progress.pixelsTotal)
@@ -60,30 +61,30 @@ struct ProgressLine: Equatable {
 
     /// A line for a log: `rendering: 12 of 48 tasks, 25 %, 61.2 Mpx/s, 1 min 2 s left`.
     var plain: String {
-        "\(progress.phase.rawValue): " + parts(separate: " of ").joined(separator: ", ")
+        "\(progress.phase.rawValue): " + statistics(countSeparator: " of ").joined(separator: ", ")
             + (remaining.map { ", \(Quantity.duration($0)) left" } ?? "")
     }
 
     /// A line of at most `columns` characters for a terminal, with a bar as wide as there is room for.
     func bar(columns: Int, colour: Bool) -> String {
-        var words = parts(separate: "/").joined(separator: "  ")
-        if let remaining { words += "  ETA \(Quantity.duration(remaining))" }
+        var text = statistics(countSeparator: "/").joined(separator: "  ")
+        if let remaining { text += "  ETA \(Quantity.duration(remaining))" }
         let head = progress.phase.rawValue + " "
-        let room = min(30, columns - head.count - words.count - 4)
-        guard room >= 5 else { return String((head + words).prefix(max(0, columns - 1))) }
-        let filled = Int((share * Double(room)).rounded(.down))
+        let barWidth = min(30, columns - head.count - text.count - 4)
+        guard barWidth >= 5 else { return String((head + text).prefix(max(0, columns - 1))) }
+        let filled = Int((fraction * Double(barWidth)).rounded(.down))
         let full = String(repeating: "█", count: filled)
-        let empty = String(repeating: "░", count: room - filled)
+        let empty = String(repeating: "░", count: barWidth - filled)
         let drawn = colour ? "\u{1B}[32m" + full + "\u{1B}[0m" + empty : full + empty
-        return head + drawn + "  " + words
+        return head + drawn + "  " + text
     }
 
-    private func parts(separate: String) -> [String] {
+    private func statistics(countSeparator: String) -> [String] {
         guard progress.phase == .rendering else {
-            return [Quantity.bytes(progress.bytesWritten), "\(Int(share * 100)) %"]
+            return [Quantity.bytes(progress.bytesWritten), "\(Int(fraction * 100)) %"]
         }
-        var parts = ["\(progress.tasksDone)\(separate)\(progress.tasksTotal) tasks"]
-        parts.append("\(Int(share * 100)) %")
+        var parts = ["\(progress.tasksDone)\(countSeparator)\(progress.tasksTotal) tasks"]
+        parts.append("\(Int(fraction * 100)) %")
         if progress.tasksReused > 0 { parts.append("\(progress.tasksReused) reused") }
         if progress.tasksFailed > 0 { parts.append("\(progress.tasksFailed) failed") }
         if let speed { parts.append(Quantity.pixels(Int(speed)) + "/s") }

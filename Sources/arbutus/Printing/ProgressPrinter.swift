@@ -1,6 +1,7 @@
 import Engine
 import Foundation
-import Mosaic
+import HTTP
+import Plans
 import Scenes
 import Synchronization
 
@@ -12,11 +13,11 @@ final class ProgressPrinter: Sendable {
         case silent
         case lines
         case redrawn(colour: Bool)
-        /// JSON lines on stdout.
+        /// Writes JSON lines to stdout.
         case events
 
-        /// Silent with `--json`; otherwise what stderr is good for.
-        static func fitting(json: Bool) -> Style {
+        /// Chooses the style that suits stderr, or `silent` with `--json`.
+        static func automatic(json: Bool) -> Style {
             if json { return .silent }
             return Terminal.canRedraw ? .redrawn(colour: Terminal.wantsColour) : .lines
         }
@@ -29,11 +30,27 @@ final class ProgressPrinter: Sendable {
         var isFinished = false
     }
 
+    private static let lastEvent = Mutex<ProgressValues?>(nil)
     private let style: Style
     private let started = ContinuousClock.now
     private let state = Mutex(State())
 
     init(_ style: Style) { self.style = style }
+
+    /// Tells the user from now on whenever this process waits for a server.
+    static func showWaits(_ style: Style) {
+        HostOutages.shared.observe { text in
+            switch style {
+            case .silent: break
+            case .lines: Terminal.say(Terminal.printable(text))
+            case .redrawn: Terminal.say("\r\u{1B}[2K" + Terminal.printable(text))
+            case .events:
+                var values = lastEvent.withLock { $0 } ?? ProgressValues()
+                values.waiting = text
+                try? RunEvent(event: "progress", values: values).print()
+            }
+        }
+    }
 
     /// Takes a report from any thread.
     func report(_ progress: RenderProgress) {
@@ -51,7 +68,7 @@ final class ProgressPrinter: Sendable {
         }
     }
 
-    /// The same of the planning, once that has taken a second.
+    /// Shows the progress of planning, once it has taken a second.
     func report(_ progress: PlanningProgress) {
         let now = (ContinuousClock.now - started) / .seconds(1)
         state.withLock { state in
@@ -78,14 +95,15 @@ final class ProgressPrinter: Sendable {
             state.lastShown = now
             state.isDrawn = true
         case .events where due(state.lastShown, now, every: 0.25):
-            // A reader that is gone is noticed with the summary.
+            Self.lastEvent.withLock { $0 = values }
+            // A closed stdout is reported later, when the summary is written.
             try? RunEvent(event: "progress", values: values).print()
             state.lastShown = now
         case .silent, .lines, .redrawn, .events: break
         }
     }
 
-    /// Takes the redrawn line away, so that words can follow.
+    /// Clears the progress line, so that a message can follow.
     func clear() {
         state.withLock { state in
             guard state.isDrawn else { return }
@@ -94,7 +112,7 @@ final class ProgressPrinter: Sendable {
         }
     }
 
-    /// Takes the redrawn line away for good; reports that come later are not shown.
+    /// Clears the progress line and ignores later reports.
     func finish() {
         state.withLock { $0.isFinished = true }
         clear()
@@ -106,7 +124,7 @@ final class ProgressPrinter: Sendable {
 }
 
 extension JobPlanner {
-    /// Makes the plan and shows how far that is.
+    /// Makes the plan while showing its progress.
     func planned(threads: Int, showing style: ProgressPrinter.Style) throws -> (
         plan: MosaicPlan, sources: PlanSources
     ) {

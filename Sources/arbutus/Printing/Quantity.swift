@@ -1,18 +1,18 @@
 import Foundation
 
-/// Amounts as people read them; one spelling for progress, plans and summaries.
+/// Formats sizes, durations and percentages consistently for progress lines, plans and summaries.
 enum Quantity {
-    /// `0 B`, `12.3 MB`, `1.20 GB` (powers of 1000).
+    /// Formats bytes in powers of 1000: `0 B`, `12.3 MB`, `1.20 GB`.
     static func bytes(_ count: Int) -> String {
         scaled(Double(count), steps: ["B", "kB", "MB", "GB", "TB", "PB"])
     }
 
-    /// `512 px`, `12.3 Mpx`.
+    /// Formats a pixel count: `512 px`, `12.3 Mpx`.
     static func pixels(_ count: Int) -> String {
         scaled(Double(count), steps: ["px", "kpx", "Mpx", "Gpx", "Tpx"])
     }
 
-    /// `0.8 s`, `42 s`, `3 min 20 s`, `1 h 5 min`, `2 d 3 h`.
+    /// Formats a duration: `0.8 s`, `42 s`, `3 min 20 s`, `1 h 5 min`, `2 d 3 h`.
     static func duration(_ seconds: Double) -> String {
         guard seconds.isFinite, seconds >= 0, seconds < 1e12 else { return "?" }
         if seconds < 9.95 { return String(format: "%.1f s", seconds) }
@@ -25,7 +25,7 @@ enum Quantity {
         }
     }
 
-    /// A share of a total: `12.3 %`; `–` when there is no total.
+    /// Formats a percentage such as `12.3 %`, or `–` if the total is zero.
     static func percent(_ part: Int, of total: Int) -> String {
         guard total > 0 else { return "–" }
         return String(format: "%.1f %%", 100 * Double(part) / Double(total))

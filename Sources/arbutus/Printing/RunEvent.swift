@@ -1,9 +1,8 @@
 import Engine
 import Foundation
-import Mosaic
 import Scenes
 
-/// A line of `--json-lines` (Commands.md, JSON lines): what happens in a run, as values.
+/// One line of `--json-lines` output: a progress report, a warning or the summary (Commands.md, JSON lines).
 struct RunEvent<Values: Encodable>: Encodable {
     private enum EventKey: CodingKey { case event }
 
@@ -16,7 +15,7 @@ struct RunEvent<Values: Encodable>: Encodable {
         try keys.encode(event, forKey: .event)
     }
 
-    /// Writes it to stdout.
+    /// Writes the event to stdout.
     func print() throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -24,15 +23,20 @@ struct RunEvent<Values: Encodable>: Encodable {
     }
 }
 
-/// How far a phase is.
+/// The payload of a `progress` event.
 struct ProgressValues: Encodable {
-    /// `finding`, `opening`, `checking`, `rendering` or `assembling`.
+    /// The phase is `finding`, `opening`, `checking`, `rendering` or `assembling`.
     let phase: String
-    /// Scenes, files, tasks or bytes.
+    /// The number of finished scenes, files, tasks or bytes, depending on the phase.
     let done: Int
     let total: Int
     let percent: Int
     var secondsLeft: Double?
+    /// Says for which server the run waits.
+    var waiting: String?
+
+    /// Creates the initial progress, before any scene is found.
+    init() { (phase, done, total, percent) = ("finding", 0, 0, 0) }
 
     init(_ progress: PlanningProgress) {
         (phase, done, total) = ("\(progress.step)", progress.done, progress.total)
@@ -44,7 +48,7 @@ struct ProgressValues: Encodable {
         phase = now.phase.rawValue
         (done, total) =
             now.phase == .rendering ? (now.tasksDone, now.tasksTotal) : (now.bytesWritten, now.bytesExpected)
-        percent = Int(line.share * 100)
+        percent = Int(line.fraction * 100)
         secondsLeft = line.remaining?.rounded()
     }
 }

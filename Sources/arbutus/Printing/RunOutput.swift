@@ -1,14 +1,14 @@
 import API
+import Basics
 import Engine
-import Mosaic
 import Web
 
-/// How `run` and `table` tell their warnings and their end.
+/// Prints the warnings and the summary of `arbutus run` and `arbutus table` as text, JSON or JSON lines.
 struct RunOutput {
     let json: Bool
     let jsonLines: Bool
 
-    /// - Throws: `RequestError` for both at once.
+    /// - Throws: `RequestError` if both formats are requested.
     init(json: Bool, jsonLines: Bool) throws {
         guard !(json && jsonLines) else {
             throw RequestError("--json and --json-lines both write to stdout; use one")
@@ -16,14 +16,14 @@ struct RunOutput {
         (self.json, self.jsonLines) = (json, jsonLines)
     }
 
-    var style: ProgressPrinter.Style { jsonLines ? .events : .fitting(json: json) }
+    var style: ProgressPrinter.Style { jsonLines ? .events : .automatic(json: json) }
 
     func warn(_ warnings: [JobWarning]) throws {
         for warning in warnings {
             if jsonLines {
                 try RunEvent(event: "warning", values: WarningReport(warning)).print()
             } else {
-                Terminal.say("arbutus: warning: " + Terminal.sentence(warning.sentence))
+                Terminal.say("arbutus: warning: " + Terminal.userMessage(warning.sentence))
             }
         }
     }

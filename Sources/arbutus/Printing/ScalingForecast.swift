@@ -2,11 +2,12 @@ import Cluster
 import Foundation
 import Simulator
 
-/// Compares the forecast for a cluster with that for its fastest node alone, from submission to `complete`.
-struct ScalingFacts: Codable {
+/// Compares a job's simulated duration on a cluster with its duration on the fastest node alone, from
+/// submission to completion.
+struct ScalingForecast: Codable {
     var oneNodeSeconds: Double
     var speedUp: Double
-    /// The speed-up divided by the one that the nodes' speeds would allow.
+    /// The speed-up divided by the ideal speed-up for these nodes.
     var efficiency: Double
 
     /// Returns nil if one of the two jobs did not end in time.
@@ -20,14 +21,14 @@ struct ScalingFacts: Codable {
         table.add(
             "speed-up",
             String(format: "%.2f", speedUp) + "; one node alone takes \(Quantity.duration(oneNodeSeconds))")
-        table.add("efficiency", String(format: "%.1f %%, from submission to complete", 100 * efficiency))
+        table.add("efficiency", String(format: "%.1f %%, from submission to completion", 100 * efficiency))
     }
 }
 
 extension Simulation.Options {
     fileprivate var nodeSpeeds: [Double] { (0..<nodes).map { speeds[$0 % speeds.count] } }
 
-    /// The same job on the fastest node alone, without faults.
+    /// The options that run this job on the fastest node alone, without faults.
     var onFastestNode: Self {
         var alone = self
         (alone.nodes, alone.speeds, alone.checks) = (1, [nodeSpeeds.max() ?? 1], false)

@@ -1,14 +1,15 @@
-import Mosaic
-import Raster
+import Basics
+import Requests
 import Scenes
 
-/// The description of a series for people. Behind each fact stands where it came from.
+/// Formats the description of a series of scenes for `arbutus inspect`. Each property is followed by its
+/// source in parentheses.
 struct SeriesText {
     let series: SeriesDescription
     /// Whether a catalogue may have more scenes.
     let isFirstPage: Bool
 
-    /// Rows of bands, at most.
+    /// The table lists at most this many bands.
     private static let maxBands = 40
 
     var text: String {
@@ -23,9 +24,11 @@ struct SeriesText {
         }
         let notes = series.warnings + series.bands.compactMap(\.problem).prefix(1)
         if !notes.isEmpty {
-            parts.append(notes.prefix(8).map { "note: " + Terminal.sentence($0) }.joined(separator: "\n"))
+            parts.append(notes.prefix(8).map { "note: " + Terminal.userMessage($0) }.joined(separator: "\n"))
         }
-        if let command = series.command { parts.append("to begin with:\n" + Terminal.printable(command)) }
+        if let command = series.command {
+            parts.append("suggested first command:\n" + Terminal.printable(command))
+        }
         return parts.joined(separator: "\n\n")
     }
 
@@ -33,9 +36,10 @@ struct SeriesText {
         var table = Table([.left, .left])
         table.add("scenes", "\(series.scenes)\(isFirstPage ? ", on the catalogue's first page" : "")")
         for product in series.products {
-            table.add("read as", "\(product.title) (\(product.evidence.words))")
+            table.add("read as", "\(product.title) (\(product.evidence.displayText))")
             table.add(
-                "mask", product.mask.map { "\($0) (\((product.maskEvidence ?? .product).words))" } ?? "none")
+                "mask",
+                product.mask.map { "\($0) (\((product.maskEvidence ?? .product).displayText))" } ?? "none")
         }
         if let dates = series.dates { table.add("dates", Self.sentence(dates)) }
         if let first = series.undated.first {
@@ -43,7 +47,7 @@ struct SeriesText {
             table.add(
                 "no date",
                 "\(first)\(more); put a date such as 2024-07-03 into each name, "
-                    + "or give their pattern with --product"
+                    + "or set the date pattern in a profile (--product)"
             )
         }
         for grid in series.grids.prefix(4) {
@@ -60,12 +64,13 @@ struct SeriesText {
         let (first, last) = (dates.first.prefix(10), dates.last.prefix(10))
         var text = "\(dates.count), \(first)\(first == last ? "" : " to \(last)")"
         if let days = dates.days {
+            // 0.04 days are just under an hour.
             let (count, unit) =
                 days < 0.04 ? (days * 1440, "minute") : days < 0.95 ? (days * 24, "hour") : (days, "day")
             text += ", usually \(count.rounded().brief) \(unit)\(count.rounded() == 1 ? "" : "s") apart"
         }
         if let until = dates.until { text += ", with a period until \(until.prefix(10))" }
-        let origins = dates.origins.map { $0 == .profile ? "product's name" : $0.words }
+        let origins = dates.origins.map { $0 == .profile ? "product's name" : $0.displayName }
         return text + " (\(origins.joined(separator: ", ")))"
     }
 
@@ -81,7 +86,8 @@ struct SeriesText {
             lines = Wrapping.lines(lines, width: 60, separator: "; ")
             table.add(
                 band.names[0], band.type?.rawValue ?? "",
-                band.problem != nil ? "cannot be read" : band.sample?.sentence ?? "no data", lines.first ?? ""
+                band.problem != nil ? "cannot be read" : band.sample?.sentence ?? "only nodata",
+                lines.first ?? ""
             )
             for line in lines.dropFirst() { table.add("", "", "", line) }
         }
@@ -91,8 +97,8 @@ struct SeriesText {
 
     private static func meanings(_ band: SeriesDescription.Band) -> [String] {
         guard let facts = band.facts else { return [] }
-        func line<Value>(_ fact: Fact<Value>?, _ words: (Value) -> String?) -> String? {
-            fact.flatMap { fact in words(fact.value).map { "\($0) (\(fact.origin.words))" } }
+        func line<Value>(_ fact: Fact<Value>?, _ format: (Value) -> String?) -> String? {
+            fact.flatMap { fact in format(fact.value).map { "\($0) (\(fact.origin.displayName))" } }
         }
         let fill = facts.assumesFill && band.type?.usualFill != nil ? band.type?.usualFillText : nil
         return [
@@ -101,12 +107,12 @@ struct SeriesText {
             line(facts.scale) { $0 == 1 ? nil : "scale \($0.brief)" },
             line(facts.offset) { $0 == 0 ? nil : "offset \($0.brief)" },
             line(facts.nodata) {
-                "no data "
+                "nodata "
                     + ($0.isEmpty
                         ? band.type?.isInteger == false ? "NaN" : "none"
                         : $0.map(\.brief).joined(separator: ", "))
             },
-            fill.map { "no data \($0) (assumed)" }, line(facts.valid) { "valid \($0.sentence)" },
+            fill.map { "nodata \($0) (assumed)" }, line(facts.valid) { "valid \($0.sentence)" },
         ].compactMap(\.self)
     }
 }

@@ -1,36 +1,40 @@
+import Basics
 import Engine
 import Foundation
-import Mosaic
+import Plans
 
-/// What a finished job says: a table for people, JSON for programs.
+/// Formats the summary of a finished job as text: pixel statistics, timings, files and failures.
 enum SummaryPrinter {
-    /// At most so many failures are listed; the rest are counted.
+    /// At most this many failures are listed, and the rest are counted.
     static let shownFailures = 10
 
-    /// The table that ends a job on a terminal.
+    /// Returns the summary, wrapped to `width` columns.
     static func text(_ summary: JobSummary, width: Int = max(60, Terminal.columns)) -> String {
         var lines: [String] = []
         if !summary.products.isEmpty { lines.append(PixelTable.text(summary.products, width: width)) }
-        var facts = Table([.left, .left])
+        var table = Table([.left, .left])
         if let fields = summary.fields {
-            facts.add("fields", "\(fields), measured in \(CRS(summary.crs).title)")
-            if let naming = summary.fieldNaming { facts.add("", Terminal.printable(naming)) }
-            for note in summary.fieldNotes ?? [] { facts.add("", Terminal.sentence(note)) }
+            table.add("fields", "\(fields), measured in \(CRS(summary.crs).title)")
+            if let naming = summary.fieldNaming { table.add("", Terminal.printable(naming)) }
+            for note in summary.fieldNotes ?? [] { table.add("", Terminal.userMessage(note)) }
         } else {
-            facts.add("size", "\(summary.columns) × \(summary.rows) pixels, \(CRS(summary.crs).title)")
+            table.add("size", "\(summary.columns) × \(summary.rows) pixels, \(CRS(summary.crs).title)")
         }
-        for (place, line) in (summary.readAs ?? []).flatMap(\.lines).enumerated() {
-            facts.add(place == 0 ? "read as" : "", Terminal.printable(line))
+        for (index, line) in (summary.readAs ?? []).flatMap(\.lines).enumerated() {
+            table.add(index == 0 ? "read as" : "", Terminal.printable(line))
         }
         if let count = summary.assumedNodata {
-            facts.add("", "\(count) samples were assumed to be no data; --nodata none keeps them")
+            table.add("", "\(count) pixel values were assumed to be nodata; --nodata none keeps them")
         }
-        facts.add("tasks", tasks(summary))
-        facts.add("time", Quantity.duration(summary.seconds))
-        facts.add("read", Quantity.bytes(summary.bytesRead))
-        facts.add("written", Quantity.bytes(summary.bytesWritten))
-        if let limit = summary.bottleneck { facts.add("speed", Terminal.printable(limit.text)) }
-        lines.append(Wrapping.hanging(facts.text, width: width))
+        table.add("tasks", tasks(summary))
+        table.add("time", Quantity.duration(summary.seconds))
+        table.add(
+            "read",
+            Quantity.bytes(summary.bytesRead)
+                + (summary.bytesDownloaded.map { ", downloaded \(Quantity.bytes($0))" } ?? ""))
+        table.add("written", Quantity.bytes(summary.bytesWritten))
+        if let limit = summary.bottleneck { table.add("speed", Terminal.printable(limit.text)) }
+        lines.append(Wrapping.hanging(table.text, width: width))
         if !summary.files.isEmpty {
             lines.append("files in \(Terminal.printable(summary.output)):")
             lines += names(summary.files, width)
@@ -56,8 +60,8 @@ enum SummaryPrinter {
 
     private static func failures(_ summary: JobSummary) -> [String] {
         guard !summary.failures.isEmpty else { return [] }
-        var lines = ["failed; their pixels are marked:"]
-        lines += summary.failures.prefix(shownFailures).map { "  " + Terminal.sentence($0) }
+        var lines = ["failed tasks (their pixels are marked):"]
+        lines += summary.failures.prefix(shownFailures).map { "  " + Terminal.userMessage($0) }
         if summary.failures.count > shownFailures {
             lines.append("  and \(summary.failures.count - shownFailures) more; see provenance.json")
         }

@@ -1,22 +1,22 @@
+import Basics
 import Foundation
-import Mosaic
 
-/// The two streams of a command: data on stdout, words on stderr.
+/// Writes a command's data to stdout and its messages to stderr, and detects what the terminal supports.
 enum Terminal {
     /// Writes data, with a line end, to stdout.
     ///
-    /// - Throws: `LostOutput` when not all of it could be written.
+    /// - Throws: `StdoutWriteError` when not all of it could be written.
     static func print(_ text: String) throws {
         let failure = write(text + "\n", to: .standardOutput)
-        if failure != 0 { throw LostOutput(code: failure) }
+        if failure != 0 { throw StdoutWriteError(code: failure) }
     }
 
-    /// Writes words, with a line end, to stderr. Nobody can be told when they do not arrive.
+    /// Writes a message and a newline to stderr. A failure is ignored, as there is nowhere to report it.
     static func say(_ text: String) { write(text + "\n", to: .standardError) }
 
     /// Writes all of the text.
     ///
-    /// - Returns: 0, or the system's reason why it could not be written.
+    /// - Returns: 0, or the `errno` of the failed write.
     @discardableResult
     static func write(_ text: String, to stream: FileHandle) -> Int32 {
         var bytes = Array(text.utf8)[...]
@@ -37,19 +37,18 @@ enum Terminal {
         return 0
     }
 
-    /// Makes the standard streams safe to use. A stream that the caller closed would give its number to the
-    /// next file opened, and words would be written into a mosaic: it is bound to a device that refuses
-    /// instead. A reader that goes away must not kill a job in the middle, so that writing fails with `EPIPE`
-    /// rather than by signal; nor a file that meets the limit of `ulimit -f`, which is then an error as a
-    /// full disk is.
+    /// Makes the standard streams safe to use. A closed stream is bound to `/dev/null`, because the next file
+    /// opened would otherwise get its descriptor, and messages could end up in a mosaic. SIGPIPE and SIGXFSZ
+    /// are ignored, so that a closed pipe or `ulimit -f` causes a write error instead of killing the job.
     static func secureStreams() {
         signal(SIGPIPE, SIG_IGN)
         signal(SIGXFSZ, SIG_IGN)
+        // stdin and stdout get the opposite mode, so that using them still fails.
         for (number, mode) in [
             (STDIN_FILENO, O_WRONLY), (STDOUT_FILENO, O_RDONLY), (STDERR_FILENO, O_WRONLY),
         ]
         where fcntl(number, F_GETFD) < 0 {
-            // The lowest free number is given, and all below it are in use.
+            // `open` returns the lowest free descriptor, and all below this one are in use.
             _ = open("/dev/null", mode)
         }
     }
@@ -59,8 +58,15 @@ enum Terminal {
         String(String.UnicodeScalarView(text.unicodeScalars.map { $0.isPrintable ? $0 : "?" }))
     }
 
-    /// A sentence of the modules below, for who gave options (`OptionWords`).
-    static func sentence(_ text: String) -> String { printable(OptionWords.worded(text)) }
+    /// Prepares a library's message for the terminal: request keys become flags, and control characters go.
+    static func userMessage(_ text: String) -> String { printable(OptionMarkup.withFlags(text)) }
+
+    /// Makes a text of several lines printable, and keeps their indentation.
+    static func lines(_ text: String, after prefix: String = "") -> String {
+        let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        return (lines.last?.isEmpty == true ? lines.dropLast() : lines[...])
+            .map { prefix + printable(String($0).replacing("\t", with: "    ")) }.joined(separator: "\n")
+    }
 
     /// Whether stderr is a terminal that can redraw a line.
     static var canRedraw: Bool {
@@ -72,10 +78,10 @@ enum Terminal {
         canRedraw && (ProcessInfo.processInfo.environment["NO_COLOR"] ?? "").isEmpty
     }
 
-    /// Columns of stderr's terminal; 80 when it does not tell.
+    /// The width of stderr's terminal, or 80 if it is unknown.
     static var columns: Int { columns(of: STDERR_FILENO) }
 
-    /// Those of stdout; nil where it is no terminal.
+    /// The width of stdout's terminal, or nil if stdout is not a terminal.
     static var outputColumns: Int? { isatty(STDOUT_FILENO) == 1 ? columns(of: STDOUT_FILENO) : nil }
 
     private static func columns(of stream: Int32) -> Int {
@@ -85,13 +91,13 @@ enum Terminal {
     }
 }
 
-/// What a command had to say on stdout did not arrive.
-struct LostOutput: Error, CustomStringConvertible {
-    /// The system's reason.
+/// A write to stdout failed.
+struct StdoutWriteError: Error, CustomStringConvertible {
+    /// The `errno` of the write.
     let code: Int32
 
-    /// The reader has gone away, as `head` does when it has enough: no failure to talk about.
-    var isDesired: Bool { code == EPIPE }
+    /// Whether the reader closed the pipe, as `head` does, which needs no error message.
+    var isBrokenPipe: Bool { code == EPIPE }
 
     var description: String { "cannot write to stdout: \(String(cString: strerror(code)))" }
 }

@@ -1,6 +1,6 @@
-/// Text in lines that fit a terminal.
+/// Wraps text to the width of a terminal.
 enum Wrapping {
-    /// Words in lines of at most so many characters; a longer word has its own.
+    /// Joins words into lines of at most `width` characters. A longer word gets a line to itself.
     static func lines(_ words: [String], width: Int, separator: String = " ") -> [String] {
         var lines: [String] = []
         for word in words {
@@ -13,7 +13,7 @@ enum Wrapping {
         return lines
     }
 
-    /// The same lines; those that are too wide go on below their last column.
+    /// Wraps each overlong line of a two-column table, indenting the continuation to the second column.
     static func hanging(_ text: String, width: Int) -> String {
         text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
             guard line.count > width else { return String(line) }

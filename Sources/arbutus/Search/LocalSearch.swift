@@ -1,27 +1,30 @@
+import Basics
+import Catalogues
 import Engine
+import Files
 import Foundation
-import Mosaic
-import Raster
+import Requests
 import Scenes
 import Services
 import Threads
 
+/// Runs a request's scene search from the command line, and sets up URL signing for the files that it finds.
 extension SearchOptions {
-    /// The services of this user's settings.
+    /// Returns the catalogue services, as configured by the user's settings file and environment.
     ///
     /// - Throws: `SettingsError` when a setting is wrong.
     func services(_ environment: [String: String] = ProcessInfo.processInfo.environment) throws -> ServiceList
     {
-        var table = SettingsTable(known: NodeSettings.known)
-        if let file = config ?? Self.usualFile(environment) {
-            try table.lay(yaml: SettingsFile.text(file), from: file)
+        var table = SettingsTable(known: NodeSettings.validValues)
+        if let file = config ?? Self.defaultConfigFile(environment) {
+            try table.merge(yaml: SettingsFile.text(file), from: file)
         }
-        try table.lay(environment: environment)
-        table.services.list.boundRequests()
+        try table.merge(environment: environment)
+        table.services.list.applyConnectionLimits()
         return table.services.list
     }
 
-    private static func usualFile(_ environment: [String: String]) -> String? {
+    private static func defaultConfigFile(_ environment: [String: String]) -> String? {
         let folder =
             environment["XDG_CONFIG_HOME"].flatMap { $0.hasPrefix("/") ? $0 : nil }
             ?? environment["HOME"].map { "\($0)/.config" }
@@ -29,31 +32,31 @@ extension SearchOptions {
         return FileManager.default.fileExists(atPath: file) ? file : nil
     }
 
-    /// The request with the scenes of its search.
+    /// Runs the search, and returns the request with the scenes that were found.
     ///
     /// - Parameters:
-    ///   - cluster: whom to ask for the nodes' own scenes.
+    ///   - cluster: the nodes to query for `--stac nodes`.
     ///   - isForJob: keep only what a job on this machine reads.
-    /// - Throws: a sentence when nothing is found; `JobCancelled` after Ctrl-C.
+    /// - Throws: an error if nothing is found; `JobCancelled` after Ctrl-C.
     func find(_ request: MosaicRequest, on cluster: ClientOptions, isForJob: Bool) throws -> MosaicRequest {
         let bands = isForJob ? try request.neededBands() : nil
-        guard request.search?.asksNodes != true || request.found != nil else {
-            let area = try request.searchedArea(SceneOwners())
+        guard request.search?.searchesNodes != true || request.found != nil else {
+            let area = try request.searchedArea(SceneProviders())
             do {
                 return try area.search(for: request) {
-                    SettledRequest(try cluster.find($0, in: $1, bands: bands, readsHere: isForJob))
+                    SearchedRequest(try cluster.find($0, in: $1, bands: bands, readsHere: isForJob))
                 }.request
             } catch is ClientStopped {
                 throw JobCancelled()
             }
         }
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
-        let area = try request.searchedArea(SceneOwners())
+        let area = try request.searchedArea(SceneProviders())
         let outcome = try area.search(for: request) { request, part in
-            let own = try Self.interruptibly { try await search.find(request, in: part, bands: bands) }
-            return SettledRequest(own.request, notes: own.notes)
+            let result = try Self.interruptibly { try await search.find(request, in: part, bands: bands) }
+            return SearchedRequest(result.request, notes: result.notes)
         }
-        // The plan of a job says these again.
+        // Skip the warnings that the job's plan will repeat.
         let warnings = isForJob ? (outcome.request.found ?? []).flatMap { $0.warnings ?? [] } : []
         for note in outcome.notes where !warnings.contains(note) {
             Terminal.say("arbutus: " + Terminal.printable(note))
@@ -61,26 +64,26 @@ extension SearchOptions {
         return outcome.request
     }
 
-    /// The request with the scenes of its search, and who signs their files; without a search as it is.
+    /// Runs the request's search, if it has one, and returns the result with a signer for its files.
     ///
     /// - Throws: as `find`; `CredentialsMissing` when the files could not be read.
-    func settled(
+    func resolveSearch(
         _ request: MosaicRequest, on cluster: ClientOptions
     ) throws -> (request: MosaicRequest, signer: (any FileSigner)?) {
         guard let query = request.search else { return (request, nil) }
-        let found = request.wantsSearch ? try find(request, on: cluster, isForJob: true) : request
-        guard !query.asksNodes else { return (found, nil) }
+        let found = request.hasPendingSearch ? try find(request, on: cluster, isForJob: true) : request
+        guard !query.searchesNodes else { return (found, nil) }
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
         let signatures = FileSignatures(search)
         for name in Set((found.found ?? []).map { $0.service ?? query.stac }) { try signatures.check(name) }
         return (found, ServiceSigner(signatures))
     }
 
-    /// Who signs the files of the request's search, for a process that may not search itself.
+    /// Returns the URL signer for the request's catalogue, for a process that does not run the search itself.
     ///
     /// - Throws: `SettingsError` when a setting is wrong.
     func signer(for request: MosaicRequest) throws -> (any FileSigner)? {
-        guard request.search?.asksNodes == false else { return nil }
+        guard request.search?.searchesNodes == false else { return nil }
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
         return ServiceSigner(FileSignatures(search))
     }
@@ -93,8 +96,8 @@ extension SearchOptions {
 }
 
 extension ServiceList {
-    /// Lets this process ask file servers for no more at a time than the settings say.
-    func boundRequests() {
+    /// Applies the configured limits on concurrent requests to each file server.
+    func applyConnectionLimits() {
         for service in services {
             guard let host = service.fileHost, let connections = service.connections else { continue }
             ServerReads.shared.limit(host, to: connections)
@@ -103,20 +106,20 @@ extension ServiceList {
 }
 
 extension SceneSearch {
-    /// The search as a node does it, on a thread that may wait.
-    var forNodes: SceneSearching {
+    /// A blocking form of the search, for a node's planning threads.
+    var blockingSearch: SceneSearching {
         { request, area, bands in
             do {
-                let outcome = try Awaited.run { try await find(request, in: area, bands: bands) }
-                return SettledRequest(outcome.request, notes: outcome.notes)
-            } catch let error as ServiceError where error.mayPass {
-                throw SearchDelay("\(error)")
+                let outcome = try BlockingFuture.run { try await find(request, in: area, bands: bands) }
+                return SearchedRequest(outcome.request, notes: outcome.notes)
+            } catch let error as ServiceError where error.isTransient {
+                throw TransientSearchError("\(error)")
             }
         }
     }
 }
 
-/// Signs files on threads that may wait.
+/// Signs file URLs, blocking the calling thread.
 struct ServiceSigner: FileSigner {
     private let signatures: FileSignatures
 
@@ -126,15 +129,16 @@ struct ServiceSigner: FileSigner {
 
     func sign(_ file: FoundFile, isRefused: Bool) throws -> SignedAddress {
         do {
-            return try Awaited.run { try await signatures.sign(file, isRefused: isRefused) }
+            return try BlockingFuture.run { try await signatures.sign(file, isRefused: isRefused) }
         } catch let error as ServiceError {
             throw RasterError(
-                "cannot read \(file.href): \(error)", error.mayPass ? .unreachable : .refused(status: 401))
+                "cannot read \(file.href): \(error)", error.isTransient ? .unreachable : .refused(status: 401)
+            )
         }
     }
 }
 
-/// Shows services and their scenes, on threads that may wait.
+/// Provides the states of catalogue services and previews of their scenes, blocking the calling thread.
 struct ServiceCatalogues: SceneCatalogues {
     private let search: SceneSearch
 
@@ -143,6 +147,6 @@ struct ServiceCatalogues: SceneCatalogues {
     var states: [SceneServiceState] { search.states }
 
     func quickLook(of scene: SceneName) throws -> QuickLook {
-        try Awaited.run { try await search.quickLook(of: scene) }
+        try BlockingFuture.run { try await search.quickLook(of: scene) }
     }
 }

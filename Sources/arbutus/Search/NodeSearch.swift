@@ -1,17 +1,16 @@
+import Basics
+import Catalogues
 import Client
-import Engine
 import Foundation
-import Mosaic
-import NodeRuntime
-import Scenes
+import NodeScenes
+import Requests
 
-// Scenes on the disks of the nodes, for commands that search.
-
+/// Searches the scenes that are stored on the cluster's nodes, for `--stac nodes` and `arbutus scenes`.
 extension ClientOptions {
-    /// What the nodes list.
+    /// Fetches the list of scenes on the nodes.
     ///
     /// - Parameter area: leave out scenes elsewhere.
-    /// - Throws: a sentence when no node answers; `ClientStopped` after Ctrl-C.
+    /// - Throws: `RequestError` when no node answers; `ClientStopped` after Ctrl-C.
     func scenes(in area: Area?) throws -> NodesScenes {
         var call = ClusterClient.Call("/scenes" + (area.map { "?bbox=\($0.numbers)" } ?? ""))
         call.isSlow = true
@@ -24,7 +23,7 @@ extension ClientOptions {
                     + "FOLDER, choose another with --node, or give a folder of scenes instead")
         } catch ClientError.refused(404, _) {
             throw RequestError(
-                "the node that answers is too old to list its scenes; upgrade it, or give a "
+                "the connected node is too old to list its scenes; upgrade it, or give a "
                     + "folder of scenes instead")
         }
     }
@@ -32,32 +31,33 @@ extension ClientOptions {
     /// The request with the scenes that its search finds on the nodes.
     ///
     /// - Parameters:
-    ///   - bands: common names of what the job reads; nil: any.
-    ///   - readsHere: only scenes on this machine's disks are of use.
-    /// - Throws: a sentence when there is none.
+    ///   - bands: the common names of the bands that the job needs, or nil to accept any scene.
+    ///   - readsHere: whether the job runs locally and can only use scenes on this machine.
+    /// - Throws: an error if no scene matches.
     func find(
         _ request: MosaicRequest, in area: Area, bands: Set<String>?, readsHere: Bool
     ) throws -> MosaicRequest {
-        let known = try scenes(in: area)
-        for note in known.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
-        guard !known.scenes.isEmpty else {
-            // Only those elsewhere tell a wrong area from nodes without scenes.
+        let listing = try scenes(in: area)
+        for note in listing.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
+        guard !listing.scenes.isEmpty else {
+            // List all scenes, so that the error can distinguish a wrong area from nodes without scenes.
             return try ListedSearch(scenes(in: nil).scenes).find(request, in: area, bands: bands).request
         }
-        let here =
+        let usable =
             readsHere
-            ? known.scenes.filter { FileManager.default.fileExists(atPath: $0.address ?? "") } : known.scenes
-        let distant = known.scenes.count - here.count
-        guard !here.isEmpty || distant == 0 else {
+            ? listing.scenes.filter { FileManager.default.fileExists(atPath: $0.address ?? "") }
+            : listing.scenes
+        let remoteCount = listing.scenes.count - usable.count
+        guard !usable.isEmpty || remoteCount == 0 else {
             throw RequestError(
-                "the \(distant) scenes in the area are on other machines; use arbutus submit, "
+                "the \(remoteCount) scenes in the area are on other machines; use arbutus submit, "
                     + "which reads them there")
         }
-        let outcome = try ListedSearch(here).find(request, in: area, bands: bands)
+        let outcome = try ListedSearch(usable).find(request, in: area, bands: bands)
         for note in outcome.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
-        if distant > 0 {
+        if remoteCount > 0 {
             Terminal.say(
-                "arbutus: \(distant) more scenes in the area are on other machines; arbutus "
+                "arbutus: \(remoteCount) more scenes in the area are on other machines; arbutus "
                     + "submit uses them, too")
         }
         return outcome.request

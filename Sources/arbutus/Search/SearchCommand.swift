@@ -1,18 +1,19 @@
 import ArgumentParser
-import Engine
+import Basics
+import Catalogues
 import Foundation
-import Mosaic
-import Scenes
+import Requests
 
+/// `arbutus search` finds scenes in a STAC catalogue or on the nodes, and lists them.
 struct SearchCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "search",
         abstract: "Finds scenes by place, date and cloud cover.",
         usage: "arbutus search --stac <service> --bbox <w,s,e,n> [--datetime <period>] [<options>]",
         discussion: """
-            Lists acquisitions, newest first. Use the same options with plan, run and submit to make a \
-            mosaic of them. --print-request writes a request with exactly these scenes, for arbutus run \
-            --request FILE.
+            The command lists acquisitions, newest first. Use the same options with plan, run and submit to \
+            make a mosaic of them. --print-request writes a request with exactly these scenes, for arbutus \
+            run --request FILE.
             """)
 
     var request = RequestOptions()
@@ -36,7 +37,7 @@ struct SearchCommand: RequestCommand {
         try Terminal.print(json ? FoundItems.geoJSON(scenes) : Self.table(scenes))
     }
 
-    /// One line a scene.
+    /// Returns a table with one row per scene.
     static func table(_ scenes: [FoundScene]) -> String {
         var table = Table([.left, .left, .right, .left, .left])
         table.add("date", "tile", "cloud", "collection", "scene")

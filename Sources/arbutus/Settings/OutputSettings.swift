@@ -1,41 +1,40 @@
 import Foundation
 import NodeRuntime
 import ObjectStorage
-import Raster
 
-/// Sections `outputs:` and `jobs:` of the settings: where finished mosaics go, and how long they stay.
+/// Parses the `outputs:` section of a node's settings, which says where finished mosaics are stored.
 enum OutputSettings {
-    static let known: [String: String] = [
+    static let validValues: [String: String] = [
         "outputs.store":
-            "the path of a folder, or the address of object storage: s3://bucket/folder, "
-            + "az://container/folder, abfs://filesystem/folder or gs://bucket/folder",
+            "the path of a folder, or an object storage URL: s3://bucket/folder, az://container/folder, "
+            + "abfs://filesystem/folder or gs://bucket/folder",
         "outputs.url":
-            "the address at which browsers can read outputs.store without a signature, such as "
+            "the URL at which browsers can read outputs.store without a signature, such as "
             + "https://mosaics.example.org",
-        "outputs.check": "size, or bytes to read each copied file again",
-        "jobs.keep": JobSettings.times,
+        "outputs.check": "size (compare file sizes) or bytes (read each copied file back)",
+        "jobs.keep": JobSettings.validValues,
     ]
 
-    /// An address has to fit, with a job and a file, into the 255 characters of `overlays.file_path`.
-    private static let longestURL = 160
+    /// The URL plus a job id and file name must fit the 255-character database column `overlays.file_path`.
+    private static let maxURLBytes = 160
 
-    /// The folder of finished mosaics on this machine, and where they are copied besides.
+    /// Returns the local folder for finished mosaics, and the object storage that gets a copy, if any.
     ///
-    /// - Throws: `SettingsError` with the key and what is allowed. It does not repeat an address that cannot
-    ///   be read: people write passwords into them.
+    /// - Throws: `SettingsError` with the key and its valid values. The message omits an invalid URL, because
+    ///   it may contain a password.
     static func read(_ table: SettingsTable, data: String) throws -> (String, StoreSettings?) {
         let url = try table.text("outputs.url").map { text in
-            guard text.wholeMatch(of: /https?:\/\/[^\s\/?#@]+[^\s?#]*/) != nil, text.utf8.count <= longestURL
+            guard text.wholeMatch(of: /https?:\/\/[^\s\/?#@]+[^\s?#]*/) != nil, text.utf8.count <= maxURLBytes
             else {
                 throw SettingsError(
-                    "outputs.url: use \(known["outputs.url"] ?? "an address")", key: "outputs.url")
+                    "outputs.url: use \(validValues["outputs.url"] ?? "a URL")", key: "outputs.url")
             }
             return text.hasSuffix("/") ? String(text.dropLast()) : text
         }
         let check = try table.text("outputs.check") ?? "size"
-        guard ["size", "bytes"].contains(check) else { throw table.wrong("outputs.check", check) }
-        let own = data + "/mosaics"
-        let text = try table.text("outputs.store") ?? own
+        guard ["size", "bytes"].contains(check) else { throw table.invalidValue("outputs.check", check) }
+        let defaultFolder = data + "/mosaics"
+        let text = try table.text("outputs.store") ?? defaultFolder
         guard StoreAddress.isMeant(by: text) else {
             guard url == nil else {
                 throw SettingsError("outputs.url needs object storage in outputs.store", key: "outputs.url")
@@ -44,10 +43,11 @@ enum OutputSettings {
         }
         do {
             let address = try StoreAddress(text)
-            return (own, StoreSettings(address, url: url, readsBack: check == "bytes"))
+            return (defaultFolder, StoreSettings(address, url: url, readsBack: check == "bytes"))
         } catch {
             throw SettingsError(
-                "outputs.store: \(error); use \(known["outputs.store"] ?? "an address")", key: "outputs.store"
+                "outputs.store: \(error); use \(validValues["outputs.store"] ?? "a URL")",
+                key: "outputs.store"
             )
         }
     }

@@ -1,35 +1,34 @@
-import Mosaic
+import Basics
 import Services
 import Yams
 
-/// Section `sources:` of the settings: catalogues by name. Those that everybody knows may be pointed
-/// elsewhere, as at a mirror; others are added.
+/// Parses the `sources:` section of the settings, which configures STAC catalogues by name. It can add
+/// catalogues, or point built-in ones at another URL, such as a mirror.
 ///
-/// sources: mine: { url: "https://stac.example.org", collections: [sentinel-2-l2a], token_file:
-/// /etc/stac.token }
+///     sources:
+///       mine: { url: "https://stac.example.org", collections: [sentinel-2-l2a], token_file: /etc/token }
 struct ServiceSettings: Equatable {
     private var services = SceneService.builtIn
 
-    /// All services.
     var list: ServiceList { ServiceList(services) }
 
-    /// What a service takes, by key.
+    /// Maps each key of a catalogue to a description of its valid values.
     private static let known = [
-        "url": "the address of a STAC API, such as https://stac.example.org/v1",
+        "url": "the URL of a STAC API, such as https://stac.example.org/v1",
         "collections": "a list of names in order of preference, such as [sentinel-2-l2a]",
-        "tokens": "the address that issues tokens for Azure blob containers",
+        "tokens": "the URL that issues tokens for Azure blob containers",
         "storage":
-            "the address of object storage with access keys (NAME_ACCESS_KEY_ID, NAME_SECRET_ACCESS_KEY)",
+            "the URL of object storage with access keys (NAME_ACCESS_KEY_ID, NAME_SECRET_ACCESS_KEY)",
         "token_file": "the path of a file with a token for the API",
         "token_as": "bearer, the name of a header field such as X-Api-Key, or a parameter such as ?api_key",
         "token_hosts": "a list of file servers that take the token, such as [data.example.org]",
-        "connections": "the number of requests that its file server answers at a time: 1 to 64",
+        "connections": "the number of requests that its file server accepts at a time: 1 to 64",
     ]
 
-    /// Lays a file's section over what is there.
+    /// Merges the section from a settings file, overriding earlier values.
     ///
     /// - Throws: `SettingsError` that names the service and the key.
-    mutating func lay(_ section: Node, from file: String) throws {
+    mutating func merge(_ section: Node, from file: String) throws {
         if case .scalar(let scalar) = section, scalar.string.isEmpty { return }
         guard case .mapping(let entries) = section else {
             throw SettingsError(
@@ -51,13 +50,13 @@ struct ServiceSettings: Equatable {
                 try set(name, key.string ?? "?", texts.isEmpty ? [value.string ?? ""] : texts, from: file)
             }
             guard services.contains(where: { $0.name == name && !$0.url.isEmpty }) else {
-                throw SettingsError("sources.\(name) in \(file) has no url; add the address of its STAC API")
+                throw SettingsError("sources.\(name) in \(file) has no url; add the URL of its STAC API")
             }
         }
     }
 
-    /// Lays variables over what is there: `ARBUTUS_SOURCES_EARTH_SEARCH_URL`.
-    mutating func lay(environment: [String: String]) throws {
+    /// Merges environment variables such as `ARBUTUS_SOURCES_EARTH_SEARCH_URL`, overriding earlier values.
+    mutating func merge(environment: [String: String]) throws {
         for name in services.map(\.name) {
             for key in Self.known.keys.sorted() {
                 let variable = Self.variable(name, key)
@@ -67,7 +66,7 @@ struct ServiceSettings: Equatable {
         }
     }
 
-    /// Whether a variable sets something of a service.
+    /// Returns whether an environment variable is a setting of a known catalogue.
     func knows(_ variable: String) -> Bool {
         services.contains { service in
             Self.known.keys.contains { Self.variable(service.name, $0) == variable }
@@ -96,24 +95,24 @@ struct ServiceSettings: Equatable {
         if !services.contains(where: { $0.name == name }) {
             services.append(SceneService(name: name, url: ""))
         }
-        guard let place = services.firstIndex(where: { $0.name == name }) else { return }
+        guard let index = services.firstIndex(where: { $0.name == name }) else { return }
         switch key {
-        case "url": services[place].url = text
-        case "collections": services[place].collections = texts
-        case "tokens": (services[place].access, services[place].files) = (.containerTokens, text)
-        case "storage": (services[place].access, services[place].files) = (.storageKeys, text)
-        case "token_hosts": services[place].tokenHosts = texts
+        case "url": services[index].url = text
+        case "collections": services[index].collections = texts
+        case "tokens": (services[index].access, services[index].files) = (.containerTokens, text)
+        case "storage": (services[index].access, services[index].files) = (.storageKeys, text)
+        case "token_hosts": services[index].tokenHosts = texts
         case "token_as":
             guard let form = TokenForm(text) else {
                 throw wrong("invalid value \(RequestError.quoted(text)); use \(meaning)")
             }
-            services[place].tokenForm = form
+            services[index].tokenForm = form
         case "connections":
             guard let count = Int(text), (1...64).contains(count) else {
                 throw wrong("invalid value \(RequestError.quoted(text)); use \(meaning)")
             }
-            services[place].connections = count
-        default: services[place].tokenFile = HomeFolder.path(text)
+            services[index].connections = count
+        default: services[index].tokenFile = HomeFolder.path(text)
         }
     }
 }

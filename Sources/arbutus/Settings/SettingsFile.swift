@@ -1,9 +1,9 @@
+import Basics
 import Foundation
-import Mosaic
 
-/// A file with settings.
+/// Reads the text of the YAML settings file given with `--config`.
 enum SettingsFile {
-    /// - Throws: `SettingsError` when it cannot be read, or is no text.
+    /// - Throws: `SettingsError` if the file cannot be read or is not text.
     static func text(_ path: String) throws -> String {
         guard access(path, R_OK) == 0 else {
             throw SettingsError(
@@ -11,10 +11,10 @@ enum SettingsFile {
                     + "--config with a YAML file")
         }
         guard let bytes = FileManager.default.contents(atPath: path) else {
-            throw SettingsError("the settings \(path) are not a file; use --config with a YAML file")
+            throw SettingsError("the settings path \(path) is not a file; use --config with a YAML file")
         }
         guard let text = String(ofFile: bytes) else {
-            throw SettingsError("the settings \(path) are not text; save them as YAML in UTF-8")
+            throw SettingsError("the settings file \(path) is not text; save it as YAML in UTF-8")
         }
         return text
     }

@@ -1,46 +1,46 @@
+import Basics
 import Foundation
-import Mosaic
 import Yams
 
-/// A setting that was given wrongly: which key, which value, what is allowed.
+/// An error in the settings. Its message names the key, the invalid value and the values that are allowed.
 struct SettingsError: Error, Equatable, CustomStringConvertible {
     let description: String
-    /// The key whose value is wrong, where one is.
+    /// The key whose value is invalid, if the error concerns one key.
     let key: String?
 
     init(_ description: String, key: String? = nil) { (self.description, self.key) = (description, key) }
 }
 
-/// Settings by dotted key (`cluster.listen`), each with where it came from. Later layers hide earlier ones:
-/// file < `ARBUTUS_*` environment < flags (Settings.md, Where settings come from).
+/// Holds unparsed settings by dotted key (`cluster.listen`), each with its origin. Flags override `ARBUTUS_*`
+/// environment variables, which override the file (Settings.md, Where settings come from).
 struct SettingsTable {
-    /// Texts of one key; a list has several, and a plain value one.
+    /// The value of one key: several strings for a list, or one for a scalar.
     struct Value: Equatable {
         var texts: [String]
-        /// A variable's text as it stands, for keys that take no list.
-        var whole: String?
-        /// For messages: `node.yaml`, `ARBUTUS_NODE_NAME`, `--name`.
+        /// An environment variable's text before it is split at commas, for keys that take no list.
+        var unsplit: String?
+        /// The value's source, for messages: `node.yaml`, `ARBUTUS_NODE_NAME` or `--name`.
         var origin: String
     }
 
-    /// Every key that there is, and what it takes.
+    /// Maps every valid key to a description of its valid values.
     let known: [String: String]
     private(set) var values: [String: Value] = [:]
-    /// Section `sources`, whose keys are names of the user's.
+    /// The `sources` section, which is separate because the user chooses its keys.
     private(set) var services = ServiceSettings()
     /// The user's home folder, which `~` stands for.
     var home: String?
 
-    /// Takes an error in one place of a file; what it does not throw on is left out.
-    typealias Complaint = (any Error) throws -> Void
+    /// Handles an error in one entry of a file. If it does not rethrow, the entry is skipped.
+    typealias ErrorHandler = (any Error) throws -> Void
 
     init(known: [String: String]) { self.known = known }
 
-    /// Lays the YAML text of a configuration file over what is there.
+    /// Merges the YAML text of a settings file, overriding earlier values.
     ///
-    /// - Parameter complain: told of each section and key that is wrong.
-    /// - Throws: `SettingsError` that names the key, or the line where the file is no YAML.
-    mutating func lay(yaml text: String, from file: String, _ complain: Complaint = { throw $0 }) throws {
+    /// - Parameter onError: receives the error for each invalid section or key.
+    /// - Throws: `SettingsError` that names the key, or the line with a YAML syntax error.
+    mutating func merge(yaml text: String, from file: String, _ onError: ErrorHandler = { throw $0 }) throws {
         let root: Node?
         do { root = try Yams.compose(yaml: text) } catch {
             throw SettingsError(
@@ -51,16 +51,16 @@ struct SettingsTable {
             throw SettingsError("\(file) has no sections; write for example: node: { name: vm1 }")
         }
         for (section, content) in sections {
-            do { try lay(section.string ?? "?", content, from: file, complain) } catch { try complain(error) }
+            do { try merge(section.string ?? "?", content, from: file, onError) } catch { try onError(error) }
         }
     }
 
     /// Reads a setting, or a section with everything below it. Each dot of a key may be written as a dot or
     /// as a level of the file: `web.tls.key_file: x` equals `web: { tls: { key_file: x } }`.
-    private mutating func lay(
-        _ key: String, _ content: Node, from file: String, _ complain: Complaint
+    private mutating func merge(
+        _ key: String, _ content: Node, from file: String, _ onError: ErrorHandler
     ) throws {
-        if key == "sources" { return try services.lay(content, from: file) }
+        if key == "sources" { return try services.merge(content, from: file) }
         if known[key] != nil {
             guard values[key]?.origin != file else {
                 throw SettingsError("\(key) is set twice in \(file); remove one of them")
@@ -77,28 +77,28 @@ struct SettingsTable {
             throw SettingsError("\(key) in \(file) is not a section; write for example: \(key): { … }")
         }
         for (name, value) in entries {
-            do { try lay("\(key).\(name.string ?? "?")", value, from: file, complain) } catch {
-                try complain(error)
+            do { try merge("\(key).\(name.string ?? "?")", value, from: file, onError) } catch {
+                try onError(error)
             }
         }
     }
 
-    /// Lays environment variables over what is there: `ARBUTUS_CLUSTER_LISTEN` is `cluster.listen`; lists
-    /// are separated by commas. Others that begin with `ARBUTUS_` are left alone.
-    mutating func lay(environment: [String: String]) throws {
+    /// Merges environment variables, overriding earlier values. `ARBUTUS_CLUSTER_LISTEN` sets
+    /// `cluster.listen`, and lists are separated by commas. Unknown `ARBUTUS_` variables are ignored.
+    mutating func merge(environment: [String: String]) throws {
         for key in known.keys.sorted() {
             let name = Self.variable(key)
             guard let text = environment[name] else { continue }
             try set(
                 key, text.split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) }, from: name)
-            values[key]?.whole = text
+            values[key]?.unsplit = text
         }
-        try services.lay(environment: environment)
+        try services.merge(environment: environment)
     }
 
-    /// Variables that look like settings and are none, such as misspelled ones.
+    /// Returns the `ARBUTUS_` variables that match no setting, such as misspelled ones.
     func unknownVariables(_ environment: [String: String]) -> [String] {
-        // Of the client commands, of the build and of tests.
+        // The client commands, the build and the tests use these variables.
         let others = ["ARBUTUS_NODES", "ARBUTUS_TOKEN", "ARBUTUS_WARNINGS", "ARBUTUS_HOLD"]
         let names = Set(known.keys.map(Self.variable) + others)
         return environment.keys.filter {
@@ -110,22 +110,23 @@ struct SettingsTable {
         "ARBUTUS_" + key.replacing(".", with: "_").uppercased()
     }
 
-    /// Lays one value over what is there.
+    /// Sets one value, overriding an earlier one.
     ///
     /// - Throws: `SettingsError` when there is no such key.
     mutating func set(_ key: String, _ texts: [String]?, from origin: String) throws {
         guard known[key] != nil else { throw unknown(key, in: origin, of: Set(known.keys)) }
         guard let texts else {
-            throw SettingsError("\(key) in \(origin) is not a value; use \(known[key] ?? "a value")")
+            throw SettingsError(
+                "\(key) in \(origin) is a nested structure, not a value; use \(known[key] ?? "a value")")
         }
         values[key] = Value(texts: texts, origin: origin)
     }
 
-    /// The text of a key that may hold a password, commas and all: no message repeats it. Nil when it was not
-    /// given.
+    /// Returns a value that may contain a password, or nil if it is not set. Commas are kept, and error
+    /// messages omit the value.
     func secret(_ key: String) throws -> String? {
         guard let value = values[key] else { return nil }
-        guard let text = value.whole ?? value.texts.first, value.whole != nil || value.texts.count == 1,
+        guard let text = value.unsplit ?? value.texts.first, value.unsplit != nil || value.texts.count == 1,
             !text.isEmpty
         else { throw SettingsError("\(key) (\(value.origin)): use \(known[key] ?? "a value")", key: key) }
         return text
@@ -135,7 +136,7 @@ struct SettingsTable {
     func text(_ key: String) throws -> String? {
         guard let value = values[key] else { return nil }
         guard value.texts.count == 1, let text = value.texts.first, !text.isEmpty else {
-            throw wrong(key, value.texts.joined(separator: ", "))
+            throw invalidValue(key, value.texts.joined(separator: ", "))
         }
         return text
     }
@@ -143,26 +144,27 @@ struct SettingsTable {
     /// The path of a key, in which `~` is the home folder; nil when it was not given.
     func path(_ key: String) throws -> String? { try text(key).map { try path($0, key) } }
 
-    /// A path that may begin with `~`: no shell reads settings.
+    /// Expands a leading `~` in a path, because no shell does that for settings.
     func path(_ text: String, _ key: String) throws -> String {
         guard !text.hasPrefix("$") else {
-            throw wrong(key, text, because: "because settings know no variables")
+            throw invalidValue(key, text, because: "because variables are not expanded in settings")
         }
         let path = HomeFolder.path(text, environment: home.map { ["HOME": $0] } ?? [:])
         guard !path.hasPrefix("~") else {
-            throw wrong(key, text, because: "because there is no such user, whose home folder ~ would be")
+            throw invalidValue(
+                key, text, because: "because the user named after ~ does not exist")
         }
         return path
     }
 
-    /// Forgets a value: the default counts.
+    /// Removes a value, so that its default applies.
     mutating func forget(_ key: String) { values[key] = nil }
 
     /// The texts of a list; nil when it was not given.
     func list(_ key: String) -> [String]? { values[key]?.texts.filter { !$0.isEmpty } }
 
     /// The error for a value that the key does not take.
-    func wrong(_ key: String, _ text: String, because reason: String = "") -> SettingsError {
+    func invalidValue(_ key: String, _ text: String, because reason: String = "") -> SettingsError {
         let origin = values[key].map { " (\($0.origin))" } ?? ""
         let why = reason.isEmpty ? "" : ", \(reason)"
         return SettingsError(
@@ -179,14 +181,7 @@ struct SettingsTable {
     private static func texts(_ node: Node) -> [String]? {
         switch node {
         case .scalar(let scalar): [scalar.string]
-        case .sequence(let items):
-            items.reduce(into: [String]?.some([])) { texts, item in
-                guard let text = item.string else {
-                    texts = nil
-                    return
-                }
-                texts?.append(text)
-            }
+        case .sequence(let items): items.allSatisfy { $0.string != nil } ? items.compactMap(\.string) : nil
         default: nil
         }
     }

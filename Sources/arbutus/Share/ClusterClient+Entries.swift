@@ -1,18 +1,18 @@
 import Client
 import Foundation
 
-// What people added to the map.
+// This file has the HTTP client calls for map entries: the points, lines, areas and overlays that users add
+// to the shared map.
 
-/// An entry as a list shows it.
+/// One map entry, as the HTTP API lists it.
 struct EntryReport: Decodable, Equatable, Sendable {
-    /// What people wrote, and what the cluster knows of it.
+    /// The entry's GeoJSON properties.
     struct Properties: Decodable, Equatable, Sendable {
         let name: String
         let date: String?
         let creator: String
         let shared: Bool
         let kind: String
-        let copies: Int?
     }
 
     let id: String
@@ -20,17 +20,17 @@ struct EntryReport: Decodable, Equatable, Sendable {
 }
 
 extension ClusterClient {
-    /// What came of a file with entries.
+    /// The result of importing a file of entries.
     struct EntryImport: Decodable, Sendable {
         let entries: [EntryReport]
-        /// How many were on the map already; nil: a node of an older version, which adds them again.
+        /// The number of entries that were already on the map. Older nodes omit it and add them again.
         let standing: Int?
         let warnings: [String]
     }
 
-    /// Entries, the newest first; how many there are in all; and the JSON that said so.
+    /// Returns the matching entries, newest first, with their total count and the raw JSON response.
     ///
-    /// - Parameter filter: of the route `/entries`, by name.
+    /// - Parameter filter: the query parameters of `/entries`.
     func entries(
         _ filter: [String: String]
     ) async throws -> (entries: [EntryReport], count: Int, json: Data) {
@@ -48,7 +48,7 @@ extension ClusterClient {
         try await data(Call("/entries/" + Self.escaped(id))).0
     }
 
-    /// Entries as a file.
+    /// Exports the matching entries in a file format.
     func exportEntries(as format: String, _ filter: [String: String]) async throws -> Data {
         var filter = filter
         filter["format"] = format
@@ -57,9 +57,9 @@ extension ClusterClient {
         return try await data(call).0
     }
 
-    /// Adds what a file holds.
+    /// Imports the entries in a file.
     ///
-    /// - Parameter again: also what is on the map already.
+    /// - Parameter again: whether to also add entries that are already on the map.
     func importEntries(
         _ file: Data, name: String, creator: String, isShared: Bool, again: Bool = false
     ) async throws -> EntryImport {
@@ -73,16 +73,16 @@ extension ClusterClient {
 
     /// Adds an entry.
     ///
-    /// - Parameter feature: GeoJSON with an id, so that a repetition is the same entry.
+    /// - Parameter feature: GeoJSON with an id, which makes a retry idempotent.
     func addEntry(_ feature: Data) async throws -> EntryReport {
         var call = Call("/entries")
         (call.method, call.body, call.isSlow) = ("POST", feature, true)
         return try await value(EntryReport.self, call)
     }
 
-    /// Uploads a photo or an overlay in pieces; what a node has of it is not sent again.
+    /// Uploads a photo or an overlay in chunks, skipping the bytes that the node already has.
     ///
-    /// - Parameter progress: told how many bytes are there.
+    /// - Parameter progress: receives the number of bytes uploaded so far.
     /// - Returns: the file's digest, for an entry.
     func upload(_ path: String, progress: @Sendable (Int) -> Void = { _ in }) async throws -> String {
         struct Uploaded: Decodable { let file: String }
@@ -98,20 +98,21 @@ extension ClusterClient {
             "Upload-Metadata": "filename \(Data(name.utf8).base64EncodedString())",
         ]
         let begun = try await send(begin)
-        // The node's address has the path of a portal already.
-        guard let place = begun.field("Location")?.split(separator: "/").last.map({ "/uploads/\($0)" }) else {
-            throw ClientError.notUnderstood("\(begun.node)", reason: "it returned no upload address")
+        // Keep only the upload's id, because the node's URL already includes any proxy's base path.
+        guard let uploadPath = begun.field("Location")?.split(separator: "/").last.map({ "/uploads/\($0)" })
+        else {
+            throw ClientError.notUnderstood("\(begun.node)", reason: "it returned no upload URL")
         }
         var offset: UInt64 = 0
         while true {
             try file.seek(toOffset: offset)
-            var piece = Call(place)
+            var piece = Call(uploadPath)
             (piece.method, piece.isSlow) = ("PATCH", true)
             piece.body = try file.read(upToCount: Self.pieceBytes) ?? Data()
             piece.fields = ["Upload-Offset": "\(offset)", "Content-Type": "application/offset+octet-stream"]
             let answer = try await send(piece)
             if answer.status == 200 {
-                let body = try await whole(answer)
+                let body = try await readBody(answer)
                 return try Self.read(Uploaded.self, body, of: answer.node).file
             }
             guard let next = answer.field("Upload-Offset").flatMap({ UInt64($0) }), next > offset else {

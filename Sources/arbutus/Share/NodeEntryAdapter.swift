@@ -3,38 +3,39 @@ import Entries
 import NodeRuntime
 import ShareNode
 
-/// The entries of a node's cluster as the data share needs them.
-struct NodeEntryDesk: EntryDesk {
+/// Gives the service that synchronises with the team's PostgreSQL database access to the map entries stored
+/// in the cluster, and to their attached files.
+struct NodeEntryAdapter: EntryStore {
     let node: ClusterNode
 
-    func mark() async throws -> UInt64 { try await node.withEntries { $0.mark } }
+    func checksum() async throws -> UInt64 { try await node.withEntries { $0.checksum } }
 
     func versions() async throws -> [SharedVersion] {
         try await node.withEntries { entries in
-            try entries.told().map { SharedVersion(name: $0.name, record: $0.record, json: $0.json) }
+            try entries.exported().map { SharedVersion(name: $0.name, record: $0.record, json: $0.json) }
         }
     }
 
-    func keep(_ versions: [SharedVersion]) async throws {
-        try await node.withEntries { try $0.keep(versions.map(\.json)) }
+    func store(_ versions: [SharedVersion]) async throws {
+        try await node.withEntries { try $0.store(versions.map(\.json)) }
     }
 
-    func take(_ record: EntryRecord, over former: String?) async throws -> String {
+    func importEdit(_ record: EntryRecord, over former: String?) async throws -> String {
         try await node.withEntries { entries in
-            // What is wrong with it, its writer reads in the row.
-            do { return try entries.take(record, over: former) } catch let refusal as EntryRefusal {
+            // The error is written to the database row, where the entry's author can read it.
+            do { return try entries.importEdit(record, over: former) } catch let refusal as EntryRefusal {
                 throw EntryError("\(refusal)")
             }
         }
     }
 
-    func lacking(_ digests: [String]) async throws -> [String] {
-        try await node.withEntries { $0.lacking(digests) }
+    func missingFiles(_ digests: [String]) async throws -> [String] {
+        try await node.withEntries { $0.missingFiles(digests) }
     }
 
     func file(_ digest: String) async throws -> [UInt8]? {
         try await node.withEntries { try $0.bytes(of: digest) }
     }
 
-    func keepFile(_ bytes: [UInt8]) async throws { try await node.withEntries { try $0.keepFile(bytes) } }
+    func storeFile(_ bytes: [UInt8]) async throws { try await node.withEntries { try $0.storeFile(bytes) } }
 }
