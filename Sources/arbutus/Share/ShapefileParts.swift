@@ -1,29 +1,29 @@
 import Foundation
-import Raster
+import Platform
 import Web
 
-/// A Shapefile is several files, which go to a node as one archive.
+/// Packs a Shapefile and its sidecar files into one zip archive for upload to a node.
 enum ShapefileParts {
-    /// What a node reads, in small letters.
-    private static let endings: Set<String> = ["shp", "shx", "dbf", "prj", "cpg"]
-    /// What programs write beside them, and nobody needs here.
-    private static let others: Set<String> = ["sbn", "sbx", "qix", "qmd", "qpj", "xml", "fix"]
+    /// The file extensions that a node reads, in lowercase.
+    private static let needed: Set<String> = ["shp", "shx", "dbf", "prj", "cpg"]
+    /// The extensions of other sidecar files, which are not needed.
+    private static let ignored: Set<String> = ["sbn", "sbx", "qix", "qmd", "qpj", "xml", "fix"]
 
-    /// Whether a file goes along with a `.shp` of the same list, as in `trees.*`.
-    static func isBeside(_ path: String, _ files: [String]) -> Bool {
-        let ending = URL(filePath: path).pathExtension.lowercased()
-        guard ending != "shp", endings.contains(ending) || others.contains(ending) else { return false }
+    /// Returns whether a file is a sidecar of a `.shp` in the list, as when the user passes `trees.*`.
+    static func isSidecar(_ path: String, _ files: [String]) -> Bool {
+        let suffix = URL(filePath: path).pathExtension.lowercased()
+        guard suffix != "shp", needed.contains(suffix) || ignored.contains(suffix) else { return false }
         let stem = stem(path).replacing(".shp", with: "")
         return files.contains { $0.lowercased().hasSuffix(".shp") && self.stem($0) == stem }
     }
 
-    /// The archive of a `.shp` with the files beside it; nil for other files.
+    /// Returns a zip archive of a `.shp` and its sidecars, or nil for any other file.
     static func packed(_ path: String) throws -> Data? {
         guard path.lowercased().hasSuffix(".shp") else { return nil }
         let folder = URL(filePath: path).deletingLastPathComponent()
         let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { name in
             stem(name) == stem(URL(filePath: path).lastPathComponent)
-                && endings.contains(URL(filePath: name).pathExtension.lowercased())
+                && needed.contains(URL(filePath: name).pathExtension.lowercased())
         }.sorted()
         let contents = try names.map { try Data(contentsOf: folder.appending(path: $0)) }
         let files = zip(names, contents).map { ZipArchive.File(name: $0, bytes: $1.count) }

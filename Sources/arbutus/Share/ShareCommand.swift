@@ -3,6 +3,8 @@ import DataShare
 import Foundation
 import Services
 
+/// `arbutus share` groups the commands of the data share: the entries that users add to the map, and the
+/// team's PostgreSQL database.
 struct ShareCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "share",
@@ -17,8 +19,9 @@ struct ShareStatusCommand: ParsableCommand {
         commandName: "status",
         abstract: "Tests the connection to the database and lists its open requests.",
         discussion: """
-            Connects to share.postgres, from --config or from ARBUTUS_SHARE_POSTGRES. Changes nothing. Exit \
-            code 1: a check failed; stderr says how to fix it.
+            The command connects to the database in share.postgres, which it reads from --config or \
+            ARBUTUS_SHARE_POSTGRES, and changes nothing. If a check fails, it exits with 1 and explains the \
+            remedy on stderr.
             """)
 
     @Option(help: ArgumentHelp("Settings file of a node, in YAML.", valueName: "file"), completion: .file())
@@ -28,15 +31,15 @@ struct ShareStatusCommand: ParsableCommand {
     var json = false
 
     func run() throws {
-        var table = SettingsTable(known: NodeSettings.known)
-        if let config { try table.lay(yaml: SettingsFile.text(config), from: config) }
-        try table.lay(environment: ProcessInfo.processInfo.environment)
+        var table = SettingsTable(known: ShareExtension.validValues.merging(SettingsTable.nodeKeys) { $1 })
+        if let config { try table.merge(yaml: SettingsFile.text(config), from: config) }
+        try table.merge(environment: ProcessInfo.processInfo.environment)
         guard let share = try ShareSettings(table, catalogues: table.services.list.services.map(\.name))
         else {
             throw SettingsError(
                 "share.postgres is not set; use --config with a node's settings, or set "
-                    + "ARBUTUS_SHARE_POSTGRES to "
-                    + "\(ShareSettings.known["share.postgres"] ?? "an address")")
+                    + "ARBUTUS_SHARE_POSTGRES to \(ShareSettings.validValues["share.postgres"] ?? "a URL")"
+            )
         }
         let status = try ShareStatus.read(share.address)
         try Terminal.print(json ? JSONText.of(status) : Self.text(status))

@@ -1,14 +1,18 @@
 import ArgumentParser
+import Basics
 import Client
 import Entries
 import Foundation
-import Mosaic
+import Requests
 
-/// Which entries a command is about.
+/// The options with which `arbutus share list` and `arbutus share get` select map entries. These commands and
+/// `arbutus share put` follow.
 struct EntryFilterOptions: ParsableArguments {
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Area in degrees; west > east crosses the 180° meridian.", valueName: "w,s,e,n"))
+        help: ArgumentHelp(
+            "Bounding box in degrees. If west > east, the box crosses the 180° meridian.",
+            valueName: "w,s,e,n"))
     var bbox: String?
 
     @Option(help: ArgumentHelp("Day, month or period, such as 2024-07 or 2024-07-01/..", valueName: "period"))
@@ -17,20 +21,20 @@ struct EntryFilterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Kind of entry: point, line, area or overlay.", valueName: "kind"))
     var kind: String?
 
-    @Option(help: ArgumentHelp("Who added the entry.", valueName: "name"))
+    @Option(help: ArgumentHelp("Creator of the entry.", valueName: "name"))
     var creator: String?
 
-    @Option(help: ArgumentHelp("Words in the name or the note.", valueName: "words"))
+    @Option(help: ArgumentHelp("Words to search for in the name or the note.", valueName: "words"))
     var text: String?
 
-    /// As the HTTP API takes them.
+    /// Returns the filter as query parameters of the HTTP API.
     ///
-    /// - Throws: `RequestError` for an area or a period that is none.
+    /// - Throws: `RequestError` for an invalid area or period.
     func filter() throws -> [String: String] {
         if let bbox { _ = try ArgumentText.numbers(bbox, option: "--bbox", form: "W,S,E,N") }
         if let date { _ = try DateRange(date) }
-        let known = ["bbox": bbox, "datetime": date, "kind": kind, "creator": creator, "q": text]
-        return known.compactMapValues { $0 }
+        let parameters = ["bbox": bbox, "datetime": date, "kind": kind, "creator": creator, "q": text]
+        return parameters.compactMapValues { $0 }
     }
 }
 
@@ -65,10 +69,11 @@ struct ShareListCommand: ParsableCommand {
         var table = Table([.left, .left, .left, .left, .left, .left])
         table.add("entry", "kind", "date", "creator", "shared", "name")
         for entry in entries {
-            let about = entry.properties
+            let properties = entry.properties
             table.add(
-                entry.id, about.kind, about.date ?? "–", about.creator.isEmpty ? "–" : about.creator,
-                about.shared ? "yes" : "no", about.name)
+                entry.id, properties.kind, properties.date ?? "–",
+                properties.creator.isEmpty ? "–" : properties.creator,
+                properties.shared ? "yes" : "no", properties.name)
         }
         return table.text
     }
@@ -89,12 +94,12 @@ struct SharePutCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Creator of the entries (default: $USER).", valueName: "name"))
     var creator: String?
 
-    @Option(help: ArgumentHelp("Name of the overlay (default: that of the file).", valueName: "name"))
+    @Option(help: ArgumentHelp("Name of the overlay (default: the file name).", valueName: "name"))
     var name: String?
 
     @Option(
         parsing: .unconditional,
-        help: ArgumentHelp("Opposite corners of a picture in degrees.", valueName: "lat lon lat lon"))
+        help: ArgumentHelp("Two opposite corners of the image, in degrees.", valueName: "lat lon lat lon"))
     var corners: String?
 
     @Flag(help: "Do not mark the entries as shared.")
@@ -111,14 +116,14 @@ struct SharePutCommand: ParsableCommand {
         }
         let user = ProcessInfo.processInfo.environment["USER"] ?? ""
         let (creator, isShared, name, again) = (String((creator ?? user).prefix(25)), !mine, name, again)
-        for path in files where !ShapefileParts.isBeside(path, files) {
+        for path in files where !ShapefileParts.isSidecar(path, files) {
             guard let file = FileHandle(forReadingAtPath: path) else {
                 throw RequestError("cannot read \(path); check the path")
             }
             guard let start = try file.read(upToCount: 4) else {
                 throw RequestError("\(path) is empty; save or download it again")
             }
-            if Self.isPicture(Array(start)) {
+            if Self.isImage(Array(start)) {
                 let title = name ?? URL(filePath: path).deletingPathExtension().lastPathComponent
                 let entry = try cluster.run { client in
                     let digest = try await client.upload(path)
@@ -129,29 +134,31 @@ struct SharePutCommand: ParsableCommand {
                 continue
             }
             let bytes = try ShapefileParts.packed(path) ?? Data(contentsOf: URL(filePath: path))
-            let read = try cluster.run { client in
+            let imported = try cluster.run { client in
                 try await client.importEntries(
                     bytes, name: URL(filePath: path).lastPathComponent, creator: creator, isShared: isShared,
                     again: again)
             }
-            for warning in read.warnings { Terminal.say("arbutus: \(path): " + Terminal.printable(warning)) }
-            if read.standing ?? 0 > 0, read.entries.isEmpty {
-                Terminal.say("arbutus: use --again to add them all the same")
+            for warning in imported.warnings {
+                Terminal.say("arbutus: \(path): " + Terminal.printable(warning))
             }
-            for entry in read.entries {
+            if imported.standing ?? 0 > 0, imported.entries.isEmpty {
+                Terminal.say("arbutus: use --again to add them anyway")
+            }
+            for entry in imported.entries {
                 try Terminal.print("\(entry.id)  \(Terminal.printable(entry.properties.name))")
             }
         }
     }
 
-    /// TIFF, PNG and JPEG by their first bytes.
-    private static func isPicture(_ start: [UInt8]) -> Bool {
+    /// Recognises TIFF, PNG and JPEG by their first bytes.
+    private static func isImage(_ start: [UInt8]) -> Bool {
         ["II", "MM", "\u{89}P", "\u{FF}\u{D8}"].contains { mark in
             start.starts(with: mark.unicodeScalars.map { UInt8($0.value) })
         }
     }
 
-    /// What is sent for an uploaded picture.
+    /// The GeoJSON feature that adds an uploaded image to the map.
     private struct Overlay {
         let json: Data
 
@@ -191,7 +198,7 @@ struct ShareGetCommand: ParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
     mutating func run() throws {
-        guard let known = EntryFile.Format(rawValue: format) else {
+        guard let fileFormat = EntryFile.Format(rawValue: format) else {
             let formats = EntryFile.Format.allCases.map(\.rawValue).joined(separator: ", ")
             throw RequestError("unknown format \(RequestError.quoted(format)): use one of \(formats)")
         }
@@ -200,9 +207,9 @@ struct ShareGetCommand: ParsableCommand {
         if let id {
             let feature = try cluster.run { try await $0.entry(id) }
             let draft = try EntryDraft(Array(feature))
-            bytes = Data(EntryFile.write([draft.entry(id: draft.id ?? UUID())], as: known))
+            bytes = Data(EntryFile.write([draft.entry(id: draft.id ?? UUID())], as: fileFormat))
         } else {
-            bytes = try cluster.run { try await $0.exportEntries(as: known.rawValue, filter) }
+            bytes = try cluster.run { try await $0.exportEntries(as: fileFormat.rawValue, filter) }
         }
         guard let out else { return try Terminal.print(String(decoding: bytes, as: UTF8.self)) }
         do { try bytes.write(to: URL(filePath: out), options: .atomic) } catch {

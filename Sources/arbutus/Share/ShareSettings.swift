@@ -1,29 +1,30 @@
 import DataShare
 import Foundation
 
-/// Section `share:` of the settings: the database that a team shares.
+/// The `share:` section of a node's settings, which configures the team's PostgreSQL database.
 struct ShareSettings: Equatable {
     var address: PostgresAddress
-    /// Where browsers reach the cluster's HTTP API, without a slash at the end; nil: at the node itself.
+    /// The public URL of the cluster's HTTP API, without a trailing slash. If nil, the node's URL is used.
     var url: String?
-    /// Square kilometres of a request from the database.
+    /// The largest area that a request from the database may cover, in square kilometres.
     var largestArea: Double
-    /// Where scenes for rows of `overlays` are looked for.
+    /// The catalogue that is searched for requests in the database's `overlays` table.
     var overlayCatalogue: String
 
-    static let known: [String: String] = [
+    static let validValues: [String: String] = [
         "share.postgres":
-            "the address of a PostgreSQL database, such as postgresql://arbutus@db.example.org/team",
+            "the URL of a PostgreSQL database, such as postgresql://arbutus@db.example.org/team",
         "share.url":
-            "the address at which browsers reach this node or its proxy, such as https://mosaics.example.org",
-        "share.largest_area": "the largest area of a request from the database in km²: a number above 0",
+            "the URL at which browsers reach this node or its proxy, such as https://mosaics.example.org",
+        "share.largest_area":
+            "a number above 0: the largest area in km² that a request from the database may cover",
         "share.overlay_catalogue": "the name of a catalogue in sources, such as earthdaily",
     ]
 
-    /// An address has to fit, with a job and a file, into the 255 characters of `overlays.file_path`.
-    private static let longestURL = 160
+    /// The URL plus a job id and file name must fit the 255-character database column `overlays.file_path`.
+    private static let maxURLBytes = 160
 
-    /// Nil when no database is set.
+    /// Returns nil if no database is configured.
     ///
     /// - Throws: `SettingsError` with the key and what is allowed; it never repeats the address of the
     ///   database.
@@ -34,18 +35,18 @@ struct ShareSettings: Equatable {
         }
         url = try table.text("share.url").map { text in
             guard text.wholeMatch(of: /https?:\/\/[^\s\/?#]+[^\s?#]*/) != nil,
-                text.utf8.count <= Self.longestURL
-            else { throw table.wrong("share.url", text) }
+                text.utf8.count <= Self.maxURLBytes
+            else { throw table.invalidValue("share.url", text) }
             return text.hasSuffix("/") ? String(text.dropLast()) : text
         }
         let area = try table.text("share.largest_area") ?? "250000"
         guard let number = Double(area), number > 0, number.isFinite else {
-            throw table.wrong("share.largest_area", area)
+            throw table.invalidValue("share.largest_area", area)
         }
         largestArea = number
         overlayCatalogue = try table.text("share.overlay_catalogue") ?? "earthdaily"
         guard catalogues.contains(overlayCatalogue) else {
-            throw table.wrong(
+            throw table.invalidValue(
                 "share.overlay_catalogue", overlayCatalogue,
                 because: "because there is no catalogue of that name")
         }

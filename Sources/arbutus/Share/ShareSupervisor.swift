@@ -1,73 +1,75 @@
 import API
+import Basics
 import Cluster
 import DataShare
 import Foundation
 import Logging
-import Mosaic
+import NodeDisk
 import NodeRuntime
+import NodeState
 import ObjectStorage
-import Raster
 import Services
 
-/// Serves the team's database from this node when it is its turn: small servers allow few connections, so the
-/// first two nodes that can reach the database serve it for the whole cluster.
-struct ShareDuty: Sendable {
+/// Starts and stops this node's service for the team's PostgreSQL database. Small servers allow few
+/// connections, so only the first two nodes that can reach the database serve it, and the others stand by.
+struct ShareSupervisor: Sendable {
     let node: ClusterNode
-    let settings: NodeSettings
+    let nodeName: String
+    let catalogues: [String]
     let share: ShareSettings
     let logger: Logger
 
-    /// Nodes that serve at the same time.
-    static let seats = 2
+    /// The number of nodes that serve the database at the same time.
+    static let maxServingNodes = 2
     private static let interval = Duration.seconds(5)
-    /// A node that has not reached the database for so long leaves its seat to others.
+    /// A node that cannot reach the database for this long lets another node take over.
     private static let timeout = Duration.seconds(60)
 
     /// Serves, or waits for its turn, until the task is cancelled.
     func run() async {
-        var turn = ShareTurn(own: node.id)
+        var election = ShareElection(localID: node.id)
         var service: (value: ShareService, task: Task<Void, Never>)?
         while !Task.isCancelled {
-            let isOurs = await turn.isOurs(among: livingNodes()) { id in
-                do { return try await node.questions.facts(of: id)?.facts.share } catch {
-                    // Who does not answer serves nobody.
+            let shouldServe = await election.shouldServe(among: livingNodes()) { id in
+                do { return try await node.peerQueries.facts(of: id)?.facts.share } catch {
+                    // A node that does not answer counts as not serving.
                     return false
                 }
             }
-            if isOurs, service == nil {
+            if shouldServe, service == nil {
                 let value = ShareService(
-                    options, desk: node, entries: NodeEntryDesk(node: node), logger: logger)
+                    options, jobService: node, entries: NodeEntryAdapter(node: node), logger: logger)
                 service = (value, Task { await value.run() })
-            } else if !isOurs, let former = service {
+            } else if !shouldServe, let former = service {
                 logger.info("another node serves the data share; this one is on standby")
                 former.task.cancel()
                 await former.task.value
                 service = nil
             }
-            let away = service?.value.awaySince.map { .now - $0 }
+            let outage = service?.value.disconnectedSince.map { .now - $0 }
             node.serveShare(
-                service != nil && away ?? .zero < Self.timeout,
-                away.map { Self.state(away: $0, because: service?.value.awayBecause) })
+                service != nil && outage ?? .zero < Self.timeout,
+                outage.map { Self.state(outage: $0, because: service?.value.disconnectionReason) })
             do { try await Task.sleep(for: Self.interval) } catch { break }
         }
         service?.task.cancel()
         await service?.task.value
     }
 
-    private static func state(away: Duration, because reason: String?) -> ShareState {
-        let since = Date().timeIntervalSince1970 - away / .seconds(1)
+    private static func state(outage: Duration, because reason: String?) -> ShareState {
+        let since = Date().timeIntervalSince1970 - outage / .seconds(1)
         return ShareState(.away, since: Timestamp.text(since), message: reason)
     }
 
     private func livingNodes() async -> [NodeID] {
-        await node.cluster.all().filter { $0.standing == .alive }.map(\.id)
+        await node.cluster.all().filter { $0.status == .alive }.map(\.id)
     }
 
     private var options: ShareService.Options {
         let rules = RequestRules(
-            catalogues: settings.services.services.map(\.name), largestArea: share.largestArea)
+            catalogues: catalogues, largestArea: share.largestArea)
         var options = ShareService.Options(
-            address: share.address, node: "\(node.id)", name: settings.name, url: share.url,
+            address: share.address, node: "\(node.id)", name: nodeName, url: share.url,
             rules: rules, overlayCatalogue: share.overlayCatalogue)
         options.copies = node.copies.store.map { store in
             StoredCopies(start: (store.url ?? "\(store.address)") + "/") { [node] job in
@@ -83,27 +85,27 @@ struct ShareDuty: Sendable {
     }
 }
 
-/// Whether it is a node's turn to serve the data share: when fewer than `ShareDuty.seats` nodes before it do.
-struct ShareTurn {
-    let own: NodeID
-    /// Nodes without a data share, and when they said so: these are not asked each time.
-    private var others: [NodeID: ContinuousClock.Instant] = [:]
+/// Decides whether this node serves the database. It does if too few nodes with lower ids do.
+struct ShareElection {
+    let localID: NodeID
+    /// Records when nodes reported having no data share, so that they are not asked every time.
+    private var unconfigured: [NodeID: ContinuousClock.Instant] = [:]
 
-    private static let memory = Duration.seconds(300)
+    private static let recheckInterval = Duration.seconds(300)
 
-    init(own: NodeID) { self.own = own }
+    init(localID: NodeID) { self.localID = localID }
 
     /// - Parameters:
-    ///   - nodes: all that are alive.
-    ///   - serves: what a node says; nil: it has no data share.
-    mutating func isOurs(among nodes: [NodeID], serves: (NodeID) async -> Bool?) async -> Bool {
-        var taken = 0
-        for node in nodes.sorted() where node < own {
-            if let told = others[node], .now - told < Self.memory { continue }
+    ///   - nodes: all live nodes.
+    ///   - serves: asks whether a node is serving, and returns nil if it has no data share.
+    mutating func shouldServe(among nodes: [NodeID], serves: (NodeID) async -> Bool?) async -> Bool {
+        var servingCount = 0
+        for node in nodes.sorted() where node < localID {
+            if let reportedAt = unconfigured[node], .now - reportedAt < Self.recheckInterval { continue }
             let answer = await serves(node)
-            others[node] = answer == nil ? .now : nil
-            if answer == true { taken += 1 }
-            if taken == ShareDuty.seats { return false }
+            unconfigured[node] = answer == nil ? .now : nil
+            if answer == true { servingCount += 1 }
+            if servingCount == ShareSupervisor.maxServingNodes { return false }
         }
         return true
     }

@@ -3,15 +3,16 @@ import Logging
 import NodeRuntime
 import Web
 
-/// The program without the data share: `ShareExtension` of the folder `Share` with nothing in it.
+/// An empty stub that replaces `Share/ShareExtension.swift` in builds without the data share
+/// (`ARBUTUS_SHARE=no`).
 struct ShareExtension: Equatable {
     static let commands: [any ParsableCommand.Type] = []
-    static let known: [String: String] = [:]
+    static let validValues: [String: String] = [:]
     static let routes: [any WebExtension] = []
 
     init(_ table: SettingsTable, catalogues: [String]) throws {}
 
-    func join(_ setup: inout ClusterNode.Setup) {}
+    func configure(_ setup: inout ClusterNode.Setup) {}
 
-    func serve(_ node: ClusterNode, _ settings: NodeSettings, _ logger: Logger) async {}
+    func serve(_ node: ClusterNode, named name: String, _ logger: Logger) async {}
 }

@@ -1,128 +1,135 @@
+import CDispatch
 import Engine
 import Foundation
-import NodeRuntime
+import NodeState
 
-/// Where the processes of one command meet: a folder that all see, on a file system that may have neither
-/// locks nor hard links. What has to be decided once is a folder that is renamed into its place, which fails
-/// for all but the first.
+/// The shared folder through which the processes of `run --together` find each other and agree on the result.
+/// Its file system may have neither locks nor hard links, so each one-time decision is made by renaming a
+/// folder into place, which only the first process can do.
 ///
 ///     DIR/job-1f0e…/store/        finished tasks
-///                   writer-1/     who writes the outputs (`WriterClaim`)
-///                   round-1/key   of the processes that work until the job ends
+///                   writer-1/     the lease on writing the outputs (`WriterLease`)
+///                   round-1/key   the cluster key of this round
 ///                           members/TIME-NODE
 ///                           end/verdict.json
 ///
-/// A process that comes after the end begins the next round. One that was stopped leaves its round open.
-struct MeetingFolder: Sendable {
-    /// What a process tells the others of itself.
+/// A round is one run of the job. A process that starts after its end begins the next round, and an
+/// interrupted process leaves its round open.
+struct RendezvousFolder: Sendable {
+    /// The address and counters that a process publishes for the others.
     struct Member: Codable, Equatable {
         var address: String
-        /// Tasks that it rendered.
+        /// The tasks that the process rendered.
         var tasks = IndexSet()
         var bytesRead = 0
-        /// Rises while it is alone, so that those who cannot reach it see that it lives.
+        var bytesDownloaded: Int?
+        /// A heartbeat that rises while the process has no peers, to show that it is alive though
+        /// unreachable.
         var pulse = 0
     }
 
-    /// How a round ended.
-    struct Verdict: Codable {
+    /// The result of a round, with which all of its processes exit.
+    struct RoundResult: Codable {
         var status: Int32
-        /// For stderr.
+        /// The error message for stderr.
         var complaint = ""
         var summary: JobSummary?
-        /// Names the plan, and the outputs as they were written.
+        /// A hash of the plan and of the output files' sizes and times.
         var stamp: String?
     }
 
-    /// The folder of this command.
+    /// The job's subfolder of the shared folder.
     let path: String
     private let round: Int
 
-    /// Makes what is missing.
+    /// Joins the current round, creating its folders and key if needed.
     ///
-    /// - Parameter command: names the command, in hexadecimal.
+    /// - Parameter command: the hexadecimal hash that identifies the command.
     /// - Throws: `SettingsError` when the folder cannot be made, or other users could change it.
     init(_ folder: String, command: String) throws {
         let path = "\(folder)/job-\(command.prefix(16))"
         self.path = path
-        try Self.close(folder)
-        var facts = stat()
-        guard mkdir(path, 0o700) == 0 || errno == EEXIST, lstat(path, &facts) == 0 else {
-            throw Self.refusal(folder)
+        try Self.createPrivate(folder)
+        var info = stat()
+        guard mkdir(path, 0o700) == 0 || errno == EEXIST, lstat(path, &info) == 0 else {
+            throw Self.writeError(folder)
         }
-        guard facts.st_mode & S_IFMT == S_IFDIR, facts.st_uid == geteuid(),
-            facts.st_mode & 0o077 == 0 || chmod(path, 0o700) == 0
-        else { throw SettingsError("--together: \(path) is not this user's folder; name a new folder") }
+        guard info.st_mode & S_IFMT == S_IFDIR, info.st_uid == geteuid(),
+            info.st_mode & 0o077 == 0 || chmod(path, 0o700) == 0
+        else { throw SettingsError("--together: \(path) does not belong to this user; name a new folder") }
         var round = 1
         while access("\(path)/round-\(round)/end", F_OK) == 0 { round += 1 }
         self.round = round
         let key = (0..<32).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined()
-        try Self.once("\(path)/round-\(round)", holding: "key", Data(key.utf8))
-        guard mkdir(members, 0o700) == 0 || errno == EEXIST else { throw Self.refusal(members) }
+        try Self.createOnce("\(path)/round-\(round)", holding: "key", Data(key.utf8))
+        guard mkdir(membersPath, 0o700) == 0 || errno == EEXIST else { throw Self.writeError(membersPath) }
     }
 
     private var roundPath: String { "\(path)/round-\(round)" }
-    private var members: String { roundPath + "/members" }
+    private var membersPath: String { roundPath + "/members" }
 
     /// The cluster key of this round.
     func key() throws -> [UInt8] { try SecretFile.key(roundPath + "/key") }
 
     // MARK: Members
 
-    /// The name of a process that comes now. Names sort by arrival, as far as the clocks agree.
+    /// Returns the file name for a joining process. Names sort by arrival, as far as the clocks agree.
     static func name(of node: String) -> String { "\(Int(Date().timeIntervalSince1970 * 1000))-\(node)" }
 
-    /// The node of such a name.
+    /// Extracts the node id from a member's file name.
     static func node(in name: String) -> String { String(name.split(separator: "-").last ?? "") }
 
     /// The names of all processes that ever came to this round, in order.
     var names: [String] {
-        ((try? FileManager.default.contentsOfDirectory(atPath: members)) ?? []).filter { !$0.hasPrefix(".") }
-            .sorted()
+        ((try? FileManager.default.contentsOfDirectory(atPath: membersPath)) ?? [])
+            .filter { !$0.hasPrefix(".") }.sorted()
     }
 
-    func member(_ name: String) -> Member? { Self.read("\(members)/\(name)") }
+    func member(_ name: String) -> Member? { Self.read("\(membersPath)/\(name)") }
 
-    /// - Throws: `RuntimeError` when the folder takes nothing.
+    /// - Throws: `RuntimeError` if the folder cannot be written.
     func write(_ member: Member, as name: String) throws {
-        let part = "\(members)/.\(name)"
-        guard Self.write(try JSONEncoder().encode(member), to: part), rename(part, "\(members)/\(name)") == 0
-        else { throw Self.refusal(members) }
+        let temporaryPath = "\(membersPath)/.\(name)"
+        guard Self.write(try JSONEncoder().encode(member), to: temporaryPath),
+            rename(temporaryPath, "\(membersPath)/\(name)") == 0
+        else { throw Self.writeError(membersPath) }
     }
 
     // MARK: The end
 
-    /// Nil until the round has ended.
-    var verdict: Verdict? {
+    /// The result of this round, or nil until it has ended.
+    var result: RoundResult? {
         // NFS believes for up to a minute that a file is missing, unless its folder is opened anew.
         if let folder = opendir(roundPath) { closedir(folder) }
         return Self.read(roundPath + "/end/verdict.json")
     }
 
-    /// How the round before ended.
-    var formerVerdict: Verdict? { Self.read("\(path)/round-\(round - 1)/end/verdict.json") }
+    /// The result of the previous round.
+    var previousResult: RoundResult? { Self.read("\(path)/round-\(round - 1)/end/verdict.json") }
 
     /// Ends the round.
     ///
     /// - Returns: false when another process has ended it.
-    func end(_ verdict: Verdict) throws -> Bool {
-        try Self.once(roundPath + "/end", holding: "verdict.json", try JSONEncoder().encode(verdict))
+    func end(_ verdict: RoundResult) throws -> Bool {
+        try Self.createOnce(roundPath + "/end", holding: "verdict.json", try JSONEncoder().encode(verdict))
     }
 
     // MARK: Files
 
-    /// Makes a folder with one file in it.
+    /// Atomically creates a folder with one file in it.
     ///
-    /// - Returns: false when it was there.
+    /// - Returns: false if the folder already exists.
     /// - Throws: `RuntimeError` when it cannot be made.
     @discardableResult
-    static func once(_ folder: String, holding name: String, _ bytes: Data) throws -> Bool {
+    static func createOnce(_ folder: String, holding name: String, _ bytes: Data) throws -> Bool {
         guard access(folder, F_OK) != 0 else { return false }
-        let part = "\(folder).\(UUID().uuidString).part"
-        defer { if unlink("\(part)/\(name)") == 0 || errno == ENOENT { rmdir(part) } }
-        guard mkdir(part, 0o700) == 0, write(bytes, to: "\(part)/\(name)") else { throw refusal(folder) }
-        if rename(part, folder) == 0 { return true }
-        guard errno == ENOTEMPTY || errno == EEXIST else { throw refusal(folder) }
+        let temporaryPath = "\(folder).\(UUID().uuidString).part"
+        defer { if unlink("\(temporaryPath)/\(name)") == 0 || errno == ENOENT { rmdir(temporaryPath) } }
+        guard mkdir(temporaryPath, 0o700) == 0, write(bytes, to: "\(temporaryPath)/\(name)") else {
+            throw writeError(folder)
+        }
+        if rename(temporaryPath, folder) == 0 { return true }
+        guard errno == ENOTEMPTY || errno == EEXIST else { throw writeError(folder) }
         return false
     }
 
@@ -132,7 +139,7 @@ struct MeetingFolder: Sendable {
         guard file >= 0 else { return false }
         let count = bytes.withUnsafeBytes { Foundation.write(file, $0.baseAddress, $0.count) }
         if (0..<bytes.count).contains(count) { errno = ENOSPC }
-        // Network drives say only now that they are full.
+        // Network file systems may report a full disk only on close.
         return Foundation.close(file) == 0 && count == bytes.count
     }
 
@@ -140,33 +147,33 @@ struct MeetingFolder: Sendable {
         FileManager.default.contents(atPath: path).flatMap { try? JSONDecoder().decode(Value.self, from: $0) }
     }
 
-    /// Makes the folder that the user named, and closes it to other users unless it holds other things, too.
-    private static func close(_ folder: String) throws {
-        let above = URL(filePath: folder).deletingLastPathComponent()
-        // What fails here is told by the next step.
-        try? FileManager.default.createDirectory(at: above, withIntermediateDirectories: true)
-        var facts = stat()
-        guard mkdir(folder, 0o700) == 0 || errno == EEXIST, stat(folder, &facts) == 0 else {
-            throw refusal(folder)
+    /// Creates the folder that the user named, and makes it private unless it holds unrelated files.
+    private static func createPrivate(_ folder: String) throws {
+        let parent = URL(filePath: folder).deletingLastPathComponent()
+        // If this fails, the `mkdir` below reports the error.
+        try? FileManager.default.createDirectory(at: parent, withIntermediateDirectories: true)
+        var info = stat()
+        guard mkdir(folder, 0o700) == 0 || errno == EEXIST, stat(folder, &info) == 0 else {
+            throw writeError(folder)
         }
-        guard facts.st_mode & S_IFMT == S_IFDIR else {
-            throw SettingsError("--together: \(folder) is a file; name a folder that all processes see")
+        guard info.st_mode & S_IFMT == S_IFDIR else {
+            throw SettingsError("--together: \(folder) is a file; name a folder shared by all processes")
         }
-        let (isOwn, isSticky) = (facts.st_uid == geteuid(), facts.st_mode & S_ISVTX != 0)
+        let (isOwner, isSticky) = (info.st_uid == geteuid(), info.st_mode & S_ISVTX != 0)
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
-        if isOwn, !isSticky, names.allSatisfy({ $0.wholeMatch(of: /job-[0-9a-f]{16}/) != nil }),
+        if isOwner, !isSticky, names.allSatisfy({ $0.wholeMatch(of: /job-[0-9a-f]{16}/) != nil }),
             chmod(folder, 0o700) == 0
         {
             return
         }
-        guard isOwn || facts.st_uid == 0, facts.st_mode & 0o022 == 0 || isSticky else {
+        guard isOwner || info.st_uid == 0, info.st_mode & 0o022 == 0 || isSticky else {
             throw SettingsError(
                 "--together: other users can change the folder \(folder); name a new one, such as "
                     + "\(folder)/together")
         }
     }
 
-    private static func refusal(_ path: String) -> RuntimeError {
+    private static func writeError(_ path: String) -> RuntimeError {
         RuntimeError(
             "cannot write to \(path): \(String(cString: strerror(errno))); give --together a folder that all "
                 + "processes can write to")

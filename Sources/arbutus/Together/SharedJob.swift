@@ -1,17 +1,24 @@
+import Basics
 import Blobs
+import CDispatch
 import Engine
+import Files
+import Formats
 import Foundation
-import Mosaic
+import Functions
 import NodeRuntime
-import Raster
+import NodeState
+import Plans
+import Platform
+import Requests
 import Scenes
 import Synchronization
 
-/// The job of `run --together` as one of its processes has it. Where that process coordinates, it plans and
-/// writes the outputs as `run` does alone, and ends the round.
-final class SharedJob: JobOwner {
-    /// What the command was told.
-    struct Order: Sendable {
+/// One process's side of a `run --together` job, and the delegate of its node. If the process is the
+/// coordinator, it plans and writes the outputs like a plain `run`, and publishes the result for the others.
+final class SharedJob: SingleJobDelegate {
+    /// The job's parameters from the command line.
+    struct Options: Sendable {
         let out: String
         /// Files that no output may replace, besides those that the request names.
         let inputs: [String]
@@ -19,68 +26,72 @@ final class SharedJob: JobOwner {
         let output: RunOutput
         let store: String
         /// The store serves this job alone, and is emptied when it is done.
-        let isOwnStore: Bool
-        /// Finds the scenes, plans, and says the plan's warnings.
+        let isTemporaryStore: Bool
+        /// Runs the request's function, if it has one.
+        let functions: FunctionHost?
+        /// Finds the scenes, makes the plan and prints its warnings.
         let plan: @Sendable (PlanningWork) throws -> (MosaicRequest, MosaicPlan, PlanSources)
     }
 
-    /// What the process knows.
+    /// The state that the main loop shares with the node's callbacks.
     struct State {
-        /// The other nodes that this one met.
+        /// The ids of the other nodes that this one has seen.
         var met: Set<String> = []
-        /// Writes the outputs.
+        /// The runner that writes the outputs, once this process has started it.
         var runner: JobRunner?
-        /// The round's end, if this process made it or could not tell the others.
-        var verdict: MeetingFolder.Verdict?
+        /// The job's result, if this process published it or failed to write it to the shared folder.
+        var result: RendezvousFolder.RoundResult?
     }
 
     let state = Mutex(State())
-    /// The process ends.
+    /// This flag is set when the process has to exit.
     let stop = StopSignal()
     /// This process's file in the folder.
-    private let member = Mutex((name: "", facts: MeetingFolder.Member(address: "")))
-    private let order: Order
-    private let folder: MeetingFolder
+    private let member = Mutex((name: "", facts: RendezvousFolder.Member(address: "")))
+    private let options: Options
+    private let folder: RendezvousFolder
     private let planningSeconds = Mutex(0.0)
     private let started = ContinuousClock.now
-    /// Held while the round is ended, so that nobody here reads our own end as another's.
-    private let ending = NSLock()
+    /// This lock is held while the result is published, so that it is not mistaken for another process's.
+    private let resultLock = NSLock()
 
-    init(_ order: Order, in folder: MeetingFolder) { (self.order, self.folder) = (order, folder) }
+    init(_ options: Options, in folder: RendezvousFolder) {
+        (self.options, self.folder) = (options, folder)
+    }
 
     /// How the round ended, and whether this process ended it; nil until then.
-    var end: (verdict: MeetingFolder.Verdict, isOwn: Bool)? {
-        ending.withLock {
-            state.withLock { $0.verdict }.map { ($0, true) } ?? folder.verdict.map { ($0, false) }
+    var end: (verdict: RendezvousFolder.RoundResult, isLocal: Bool)? {
+        resultLock.withLock {
+            state.withLock { $0.result }.map { ($0, true) } ?? folder.result.map { ($0, false) }
         }
     }
 
     /// Leaves the address of this process in the folder.
     ///
-    /// - Throws: `RuntimeError` when the folder takes nothing.
-    func introduce(as name: String, at address: String) throws {
+    /// - Throws: `RuntimeError` if the folder cannot be written.
+    func register(as name: String, at address: String) throws {
         try member.withLock { member in
             (member.name, member.facts.address) = (name, address)
             try folder.write(member.facts, as: name)
         }
     }
 
-    /// Changes what the folder says of this process.
-    func note(_ change: (inout MeetingFolder.Member) -> Void) {
+    /// Updates this process's file in the shared folder.
+    func note(_ change: (inout RendezvousFolder.Member) -> Void) {
         member.withLock { member in
             change(&member.facts)
-            // A folder that takes nothing ends the job with the next task.
+            // If the folder cannot be written, the next task fails the job anyway.
             try? folder.write(member.facts, as: member.name)
         }
     }
 
     func plan(fingerprint: String, isWanted: @escaping @Sendable () -> Bool) throws -> JobContent {
         let began = ContinuousClock.now
-        let printer = ProgressPrinter(order.output.style)
+        let printer = ProgressPrinter(options.output.style)
         defer { printer.finish() }
         do {
-            let (request, plan, sources) = try order.plan(
-                PlanningWork(threads: order.limits.threads) {
+            let (request, plan, sources) = try options.plan(
+                PlanningWork(threads: options.limits.threads) {
                     guard isWanted() else { throw JobCancelled() }
                     printer.report($0)
                 })
@@ -88,23 +99,26 @@ final class SharedJob: JobOwner {
                 request: request, plan: plan, fingerprint: fingerprint, signed: sources.places.signed)
             planningSeconds.withLock { $0 = (.now - began).inSeconds }
             let job = content.job
-            if var former = folder.formerVerdict, let summary = former.summary,
-                try former.stamp == stamp(job, summary)
+            // If neither the plan nor the files have changed since the last round, its result still holds.
+            if var previous = folder.previousResult, let summary = previous.summary,
+                try previous.stamp == stamp(job, summary)
             {
-                former.summary?.tasksReused = summary.tasks
-                former.summary?.seconds = (ContinuousClock.now - started).inSeconds
-                former.summary?.bytesRead = 0
-                former.summary?.usage = nil
-                former.summary?.bottleneck = nil
-                former.summary?.bytesWritten = 0
-                end(former)
+                previous.summary?.tasksReused = summary.tasks
+                previous.summary?.seconds = (ContinuousClock.now - started).inSeconds
+                previous.summary?.bytesRead = 0
+                previous.summary?.bytesDownloaded = nil
+                previous.summary?.usage = nil
+                previous.summary?.bottleneck = nil
+                previous.summary?.bytesWritten = 0
+                end(previous)
                 throw JobCancelled()
             }
-            try claiming { _ in try job.check(output: order.out, keeping: order.inputs, within: order.limits)
+            try withWriterLease { _ in
+                try job.check(output: options.out, keeping: options.inputs, within: options.limits)
             }
             return content
         } catch is JobCancelled {
-            // That this process stops is no failure of the job.
+            // Stopping this process must not fail the job.
             while isWanted() { Thread.sleep(forTimeInterval: 0.05) }
             throw JobCancelled()
         } catch {
@@ -119,41 +133,47 @@ final class SharedJob: JobOwner {
             note {
                 $0.tasks.insert(number)
                 $0.bytesRead += entry.counters.bytesRead
+                $0.bytesDownloaded = Downloads.bytesReceived
             }
-        // All processes have this one disk: none would make room.
-        case .noRoom(let reason): fail(RuntimeError(reason))
+        // All processes share this disk, so no other one has free space either.
+        case .diskFull(let reason): fail(RuntimeError(reason))
+        // The same error awaits every process, and only this one has its traceback.
+        case .functionFailed(let failure): fail(failure)
         case .finished, .unreadable, .failed, .stopped: break
         }
     }
 
-    /// Tasks that the nodes gave up are rendered here once more, so that their gaps are those of `run`.
+    /// Writes the outputs. Failed tasks are rendered once more here, so that their gaps match a plain `run`.
     func finish(_ job: RenderPlan) {
         do {
-            let store = try BlobStore(folder: order.store, limit: order.isOwnStore ? .max : nil)
-            try claiming { claim in
-                let runner = JobRunner(job: job, store: store, limits: order.limits, isWhole: true)
+            let store = try BlobStore(folder: options.store, limit: options.isTemporaryStore ? .max : nil)
+            try withWriterLease { lease in
+                let runner = JobRunner(
+                    job: job, store: store, limits: options.limits, isUnsplit: true,
+                    functions: options.functions.map { .chunks($0.session) })
                 var facts = RunFacts()
                 facts.planningSeconds = planningSeconds.withLock { $0 }
                 facts.started = started + .seconds(facts.planningSeconds)
                 state.withLock { $0.runner = runner }
-                var summary = try runner.run(into: order.out, keeping: order.inputs, after: facts) { [stop] in
-                    stop.isSet || claim.isLost
+                var summary = try runner.run(into: options.out, keeping: options.inputs, after: facts) {
+                    [stop] in
+                    stop.isSet || lease.isLost
                 }
-                count(&summary)
+                addCounters(to: &summary)
                 summary.renderSeconds += facts.planningSeconds
                 summary.seconds = (ContinuousClock.now - started).inSeconds
                 let isDone = summary.state == .done
-                let verdict = MeetingFolder.Verdict(
+                let verdict = RendezvousFolder.RoundResult(
                     status: isDone ? ExitStatus.done : ExitStatus.partial, summary: summary,
                     stamp: isDone ? try stamp(job, summary) : nil)
-                end(verdict) { if isDone, order.isOwnStore { job.keys.forEach(store.remove) } }
+                end(verdict) { if isDone, options.isTemporaryStore { job.keys.forEach(store.remove) } }
             }
         } catch {
             if !(error is JobCancelled) { fail(error) }
         }
     }
 
-    /// Plans and renders in this process alone: for a job of which the nodes could not make a single task.
+    /// Plans and renders in this process alone, for a job in which every task failed on the nodes.
     func finishAlone() {
         do {
             let fingerprint = try EngineFingerprint().text
@@ -163,58 +183,63 @@ final class SharedJob: JobOwner {
         }
     }
 
-    /// Ends the round with the exit code and the sentence of an error.
+    /// Ends the round with an error's exit code and message.
     func fail(_ error: any Error) {
-        let ending = Ending(error)
-        end(MeetingFolder.Verdict(status: ending.status, complaint: ending.complaint))
+        let exit = CommandExit(failure: error)
+        end(RendezvousFolder.RoundResult(status: exit.status, complaint: exit.errorMessage))
     }
 
-    /// - Parameter tidy: done before this process ends, if the verdict is the first.
-    private func end(_ verdict: MeetingFolder.Verdict, tidy: () -> Void = {}) {
-        ending.withLock {
-            // With a folder that takes nothing, each process finds its own end.
-            guard state.withLock({ $0.verdict == nil }), (try? folder.end(verdict)) != false else { return }
-            tidy()
-            state.withLock { $0.verdict = verdict }
+    /// - Parameter cleanUp: runs before this process exits, if it is the first to publish a result.
+    private func end(_ verdict: RendezvousFolder.RoundResult, cleanUp: () -> Void = {}) {
+        resultLock.withLock {
+            // If the folder cannot be written, each process exits with the result that it reached itself.
+            guard state.withLock({ $0.result == nil }), (try? folder.end(verdict)) != false else { return }
+            cleanUp()
+            state.withLock { $0.result = verdict }
         }
     }
 
-    /// Does something in the output folder while no other process does; again if one took its turn.
+    /// Runs `body` with exclusive access to the output folder, and retries if the lease is lost.
     ///
     /// - Throws: `JobCancelled` when the process or the round ends first.
-    private func claiming(_ body: (WriterClaim) throws -> Void) throws {
+    private func withWriterLease(_ body: (WriterLease) throws -> Void) throws {
         let isOver = { [self] in stop.isSet || end != nil }
-        while let claim = try WriterClaim(in: folder.path, stop: isOver) {
-            defer { claim.release() }
+        while let lease = try WriterLease(in: folder.path, stop: isOver) {
+            defer { lease.release() }
             guard !isOver() else { break }
-            do { return try body(claim) } catch { guard claim.isLost else { throw error } }
+            do { return try body(lease) } catch { guard lease.isLost else { throw error } }
         }
         throw JobCancelled()
     }
 
-    /// Puts the work of all processes into a summary that tells of the assembly alone.
-    private func count(_ summary: inout JobSummary) {
-        let (met, own) = (state.withLock { $0.met }, member.withLock { $0.facts })
-        let others = folder.names.filter { met.contains(MeetingFolder.node(in: $0)) }.compactMap(
+    /// Adds the counters of all processes to a summary that covers only the assembly.
+    private func addCounters(to summary: inout JobSummary) {
+        let (met, local) = (state.withLock { $0.met }, member.withLock { $0.facts })
+        let others = folder.names.filter { met.contains(RendezvousFolder.node(in: $0)) }.compactMap(
             folder.member)
-        let rendered = others.reduce(own.tasks) { $0.union($1.tasks) }
+        let rendered = others.reduce(local.tasks) { $0.union($1.tasks) }
         summary.tasksReused = max(0, summary.tasksReused - rendered.count)
-        summary.bytesRead += others.reduce(own.bytesRead) { $0 + $1.bytesRead }
+        summary.bytesRead += others.reduce(local.bytesRead) { $0 + $1.bytesRead }
+        summary.count(downloaded: others.compactMap(\.bytesDownloaded).reduce(Downloads.bytesReceived, +))
         guard !others.isEmpty else { return }
-        let counts = ([own.tasks.count] + others.map(\.tasks.count)).sorted(by: >)
+        let counts = ([local.tasks.count] + others.map(\.tasks.count)).sorted(by: >)
         let shown =
             counts.prefix(16).map { "\($0)" }.joined(separator: ", ") + (counts.count > 16 ? ", …" : "")
-        if case .redrawn = order.output.style { Terminal.write("\r\u{1B}[2K", to: .standardError) }
-        Terminal.say("arbutus: \(counts.count) processes worked together; tasks of each: \(shown)")
+        if case .redrawn = options.output.style { Terminal.write("\r\u{1B}[2K", to: .standardError) }
+        Terminal.say("arbutus: \(counts.count) processes worked together; tasks per process: \(shown)")
     }
 
-    /// Changes with the plan, and with any of the output files.
+    /// Returns a hash that changes with the plan and with any output file.
     private func stamp(_ job: RenderPlan, _ summary: JobSummary) throws -> String {
-        var bytes = try JobContent(request: job.request, plan: job.plan, fingerprint: "").bytes()
+        // The probe of a function measures memory, which differs from run to run, so it is left out. The
+        // task keys cover everything else about the function.
+        var request = job.request
+        request.functionProbe = nil
+        var bytes = try JobContent(request: request, plan: job.plan.withoutFunction, fingerprint: "").bytes()
         bytes += job.identity.bytes
         for name in summary.files {
             var facts = stat()
-            _ = stat("\(order.out)/\(name)", &facts)
+            _ = stat("\(options.out)/\(name)", &facts)
             bytes += "\(name) \(facts.st_size) \(facts.st_mtim.tv_sec) \(facts.st_mtim.tv_nsec)\n".utf8
         }
         return "\(ContentHash(of: bytes))"
