@@ -1,0 +1,62 @@
+"""Scenes and functions for the tests of users' Python functions."""
+
+import datetime
+import subprocess
+import sys
+
+import numpy as np
+import rasterio
+from harness import PROGRAM
+
+METHODS = '''
+import ctypes, os, time
+import numpy as np
+import scipy.ndimage
+import xarray as xr
+
+def blur(ds, size=5):
+    """A filter in space and a difference in time, beside a variable without time."""
+    filled = ds.rain.fillna(0)
+    smooth = filled.copy(data=scipy.ndimage.uniform_filter(filled.astype(float), (1, size, size)))
+    return xr.Dataset(dict(smooth=smooth - filled.shift(time=1, fill_value=0) / 2, peak=smooth.max("time")))
+
+def unlucky(ds, how):
+    """Works on the small windows of the probe, and fails on a real chunk."""
+    if ds.sizes["x"] > 100:
+        print("a real chunk")
+        if how == "raise":
+            return 1 / 0
+        if how == "crash":
+            ctypes.string_at(0)
+        if how == "loop":
+            while True:
+                pass
+        if how == "memory":
+            hoard = [np.ones(1 << 22) for _ in range(200)]
+            time.sleep(600)
+        if how == "rename":
+            return ds.rename(rain="other")
+    return ds
+'''
+PYTHON = "--python", sys.executable
+
+
+def write_scenes(folder, seed=0, days=5, size=(700, 640), shift=37):
+    """Writes rasters of rain with gaps. Every second one lies further east, so their footprints differ."""
+    folder.mkdir(parents=True)
+    random = np.random.default_rng(seed)
+    for day in range(days):
+        values = random.integers(1, 4000, size[::-1]).astype("uint16")
+        values[random.random(values.shape) < 0.2] = 0
+        with rasterio.open(
+            folder / f"rain_{datetime.date(2020, 1, 1) + datetime.timedelta(days=17 * day)}.tif", "w",
+            driver="COG", count=1, width=size[0], height=size[1], dtype="uint16", nodata=0, crs="EPSG:32633",
+            transform=rasterio.Affine(10, 0, 500000 + day % 2 * 10 * shift, 0, -10, 5200000), blocksize=128,
+        ) as file:  # fmt: skip
+            file.write(values, 1)
+    (folder.parent / "methods.py").write_text(METHODS)
+    return folder
+
+
+def attempt(*words, **options):
+    return subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, **options)
