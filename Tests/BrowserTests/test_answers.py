@@ -144,12 +144,12 @@ def check_table(answer, _):
 
 
 CHECKS = {
-    "A picture": check_picture,
-    "A series": check_series,
-    "A change": check_change,
-    "A trend": check_trend,
-    "How often": check_often,
-    "A table": check_table,
+    "Mosaic": check_picture,
+    "Time series": check_series,
+    "Change": check_change,
+    "Trend": check_trend,
+    "Frequency": check_often,
+    "Zonal statistics": check_table,
 }
 
 
@@ -180,11 +180,11 @@ def choose_another_index(page):
 
 
 def ask(page, node, service, question, shots):
-    name = f"{service}-{question.split()[1]}"
+    name = f"{service}-{question.split()[0].lower()}"
     page.goto(f"http://127.0.0.1:{node.web}/#/new/{','.join(map(str, BOX))}")
     estimate(page)
-    page.get_by_label(question).check()
-    if question == "A table":
+    page.get_by_role("radio", name=question).check()
+    if question == "Zonal statistics":
         page.locator("details:has([name=fields]) input[type=file]").set_input_files(WORK / "plots.csv")
         expect(page.locator(".table-rules")).to_be_visible()
     estimate(page)
@@ -192,13 +192,13 @@ def ask(page, node, service, question, shots):
     answer = Answer(page, node)
     file = CHECKS[question](answer, service)
     shoot(page, shots, f"{name}-job")
-    if question != "A table":
+    if question != "Zonal statistics":
         page.goto(page.url.replace("/job/", "/map/"))
-        if question == "A change":
+        if question == "Change":
             expect(page.locator("img.backdrop")).to_have_css("opacity", "1")
         shoot(page, shots, f"{name}-map")
     page.get_by_role("link", name="Edit and run again").click()
-    expect(page.get_by_label(question)).to_be_checked()
+    expect(page.get_by_role("radio", name=question)).to_be_checked()
     assert Answer(page, node).file(file) == answer.file(file), f"{name} differs when it runs again"
     if name == "nodes-change":
         page.get_by_role("link", name="Edit and run again").click()
@@ -210,7 +210,7 @@ def ask(page, node, service, question, shots):
 @pytest.mark.parametrize(
     ("service", "question"),
     [
-        pytest.param(*case, marks=[] if case == ("nodes", "A change") else pytest.mark.nightly)
+        pytest.param(*case, marks=[] if case == ("nodes", "Change") else pytest.mark.nightly)
         for case in itertools.product(["nodes", "catalogue"], CHECKS)
     ],
 )

@@ -1,5 +1,7 @@
 """The job page joins rows by field, period and class, and its legend follows the order of a change."""
 
+import re
+
 import arbutus_eo as ab
 import geopandas
 import numpy as np
@@ -31,14 +33,16 @@ def test_a_field_shows_its_own_classes(page, show, tmp_path):
     boxes = [shapely.box(LEFT + west, TOP - 100, LEFT + west + 200, TOP) for west in (0, 200)]
     fields = geopandas.GeoDataFrame({"name": ["west", "east"]}, geometry=boxes, crs=32633)
     show(index="rain", each="year", fields=fields, field_id="name", layer={"cover": cover}, by="cover")
-    page.get_by_role("combobox", name="Field", exact=True).select_option(label="east")
+    page.get_by_role("combobox", name="Zone", exact=True).select_option(label="east")
     expect(page.locator(".areas tbody td")).to_have_text(
         ["40", "1.00", "50.0", "Unclassified", "1.00", "50.0"]
     )
     rows = page.locator(".tables table").last.locator("tbody tr")
-    expect(rows).to_contain_text(["not in this field"] * 2)
+    expect(rows).to_contain_text(["not in this zone"] * 2)
     page.get_by_role("combobox", name="Class").select_option("40")
     expect(rows).to_contain_text(["13", "23"])
+    page.get_by_role("combobox", name="Column").select_option("area")
+    expect(rows).to_contain_text([re.compile(r"1000\d")] * 2)
 
 
 def test_the_legend_follows_the_order_of_the_periods(page, show):

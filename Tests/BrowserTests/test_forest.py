@@ -1,6 +1,7 @@
 """A real forest: `arbutus view` explains its change, and the form finds the same one without edits."""
 
 import contextlib
+import csv
 import re
 import shutil
 import subprocess
@@ -40,20 +41,24 @@ def read_change(page, shots):
     for text in [CAPTION, CHANGE, "loss", "gain"]:
         expect(page.locator(".card")).to_contain_text(text)
     expect(page.locator(".leaflet-control-attribution")).to_contain_text("Copernicus Sentinel data 2016")
-    expect(page.get_by_label("True colour behind it")).to_be_visible()
+    expect(page.get_by_label("True colour underneath")).to_be_visible()
     page.mouse.click(640, 420)
     expect(page.locator(".dock section .period")).to_have_count(2)
     expect(page.locator(".dock section polyline")).to_have_count(2)
     expect(page.locator(".popup [data-index=cut]")).to_have_text("no")
     shoot(page, shots, "change")
+    expect(page.locator(".notice")).to_have_count(0)
     page.get_by_label("Index of").select_option("cut")
     expect(page.locator(".classes")).to_contain_text("yes 3.17 ha")
     page.get_by_role("link", name="Edit and run again").click()
     expect(page.locator("[name=expressions]")).to_have_value(re.compile(re.escape(CHANGE)))
     expect(page.locator("[name=months]")).to_have_value("6-8")
     estimate(page)
-    page.get_by_label("A change").check()
+    page.get_by_role("radio", name="Change").check()
     expect(page.get_by_label("Before", exact=True)).to_have_value("2016-06/2016-08")
+    page.get_by_role("button", name="Start").click()
+    expect(page.locator(".downloads")).to_contain_text("Download this result to keep it")
+    shoot(page, shots, "temporary")
 
 
 @pytest.fixture(autouse=True)
@@ -86,6 +91,11 @@ def test_view_compares_dates_without_the_scenes(page, cube, shots):
         page.mouse.click(640, 420)
         expect(page.locator(".dock circle")).to_have_count(6)
         shoot(page, shots, "dates")
+        with page.expect_download() as saved:
+            page.get_by_role("button", name="Download CSV").click()
+        rows = list(csv.DictReader(saved.value.path().read_text().splitlines()))
+        assert [row["date"] for row in rows] == [str(year) for year in range(2015, 2021)]
+        expect(page.locator(".dock td")).to_contain_text([f"{float(row['ndvi']):.4f}" for row in rows])
 
 
 def test_the_form_finds_the_change_without_edits(page, start_nodes, shots):
@@ -93,7 +103,7 @@ def test_the_form_finds_the_change_without_edits(page, start_nodes, shots):
     until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 140)
     page.goto(f"{node.address}/#/new/22.1449,45.1996,22.1595,45.21")
     expect(page.get_by_role("button", name="All dates")).to_be_visible()
-    page.get_by_label("A change").check()
+    page.get_by_role("radio", name="Change").check()
     expect(page.get_by_label("Before", exact=True)).to_have_value("2016-06/2016-08")
     expect(page.get_by_label("After", exact=True)).to_have_value("2020-06/2020-08")
     estimate(page)

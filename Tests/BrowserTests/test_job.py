@@ -35,7 +35,7 @@ def sides(page):
 
 def type_paths(page, scenes):
     """The form with typed paths: the estimate shows where they lie, and a box is drawn there with the mouse."""
-    page.get_by_label("Type paths").check()
+    page.get_by_label("Enter paths").check()
     page.locator("textarea[name=scenes]").fill("\n".join(scenes))
     page.get_by_role("button", name="Estimate").click()
     expect(page.locator(".estimate")).to_contain_text("task")
@@ -73,7 +73,7 @@ def search_by_keyboard(page, shots):
     expect(page.locator(".new")).to_contain_text("1 of 2 scenes")
     estimate(page)
     shoot(page, shots, "new")
-    page.get_by_text("Title and rules").focus()
+    page.get_by_text("Title, compositing and grid").focus()
     press(page, "Enter")
     page.get_by_label("Title").fill("Drawn by a robot")
     page.get_by_role("button", name="Start").focus()
@@ -259,6 +259,12 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, 
     expect(row).to_have_attribute("data-state", "dead")
     expect(row).to_contain_text("no answer for")
     expect(page.locator('tr[data-state="alive"] svg.activity')).to_have_count(4)
+    expect(page.locator('.events li[data-kind="died"]')).to_contain_text("was declared dead")
+    expect(page.locator('.events li[data-kind="takeover"] a')).to_have_attribute("href", f"#/job/{job}")
+    expect(page.locator(".lane .is-dead")).to_have_count(1)
+    until("the job is complete", lambda: home.get(f"/jobs/{job}")["state"] == "complete")
+    expect(page.locator(".resilience")).to_contain_text("Can I lose a node now? Yes.")
+    expect(page.locator('tr[data-state="alive"] [data-label="Holds"]')).to_contain_text(["replica"] * 2)
     shoot(page, shots, "cluster-one-dead")
     page.goto(f"http://127.0.0.1:{home.web}/#/job/{job}")
     until("the job is complete", lambda: home.get(f"/jobs/{job}")["state"] == "complete")

@@ -13,6 +13,7 @@ import shutil
 import subprocess
 import urllib.request
 
+import onnx
 import pytest
 from playwright.sync_api import expect
 
@@ -41,7 +42,7 @@ def date(page, times):
             job["finished"] = times[job["jobID"]]
         route.fulfill(json=known)
 
-    page.route("**/jobs", answer)
+    page.route(re.compile(r"/jobs\?"), answer)
 
 
 def see_newest(page, old, new):
@@ -63,7 +64,7 @@ def see_newest(page, old, new):
 def compare(page, old, new):
     """A line between two mosaics, which arrow keys move; a click reads the mosaic on its side."""
     page.get_by_label("Compare with").select_option(label="Old")
-    line = page.get_by_label("Line between the two pictures")
+    line = page.get_by_label("Divider between the two images")
     expect(line).to_be_visible()
     expect(page.locator(".mosaics a[aria-current]")).to_have_count(2)
     assert page.url.split("/?")[0].endswith(f"#/map/{new}/{old}"), page.url
@@ -146,7 +147,7 @@ def tell_apart(page):
 def see_land(page, address, job):
     """True colour lies behind an index of the same job until the reader takes it away, and has colours for values."""
     page.goto(f"{address}/#/map/{job}")
-    index, land = page.get_by_label("Index of Land"), page.get_by_label("True colour behind it")
+    index, land = page.get_by_label("Index of Land"), page.get_by_label("True colour underneath")
     layers = page.locator(".leaflet-left-pane .leaflet-layer")
     expect(index).to_have_value("truecolor")
     expect(land).to_be_hidden()
@@ -159,6 +160,10 @@ def see_land(page, address, job):
     expect(layers).to_have_count(2)
     land.uncheck()
     expect(layers).to_have_count(1)
+    # Nodata is hatched, unless the mosaic is translucent.
+    expect(page.locator(".nodata-layer canvas").first).to_be_visible()
+    page.get_by_label("Opacity").fill("0.5")
+    expect(page.locator(".nodata-layer")).to_have_css("opacity", "0")
 
 
 def move_through_time(page, node, address, scenes):
@@ -180,9 +185,9 @@ def move_through_time(page, node, address, scenes):
 def start_untitled(page, address, scenes):
     """The title of a mosaic that was started is not that of the next one."""
     page.goto(f"{address}/#/new")
-    page.get_by_label("Type paths").check()
+    page.get_by_label("Enter paths").check()
     page.locator("textarea[name=scenes]").fill("\n".join(scenes))
-    page.get_by_text("Title and rules").click()
+    page.get_by_text("Title, compositing and grid").click()
     page.locator("input[name=title]").fill("Once")
     page.get_by_role("button", name="Start").click()
     page.wait_for_url("**/#/job/*")
@@ -207,42 +212,84 @@ def paste_area(page, address):
 def see_request(page, address, scenes):
     """The form's request can be taken to a terminal, a notebook and other programs."""
     page.goto(f"{address}/#/new")
-    page.get_by_label("Type paths").check()
+    page.get_by_label("Enter paths").check()
     page.locator("textarea[name=scenes]").fill("\n".join([*scenes, "/data/it's here"]))
-    page.get_by_text("As a command, Python or JSON").click()
-    text = page.locator("details:has(summary:text('As a command, Python or JSON')) pre")
+    page.get_by_text("Copy as a command, Python or JSON").click()
+    text = page.locator("details:has(summary:text('Copy as a command, Python or JSON')) pre")
     expect(text).to_contain_text("arbutus submit")
     expect(text).to_contain_text("'/data/it'\\''s here'")
     expect(text).to_contain_text("--index ndvi")
-    page.get_by_label("As", exact=True).select_option("Python")
+    page.get_by_label("Request format").select_option("Python")
     expect(text).to_contain_text(f'ab.Client("{address}").submit(')
     compile(text.text_content(), "request", "exec")
-    page.get_by_label("As", exact=True).select_option("JSON")
+    page.get_by_label("Request format").select_option("JSON")
     assert json.loads(text.text_content())["scenes"][:-1] == scenes
+
+
+def edit_model(page, node, scenes, shots):
+    """A model is uploaded in the form, and comes back as one line when the job is edited."""
+    inputs = [onnx.helper.make_tensor_value_info("x", onnx.TensorProto.FLOAT, [None, 1])]
+    outputs = [onnx.helper.make_tensor_value_info("y", onnx.TensorProto.FLOAT, [None, 1])]
+    double = onnx.helper.make_node("LinearRegressor", ["x"], ["y"], domain="ai.onnx.ml", coefficients=[2.0], intercepts=[0.0])
+    model = onnx.helper.make_model(onnx.helper.make_graph([double], "double", inputs, outputs)).SerializeToString()
+    page.goto(f"{node.address}/#/new")
+    page.get_by_label("Enter paths").check()
+    page.locator("textarea[name=scenes]").fill(scenes[0])
+    for part in ("Expressions", "Trained models"):
+        page.get_by_text(part, exact=True).click()
+    page.get_by_label("Intermediate variables").fill("green_part = ndvi")
+    page.get_by_label("Expressions, one per line").fill("twice = crop(green_part)")
+    page.get_by_label("ONNX file").set_input_files({"name": "crop.onnx", "mimeType": "", "buffer": model})
+    expect(page.locator(".models")).to_contain_text("crop()")
+    expect(page.locator(".rule .error", has_text=re.compile("."))).to_have_count(0)
+    page.get_by_role("button", name="Start").click()
+    expect(page.locator(".head .chip")).to_have_text("Complete")
+    page.get_by_role("link", name="Edit and run again").click()
+    expect(page.locator(".models")).to_contain_text("crop.onnx")
+    expect(page.locator("[name=further]")).to_have_value("")
+    page.get_by_text("Copy as a command, Python or JSON").click()
+    expect(page.locator("pre.copied")).to_contain_text(re.compile("--let green_part=ndvi.*--model crop=crop.onnx", re.S))
+    page.locator(".models").scroll_into_view_if_needed()
+    shoot(page, shots, "model")
+
+
+def read_help(page, address, shots):
+    """Each page links to a part of the manual that exists, and the manual's links and images work."""
+    for name in ("map", "jobs", "job/0", "cluster", "share", "new"):
+        page.goto(f"{address}/?{name}#/{name}")
+        expect(page.locator("#help")).to_have_attribute("target", "_blank")
+        topic = page.locator("#help").get_attribute("href")
+        page.goto(f"{address}/?{name}{topic}")
+        expect(page.locator(".manual h1" if topic.endswith(".md") else ".manual .target")).to_be_in_viewport()
+    assert page.locator(".manual img").evaluate_all("images => images.every((image) => image.naturalWidth > 0)")
+    shoot(page, shots, "manual")
+    page.get_by_role("link", name="Contents of the manual").click()
+    page.locator(".manual a[href='#/manual/reference/Options.md']").first.click()
+    expect(page.locator(".manual table").first).to_be_visible()
 
 
 def ask_for_all(page, program, address, scenes):
     """Each rule has a field. The command is the same request as the JSON, and wrong values are told beside them."""
     page.goto(f"{address}/#/new")
-    page.get_by_label("Type paths").check()
+    page.get_by_label("Enter paths").check()
     page.locator("textarea[name=scenes]").fill("\n".join(scenes))
-    for part in ("Own formulas", "Cut to polygons", "Title and rules", "Picture, files and sensors"):
+    for part in ("Expressions", "Clip to polygons", "Title, compositing and grid", "Output files and input bands"):
         page.get_by_text(part, exact=True).click()
-    formulas = page.get_by_label("One a line")
+    formulas = page.get_by_label("Expressions, one per line")
     formulas.fill("sr = nir / (red")
     formulas.blur()
     expect(page.locator("#problem-expressions")).to_contain_text("expected )")
     formulas.fill("sr = nir / red\nosavi = 1.16 * (nir - red) / (nir + red + 0.16)")
     formulas.blur()
     expect(page.locator("#problem-expressions")).to_be_empty()
-    select = page.get_by_label("Where scenes overlap")
+    select = page.get_by_label("Compositing method")
     select.select_option("count")
     page.locator("input[name=range]").fill("0 to 10")
     page.locator("input[name=range]").blur()
     expect(page.locator("#problem-select")).to_be_empty()
     select.select_option("max:")
-    page.get_by_label("Index that decides").fill("sr")
-    page.get_by_label("Clouds in the scenes").select_option("own")
+    page.get_by_label("Index to rank scenes by").fill("sr")
+    page.get_by_label("Cloud mask").select_option("own")
     page.get_by_label("Snow or ice").check()
     texts = {"title": "It's all", "mask_buffer": "30", "resolution": "20", "crs": "EPSG:32633", "offset": "-1000",
              "bands": "red=1, nir=4", "sheets": "4096"}
@@ -259,14 +306,14 @@ def ask_for_all(page, program, address, scenes):
     for across, down in ((0.4, 0.4), (0.6, 0.4), (0.5, 0.6), (0.5, 0.6)):
         page.mouse.click(area["x"] + area["width"] * across, area["y"] + area["height"] * down)
     expect(page.locator(".new")).to_contain_text("Polygons: 1 on the map")
-    page.get_by_text("As a command, Python or JSON").click()
+    page.get_by_text("Copy as a command, Python or JSON").click()
     text = page.locator("pre.copied")
     # The browser tells the page a moment later that the part is open.
     expect(text).to_contain_text("arbutus submit")
     command = text.text_content().replace("arbutus submit", f"{program} run --print-request", 1)
-    page.get_by_label("As", exact=True).select_option("Python")
+    page.get_by_label("Request format").select_option("Python")
     compile(text.text_content(), "request", "exec")
-    page.get_by_label("As", exact=True).select_option("JSON")
+    page.get_by_label("Request format").select_option("JSON")
     request = json.loads(text.text_content())
     expect(page.locator(".rule .error", has_text=re.compile("."))).to_have_count(0)
     known = json.loads(subprocess.run(["bash", "-c", command], check=True, capture_output=True).stdout)
@@ -288,13 +335,13 @@ def cut_to_entry(page, node, address, scenes, land):
     urllib.request.urlopen(urllib.request.Request(f"{address}/entries", json.dumps(feature).encode(),
                                                   {"Content-Type": "application/json"}))
     page.goto(f"{address}/#/new")
-    page.get_by_label("Type paths").check()
+    page.get_by_label("Enter paths").check()
     page.locator("textarea[name=scenes]").fill("\n".join(scenes))
     page.get_by_label("NDVI", exact=True).uncheck()
-    page.get_by_text("Own formulas", exact=True).click()
-    page.get_by_label("One a line").fill("sr = nir / red")
-    page.get_by_text("Cut to polygons", exact=True).click()
-    page.get_by_label("An area of the data share").select_option("District")
+    page.get_by_text("Expressions", exact=True).click()
+    page.get_by_label("Expressions, one per line").fill("sr = nir / red")
+    page.get_by_text("Clip to polygons", exact=True).click()
+    page.get_by_label("Area from the data share").select_option("District")
     expect(page.locator(".new")).to_contain_text("Polygons: 1 on the map")
     page.get_by_role("button", name="Start").click()
     page.wait_for_url("**/#/job/*")
@@ -320,7 +367,7 @@ def colour_by_hand(page, address, job):
     expect(page.get_by_label("Value of the last colour")).not_to_have_value("0.6")
     page.get_by_role("button", name="Reset").click()
     expect(page.get_by_label("Value of the last colour")).to_have_value("1")
-    page.get_by_role("button", name="Beside it").click()
+    page.get_by_role("button", name="Side by side").click()
     expect(page.get_by_label("Index of Land").last).to_have_value("truecolor")
     area = page.locator(".leaflet-container").bounding_box()
     page.mouse.click(area["x"] + area["width"] * 0.45, area["y"] + area["height"] * 0.5)
@@ -344,21 +391,28 @@ def see_resumed(page, node, address, scenes, work):
     shutil.copytree(scenes[0], late)
     urllib.request.urlopen(urllib.request.Request(f"{address}/jobs/{job}/resume", b"", method="POST"))
     expect(page.get_by_text("Complete", exact=True).first).to_be_visible()
+    # These are the answers of a node that reaches no replica of the job's files.
+    page.route(f"**/items/{job}", lambda route: route.fulfill(status=404, json={}))
+    page.route(f"**/jobs/{job}", lambda route: route.fulfill(json=route.fetch().json() | {"holders": []}))
+    page.reload()
+    with page.expect_request(f"**/jobs/{job}/resume"):
+        page.get_by_role("button", name="Rebuild the files").click()
+    page.unroute_all(behavior="ignoreErrors")
 
 
 def measure_fields(page, node, address, scenes, land, shots):
     """A file of fields becomes a table: its fields on a map, the curve of each; another field is drawn."""
     west, south, east, north = node.get(f"/jobs/{land}/tasks")["bbox"]
     page.goto(f"{address}/#/new")
-    page.get_by_label("Type paths").check()
+    page.get_by_label("Enter paths").check()
     page.locator("textarea[name=scenes]").fill("\n".join(scenes))
-    page.get_by_text("A number for each field").click()
-    page.get_by_role("button", name="Draw a field").click()
+    page.get_by_text("Zones for zonal statistics").click()
+    page.get_by_role("button", name="Draw a zone").click()
     area = page.locator(".new .map").bounding_box()
     for across, down in ((0.4, 0.4), (0.6, 0.4), (0.5, 0.6), (0.5, 0.6)):
         page.mouse.click(area["x"] + area["width"] * across, area["y"] + area["height"] * down)
-    expect(page.locator(".new")).to_contain_text("Fields: 1 on the map")
-    page.get_by_role("button", name="Remove the fields").click()
+    expect(page.locator(".new")).to_contain_text("Zones: 1 on the map")
+    page.get_by_role("button", name="Remove the zones").click()
     fields = []
     for number in range(3):
         left, low = west + (east - west) * (0.1 + 0.1 * number), south + (north - south) * 0.4
@@ -372,15 +426,15 @@ def measure_fields(page, node, address, scenes, land, shots):
     expect(page.locator(".new")).to_contain_text("Cannot read parcels.txt: no column has coordinates")
     plots = "area;plot;lat;lon\n1,5;Mühle;46,94;15,01\n".encode("cp1252")
     file.set_input_files({"name": "plots.csv", "mimeType": "text/csv", "buffer": plots})
-    expect(page.get_by_label("Names of the fields")).to_have_value("plot")
+    expect(page.get_by_label("Zone name column")).to_have_value("plot")
     expect(page.locator(".new")).to_contain_text("Columns: plot, area")
     file.set_input_files({"name": "parcels.geojson", "mimeType": "application/geo+json", "buffer": text})
-    expect(page.locator(".new")).to_contain_text("Fields: parcels.geojson")
+    expect(page.locator(".new")).to_contain_text("Zones: parcels.geojson")
     page.get_by_role("button", name="Start").click()
     page.wait_for_url("**/#/job/*")
     tables = page.locator(".tables")
     tables.locator(".series").wait_for()
-    tables.get_by_label("Field", exact=True).select_option(label="Parcel 2")
+    tables.get_by_label("Zone", exact=True).select_option(label="Parcel 2")
     expect(tables.locator("h2")).to_have_text("Parcel 2")
     shown = tables.locator("tr.chosen td").first.inner_text()
     job = page.url.split("/")[-1]
@@ -477,7 +531,7 @@ def test_mosaics_are_compared_and_read_with_each_input(new_page, node, scenes, s
     page.goto(node.address)
     see_newest(page, old, new)
     shoot(page, shots, "map-newest")
-    expect(page.locator(".mosaics a").first).to_contain_text("Scenes Jul")
+    expect(page.locator(".mosaics a").first).to_contain_text("Scenes: Jul")
     tell_apart(page)
     compare(page, old, new)
     read_by_keyboard(page)
@@ -503,7 +557,7 @@ def test_a_slider_moves_through_a_series(page, node, scenes):
     move_through_time(page, node, node.address, scenes)
 
 
-def test_the_form_takes_every_option_and_shows_its_request(new_page, node, scenes):
+def test_the_form_takes_every_option_and_shows_its_request(new_page, node, scenes, shots):
     with new_page() as page:
         start_untitled(page, node.address, scenes)
     with new_page() as page:
@@ -512,6 +566,10 @@ def test_the_form_takes_every_option_and_shows_its_request(new_page, node, scene
         see_request(page, node.address, scenes)
     with new_page() as page:
         ask_for_all(page, PROGRAM, node.address, scenes)
+    with new_page() as page:
+        edit_model(page, node, scenes, shots)
+    with new_page() as page:
+        read_help(page, node.address, shots)
 
 
 def test_a_job_page_notices_that_the_job_is_resumed(page, node, scenes):

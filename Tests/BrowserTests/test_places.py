@@ -128,7 +128,7 @@ def estimate_early(page, address, folder):
     held = []
     page.route("**/scenes", lambda route: held.append(route))
     page.goto(f"{address}/#/new")
-    page.get_by_label("Type paths").check()
+    page.get_by_label("Enter paths").check()
     page.locator("textarea[name=scenes]").fill(str(next(path for path in folder.iterdir() if path.is_dir())))
     page.get_by_role("button", name="Estimate").click()
     estimate(page)

@@ -33,7 +33,7 @@ def visit(page, base, job):
         page.get_by_role("link", name="All as ZIP").click()
     assert saved.value.failure() is None
     page.get_by_role("link", name="Open on the map").click()
-    expect(page.get_by_role("button", name="Save as a picture")).to_be_attached()
+    expect(page.get_by_role("button", name="Save as PNG")).to_be_attached()
     # The browser may have the tiles from the job's page, and then sends no request.
     tile = page.locator("img.leaflet-tile-loaded[src*='/tiles/']").first
     assert tile.evaluate("tile => tile.src").startswith(f"{base}/jobs/{job}/tiles/")

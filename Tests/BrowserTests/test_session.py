@@ -82,7 +82,7 @@ def test_a_public_node_shows_its_pages_and_offers_to_sign_in(tab, tmp_path):
         tab.locator("main").get_by_role("button", name="Sign in").click()
         sign_in(tab, ADMIN)
         expect(tab.get_by_role("link", name="New mosaic")).to_be_visible()
-        expect(tab.get_by_text("needs the role submit")).to_have_count(0)
+        expect(tab.get_by_text("requires the submit role")).to_have_count(0)
 
 
 def test_the_map_loads_after_the_sign_in_and_gdal_can_follow_its_help(lab, tab, tmp_path):

@@ -18,9 +18,9 @@ PLACES = "name;latitude;longitude;date\nHut;47,01;15,2;01.07.2024\nSpring;47,02;
 def visit(page, node, name):
     """A person with a browser of their own, on the page."""
     page.goto(f"http://127.0.0.1:{node.web}/#/share")
-    page.get_by_text("Files and name").click()
+    page.get_by_text("Files and your name").click()
     page.get_by_label("Your name").fill(name)
-    page.get_by_text("Files and name").click()
+    page.get_by_text("Files and your name").click()
     return page
 
 
@@ -44,7 +44,7 @@ def add_unconnected(page, node, photo):
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_text("Kept in this browser")).to_be_visible()
     page.reload()
-    expect(page.get_by_text("1 change waits in this browser")).to_be_visible()
+    expect(page.get_by_text("1 change is waiting in this browser")).to_be_visible()
     assert node.get("/entries")["numberMatched"] == 0, "an entry came through without a connection"
     page.context.set_offline(False)
     expect(page.get_by_text("waits in this browser")).to_have_count(0)
@@ -76,7 +76,7 @@ def change_by_two(first, second, node, shots):
     shoot(first, shots, "share-versions")
     first.get_by_label("Name of version").nth(1).check()
     chosen = first.locator(".versions label:has(:checked)").first.inner_text().strip()
-    first.get_by_role("button", name="Join the versions").click()
+    first.get_by_role("button", name="Merge the versions").click()
     until("the versions are joined", lambda: not node.get("/entries")["features"][0]["properties"].get("others"))
     joined = node.get("/entries")["features"][0]["properties"]
     assert joined["name"] == chosen, f"the name is {joined['name']}, not {chosen}"
@@ -86,9 +86,9 @@ def change_by_two(first, second, node, shots):
 
 
 def upload(page, *files):
-    page.get_by_text("Files and name").click()
+    page.get_by_text("Files and your name").click()
     page.get_by_label("Upload files").set_input_files([str(file) for file in files])
-    page.get_by_text("Files and name").click()
+    page.get_by_text("Files and your name").click()
 
 
 def place_photo(page, node, photo):
@@ -98,7 +98,7 @@ def place_photo(page, node, photo):
     exif.get_ifd(0x8825).update({1: "S", 2: (33.0, 30.0, 36.0), 3: "W", 4: (70.0, 45.0, 0.0)})
     Image.new("RGB", (64, 48), "green").save(photo, exif=exif)
     known = {entry["id"] for entry in node.get("/entries")["features"]}
-    page.get_by_text("Files and name").click()
+    page.get_by_text("Files and your name").click()
     page.get_by_label("Upload files").set_input_files(str(photo))
     page.get_by_label("Name", exact=True).fill("From a walk")
     page.get_by_role("button", name="Save").click()
@@ -120,7 +120,7 @@ def take_back(page, node, work):
     page.locator(".note", has_text="wrong.csv").get_by_role("button", name="Undo the import").click()
     until("the import is undone", lambda: count() == before)
     page.get_by_label("Search", exact=True).fill("From a walk")
-    page.locator("details", has_text="Files and name").evaluate("details => { details.open = true; }")
+    page.locator("details", has_text="Files and your name").evaluate("details => { details.open = true; }")
     page.get_by_role("button", name="Delete my entry listed below").click()
     page.get_by_role("button", name="Press again to delete them for everybody").click()
     until("the entry is deleted", lambda: count() == before - 1)

@@ -122,6 +122,7 @@ def freeze(node, other, tabs, shots=None):
 def open_anew(node, page):
     """A stream is opened anew when tabs come and go. That does not put off the news of a frozen node."""
     page.goto(f"http://127.0.0.1:{node.web}/#/cluster")
+    expect(page.locator('tr[data-state="alive"]')).to_have_count(2)
     page.evaluate("async () => { window.hub = new (await import('/live-hub.js')).LiveHub(); }")
     node.process.send_signal(signal.SIGSTOP)
     try:
@@ -130,6 +131,9 @@ def open_anew(node, page):
             setInterval(() => window.hub.open(), 1000);
             setTimeout(() => done(false), 120000);
         })""")
+        expect(page.locator('tr[data-state="unknown"]')).to_have_count(2)
+        expect(page.locator('tr[data-state="alive"]')).to_have_count(0)
+        expect(page.locator(".resilience")).to_contain_text("Unknown, because n1 does not answer")
         page.close()
     finally:
         node.process.send_signal(signal.SIGCONT)
@@ -185,6 +189,6 @@ def test_a_page_appears_when_its_node_answers_again(browser, start_nodes):
     expect(page.locator("main h1")).to_have_text("Cluster")
     node.kill()
     page.evaluate("location.hash = '#/map'")
-    expect(page.locator("main")).to_contain_text("This page appears as soon as the node answers")
+    expect(page.locator("main")).to_contain_text("This page will load as soon as the node responds")
     node.start()
     expect(page.locator("main .aside")).to_be_visible()

@@ -2,13 +2,10 @@
 
 import itertools
 import json
-import re
 import shutil
 import subprocess
 import threading
-import unittest
-import warnings
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import ThreadingHTTPServer
 
 import netCDF4
 import numpy as np
@@ -20,137 +17,9 @@ import rasterio.shutil
 import xarray
 import zarr
 from cluster import Cluster, until
+from cube_case import RANDOM, Case, Files, cube, fresh, netcdf, projected, stack, store
 from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose, assert_array_equal
-from rasterio.transform import from_origin
-
-NUMBERS = itertools.count()
-RANDOM = np.random.default_rng(72)
-
-
-def fresh(ending=""):
-    return WORK / f"f{next(NUMBERS)}x{ending}"
-
-
-def cube(days=3, rows=6, columns=8, kind="float32", step=0.25):
-    """North-up, with its corner at 10° east and 50° north."""
-    axes = {
-        "time": pandas.date_range("2021-01-01", periods=days),
-        "lat": 50 - step * (np.arange(rows) + 0.5),
-        "lon": 10 + step * (np.arange(columns) + 0.5),
-    }
-    return xarray.Dataset(
-        {"v": (list(axes), RANDOM.integers(1, 100, (days, rows, columns)).astype(kind))}, axes
-    )
-
-
-def projected(mapping, x, y, units="m"):
-    data = cube(2, len(y), len(x)).rename(lat="y", lon="x")
-    data = data.assign_coords(
-        x=("x", x, {"units": units}), y=("y", y, {"units": units}), crs=((), 0, mapping)
-    )
-    data.v.attrs["grid_mapping"] = "crs"
-    return data
-
-
-def netcdf(data, kind="NETCDF4", unlimited=None, **encoding):
-    data.to_netcdf(
-        path := fresh(".nc"),
-        format=kind,
-        engine="netcdf4",
-        unlimited_dims=unlimited,
-        encoding={"v": encoding} if encoding else {},
-    )
-    return path
-
-
-def store(data, version=3, **encoding):
-    data.to_zarr(path := fresh(".zarr"), zarr_format=version, encoding={"v": encoding} if encoding else {})
-    return path
-
-
-def stack(planes, names=(), name="stack.tif", tags=(), **layout):
-    (folder := fresh()).mkdir()
-    place = {"crs": "EPSG:4326", "transform": from_origin(10, 50, 0.25, 0.25), "dtype": planes.dtype}
-    with rasterio.open(folder / name, "w", "GTiff", *planes.shape[::-1], **place, **layout) as file:
-        file.write(planes)
-        file.update_tags(**dict(tags))
-        if names:
-            file.descriptions = names
-    return folder / name
-
-
-class Files(BaseHTTPRequestHandler):
-    """The work folder, and a catalogue of `items`. A path that ends as a key of `faults` gets its status."""
-
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-    faults, items = {}, []
-
-    def log_message(self, *_):
-        pass
-
-    def say(self, status, body=b"", fields=()):
-        self.send_response(status)
-        for field in [("Content-Length", len(body)), *fields]:
-            self.send_header(*field)
-        self.end_headers()
-        self.wfile.write(b"" if self.command == "HEAD" else body)
-
-    def do_GET(self):
-        name, _, query = self.path.partition("?")
-        path = WORK / name.removeprefix("/signed")[1:]
-        fault = next((status for end, status in self.faults.items() if name.endswith(end)), None)
-        if name.startswith("/signed") and query != "sig=1":
-            return self.say(403)
-        if fault or not path.is_file():
-            return self.say(fault or 404)
-        body, part = path.read_bytes(), re.match(r"bytes=(\d+)-(\d+)", self.headers["Range"] or "")
-        if not part:
-            return self.say(200, body)
-        first, last = int(part[1]), min(int(part[2]), len(body) - 1)
-        self.say(206, body[first : last + 1], [("Content-Range", f"bytes {first}-{last}/{len(body)}")])
-
-    do_HEAD = do_GET
-
-    def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
-        self.say(
-            200, json.dumps({"features": self.items}).encode(), [("Content-Type", "application/geo+json")]
-        )
-
-
-class Case(unittest.TestCase):
-    def setUp(self):
-        warnings.simplefilter("ignore")
-
-    def call(self, *words):
-        self.out = fresh()
-        done = subprocess.run(
-            [PROGRAM, "run", *words, "--no-png", "--on-error", "fail", "--out", self.out],
-            capture_output=True,
-            text=True,
-        )
-        self.printed, self.said = done.stdout, " ".join((done.stderr + done.stdout).split())
-        return done.returncode
-
-    def made(self, *words):
-        self.assertEqual(self.call(*words), 0, self.said)
-        found = {}
-        for path in sorted(self.out.glob("*.tif")):
-            with rasterio.open(path) as file:
-                found[path.stem], self.bounds, self.crs = file.read(1), file.bounds, file.crs
-        return found
-
-    def gives(self, path, wanted, index="v"):
-        """Returns the dates."""
-        found = self.made(path, "--index", index, "--each", "date")
-        assert_allclose(list(found.values()), wanted, rtol=1e-6)
-        return [name[-10:] for name in found]
-
-    def refuses(self, path, sentence, index="v"):
-        self.assertIn(self.call(path, "--index", index, "--select", "max"), (1, 2), self.said)
-        self.assertIn(sentence, self.said)
 
 
 class Places(Case):
@@ -242,11 +111,11 @@ class Places(Case):
         self.refuses(netcdf(projected({}, x, y)), "has no coordinate reference system")
 
     def test_grids_that_are_none(self):
-        self.refuses(netcdf(cube().isel(lon=[0, 1, 2, 7])), "uneven steps along lon")
+        self.refuses(netcdf(cube().isel(lon=[0, 1, 2, 7])), "unevenly spaced along lon")
         bent = cube().drop_vars(["lat", "lon"]).rename(lat="j", lon="i")
         self.refuses(
             netcdf(bent.assign_coords({name: (("j", "i"), np.ones((6, 8))) for name in ("lat", "lon")})),
-            "no regular grid",
+            "instead of a regular grid",
         )
 
 
@@ -258,7 +127,7 @@ class Meanings(Case):
         data["ends"] = ("time", "two"), [[0, 31], [31, 59], [59, 90]]
         for way in netcdf, store:
             self.assertEqual(self.gives(way(data), data.v), ["2001-01-01", "2001-02-01", "2001-03-01"])
-            self.assertIn("beginning of its bounds", self.said)
+            self.assertIn("start of the step's time bounds", self.said)
             self.assertEqual(self.gives(way(one := cube().isel(time=1)), [one.v]), ["2021-01-02"])
 
     def test_numbers(self):
@@ -321,7 +190,7 @@ class Meanings(Case):
             store(levels.assign(w=levels.v).transpose("time", ..., "level")),
         ):
             self.gives(path, levels.v[1] - levels.v[0], "d = v_850 - v_500")
-            self.refuses(path, "has the axis level beside time; name one of its steps: v_500, v_850")
+            self.refuses(path, "axis level in addition to time; choose one of its values: v_500, v_850")
         named = levels.rename(level="band").assign_coords(band=["rain", "heat"])
         for path in netcdf(named), netcdf(named, "NETCDF3_CLASSIC"), store(named), store(named, 2):
             self.gives(path, named.v[1], "heat")
@@ -448,7 +317,7 @@ class Chunks(Case):
         ((path := store(cube())) / "v/c/0/0/0").write_bytes(b"")
         self.refuses(path, "is damaged")
         (path / "v/zarr.json").write_text((path / "v/zarr.json").read_text().replace("zstd", "pcodec"))
-        self.refuses(path, "the Zarr codec 'pcodec' is not among those of this GDAL")
+        self.refuses(path, "the Zarr codec 'pcodec' is not supported by this GDAL")
 
 
 class Elsewhere(Case):

@@ -39,7 +39,7 @@ def test_the_third_coordinator_uses_a_child_process(tmp_path, phase):
         # A service manager stops the child in a restart, which is not the job's fault.
         os.kill(held_process(hold), signal.SIGTERM)
         os.kill(held_process(hold), signal.SIGKILL)
-        assert "so did a separate process (signal 9" in nodes.wait_for_cause(job, "crashed", last)
+        assert "a separate process then crashed too (signal 9" in nodes.wait_for_cause(job, "crashed", last)
         assert nodes.status(job, last)["state"] == "failed"
 
         call("resume", job, "--node", nodes.address(last))

@@ -32,7 +32,10 @@ RUNNABLE = [
     "token",
     "certificates",
 ]
-OWN_DATA = r"…|rain|order/|totals/|LC08|(?<!forest)\.nc|\.onnx|\.SAFE|modis|2024-04|2024-07-03|--at |rededge"
+OWN_DATA = (
+    r"…|--function |rain|order/|totals/|LC08|(?<!forest)\.nc|\.onnx|\.SAFE|modis|2024-04|2024-07-03"
+    r"|--at |rededge"
+)
 
 
 def commands():

@@ -113,7 +113,7 @@ def test_all_bands_of_a_stack_get_the_scale():
         names=["NIR", "RE", "edge"],
     )
     line = "stack.tif --expression 'x = nir / re' --expression 'y = nir / edge'"
-    remedy = re.search("edge is not; .* set (.*)", run(line))[1]
+    remedy = re.search("edge is not scaled; .* set (.*)", run(line))[1]
     assert_allclose(read("x"), 4, rtol=1e-6)
     run(f"{line} {remedy}")
     assert_allclose(read("y"), 4, rtol=1e-6)

@@ -212,9 +212,9 @@ class Together(Land):
             (self.model, "crop(red)", r"takes 2 arguments \(red, nir\), not 1"),
             (self.model, "probability(crop(), 4)", "no such class"),
             (self.model, "red", "no formula calls"),
-            ("", "lag(red, 1)", "statistic around"),
+            ("", "lag(red, 1)", "wrap it in a statistic"),
             ("", "max(moving(red, 0))", "from 1 to 366"),
-            ("--by x", "red", "whole values"),
+            ("--by x", "red", "distinct integer values"),
         ]:
             self.assertRegex(self.make(self.scenes, line, f"--expression=x={formula}", code=1), said)
 

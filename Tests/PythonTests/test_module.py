@@ -165,10 +165,11 @@ class ThisMachine(unittest.TestCase):
     def test_pip_builds_the_program_where_it_can(self):
         """A script stands in for Swift: a real build takes minutes."""
         copy, tools = WORK / "checkout", WORK / "tools"
-        for part in ("Python", "Node/Web/Resources", "Share/ShareWeb/Resources", "Pixels/Mosaic"):
+        for part in ("Python", "Node/Web/Resources", "Share/ShareWeb/Resources", "Support/Basics"):
             shutil.copytree(
                 ROOT / "Sources" / part, copy / "Sources" / part, ignore=shutil.ignore_patterns(".*")
             )
+        shutil.copytree(ROOT / "docs", copy / "docs")
         shutil.copy(ROOT / "LICENSE", copy)
         tools.mkdir()
         (tools / "swift").write_text(
@@ -189,6 +190,7 @@ class ThisMachine(unittest.TestCase):
                 return set(wheel.namelist())
 
         carried = {"arbutus_eo/bin/arbutus", "arbutus_eo/share/arbutus/web/index.html"}
+        carried.add("arbutus_eo/share/arbutus/web/manual/README.md")
         self.assertLess(carried, files(VERSION="6.3"))
         self.assertFalse(carried & (files(VERSION="5.10") | files(VERSION="6.3", ARBUTUS_MODULE_ONLY="1")))
 
@@ -327,10 +329,10 @@ class OnACluster(unittest.TestCase):
         self.assertRegex(json.loads(made._read("provenance.json"))["request"]["items"][0], "^STAC item of")
 
     def test_a_job_warns_as_a_run_does(self):
-        with self.assertWarnsRegex(UserWarning, "^left out 2 of 3 scenes"):
-            ab.run(SCENES, datetime="2024-07-10", out=WORK / "warned")
-        with self.assertWarnsRegex(UserWarning, "^left out 2 of 3 scenes"):
-            self.lab.submit(SCENES, datetime="2024-07-10").wait()
+        with self.assertWarnsRegex(UserWarning, "season 2024-06 to 2024-08"):
+            ab.run(SCENES, datetime="2024-07", each="season", out=WORK / "warned")
+        with self.assertWarnsRegex(UserWarning, "season 2024-06 to 2024-08"):
+            self.lab.submit(SCENES, datetime="2024-07", each="season").wait()
 
     def test_a_job_is_fetched_and_its_scenes_are_found(self):
         job = self.lab.submit(SCENES)

@@ -1,8 +1,10 @@
-"""Runs the notebooks on the real scenes of the tests.
+"""Runs the notebooks on the scenes that scripts/fetch-forest downloads.
 
-Every cell has to end without an error, and to show what the notebook in the repository shows: pictures,
-tables, text. pytest's option --update-notebooks writes the new outputs into the notebooks.
+Every cell must finish without an error and produce the same kinds of output (images, tables, text) as the
+stored notebook. The pytest option --update-notebooks writes the new outputs into the notebooks.
 """
+
+import subprocess
 
 import nbformat
 import pytest
@@ -11,7 +13,7 @@ from nbclient import NotebookClient
 
 
 def kinds(notebook):
-    """What each cell shows, without words that differ from run to run."""
+    """Returns the MIME types of each cell's outputs. Their text may differ from run to run."""
     outputs = [cell.get("outputs", []) for cell in notebook.cells]
     return [sorted({kind for output in own for kind in output.get("data", {})}) for own in outputs]
 
@@ -23,7 +25,7 @@ def kinds(notebook):
 def test_a_notebook_shows_what_is_stored(path, request):
     # What a notebook writes must not land in the repository.
     (work := WORK / path.stem).mkdir()
-    (work / "data").symlink_to(ROOT / ".build-data")
+    subprocess.run([ROOT / "scripts/fetch-forest", work / "forest.nc"], check=True)
     notebook = nbformat.read(path, as_version=4)
     expected = kinds(notebook)
     NotebookClient(notebook, timeout=None, resources={"metadata": {"path": str(work)}}).execute()

@@ -1,0 +1,156 @@
+"""Jobs download what their pixels need, and ask for it before they need it."""
+
+import json
+import threading
+
+import numpy as np
+import rasterio
+from cube_case import cube, netcdf, store
+from harness import WORK
+from numpy.testing import assert_allclose
+from rasterio.transform import from_origin
+from server_case import Case, Server, fresh
+
+
+class Downloads(Case):
+    def test_packed_samples(self):
+        place = "EPSG:32633", from_origin(500000, 5200000, 10, 10)
+        sizes = [(bits, {"tiled": bits % 2 == 1, "blockysize": 256}) for bits in range(9, 16)] + [
+            (15, {"blockysize": 32})
+        ]
+        self.values = np.array(
+            [np.random.default_rng(bits).integers(1, 1 << bits, (301, 333)) for bits, _ in sizes]
+        )
+        self.names = [f"files/rain_2024-07-0{day + 1}.tif" for day in range(len(sizes))]
+        for name, plane, (bits, layout) in zip(self.names, self.values, sizes):
+            with rasterio.open(
+                self.home / name,
+                "w",
+                "GTiff",
+                333,
+                301,
+                1,
+                *place,
+                "uint16",
+                nbits=bits,
+                compress="deflate",
+                **layout,
+            ) as file:
+                file.write(plane, 1)
+        self.right(*self.at(self.home))
+
+    def test_chunks_are_requested_together_and_once(self):
+        data = cube(40, 90, 90, "float64", 1 / 64)
+        for path in [
+            store(data, 2, chunks=(1, 90, 90)),
+            store(data, chunks=(1, 90, 90), shards=(2, 90, 90), compressors=None),
+            netcdf(data.assign(other=data.v), "NETCDF3_CLASSIC", ["time"]),
+            netcdf(cube(40, 200, 200, "float64", 1 / 64), chunksizes=(1, 200, 200)),
+        ]:
+            waiting, crowd = [], threading.Event()
+
+            def answer(ask, waiting=waiting, crowd=crowd):
+                """Delays each request until four have been open at once."""
+                waiting.append(ask)
+                if len(waiting) >= 4:
+                    crowd.set()
+                crowd.wait(0.2)
+                waiting.remove(ask)
+                ask.file()
+
+            server, results = Server(WORK, answer), []
+            for address in path, f"{server.url}/{path.name}":
+                done = self.call(
+                    "run",
+                    address,
+                    "--expression",
+                    "m = sum(v)",
+                    "--threads",
+                    "1",
+                    "--no-png",
+                    "--out",
+                    out := fresh(),
+                )
+                assert done.returncode == 0, done.stderr
+                with rasterio.open(out / "m.tif") as file:
+                    results.append(file.read(1))
+            assert_allclose(*results)
+            assert crowd.is_set(), path
+            assert server.bytes() < 1.2 * sum(file.stat().st_size for file in [path, *path.rglob("*")])
+
+    def search(self, level, *words):
+        """Returns the red of one field and the downloaded bytes, for items as in Earth Search v2."""
+        path, server, place = fresh() / "band.tif", Server(WORK), from_origin(500000, 5200000, 10, 10)
+        with rasterio.open(
+            path,
+            "w",
+            "COG",
+            1536,
+            1536,
+            1,
+            "EPSG:32633",
+            place,
+            "uint16",
+            compress="deflate",
+            predictor=2,
+            resampling="nearest",
+        ) as file:
+            file.write(np.random.default_rng(0).integers(level - 200, level + 200, (1, 1536, 1536)))
+        for day in range(1, 5):
+            assets = {}
+            for name in "red", "green", "blue":
+                (link := path.with_name(f"{day}-{name}.tif")).symlink_to(path)
+                assets[name] = {
+                    "href": f"s3://{link.relative_to(WORK)}",
+                    "raster:scale": 1e-4,
+                    "raster:offset": -0.1,
+                    "nodata": 0,
+                    "storage:refs": ["aws"],
+                }
+            properties = {
+                "datetime": f"2024-07-0{day}T10:00:00Z",
+                "constellation": "sentinel-2",
+                "storage:schemes": {"aws": {"type": "aws-s3", "requester_pays": False}},
+            }
+            server.items.append(
+                {
+                    "type": "Feature",
+                    "stac_version": "1.1.0",
+                    "id": f"S2A_T33TWN_2024070{day}T100000_L2A",
+                    "collection": "sentinel-2-l2a",
+                    "bbox": [14.9, 46.7, 15.4, 47],
+                    "assets": assets,
+                    "properties": properties,
+                }
+            )
+        words += (
+            "--stac",
+            server.url,
+            "--collection",
+            "sentinel-2-l2a",
+            "--bbox",
+            "15.01,46.93,15.02,46.94",
+            "--datetime",
+            "2024-07",
+        )
+        done = self.call(
+            "run",
+            *words,
+            "--index",
+            "red",
+            "--mask",
+            "none",
+            "--no-png",
+            "--json",
+            "--out",
+            out := fresh(),
+            AWS_ENDPOINT_URL=server.url,
+        )
+        assert done.returncode == 0, done.stderr
+        with rasterio.open(out / "red.tif") as file:
+            return round(float(file.read(1).mean()), 3), json.loads(done.stdout)["bytesDownloaded"]
+
+    def test_a_field_pays_little_for_the_check_of_the_offset(self):
+        (red, checked), (_, needed) = self.search(1500), self.search(1500, "--offset=-1000")
+        assert red == 0.05 and checked < 1.5 * needed
+        assert self.search(500)[0] == 0.05
