@@ -46,7 +46,7 @@ class ARealForest(ExpressionCase):
         wanted |= {"earliest": earliest(ndvi), "latest": earliest(ndvi[::-1])}
         wanted |= {"slope": series.slope(ndvi, years), "sen": series.sen(ndvi, years)}
         said = self.make(self.scenes[::-1], f"--select {','.join(wanted)}")
-        self.assertIn("seasons enter a slope", said)
+        self.assertIn("seasonal variation affects a slope", said)
         for rule, values in wanted.items():
             self.expect(f"ndvi_{rule}", values)
 
@@ -116,7 +116,7 @@ class ARealForest(ExpressionCase):
         self.make(scenes, "", "--expression", formula)
         self.assertRegex(self.call("plan", *scenes, "--expression", formula), r"\[2019-09\] +4 dates")
         said = self.call("plan", *scenes, "--expression", formula + "+sum(ndvi[2031])", code=1)
-        self.assertIn("[2031] holds no date", said)
+        self.assertIn("[2031] contains none of the job's dates", said)
 
     def test_an_earlier_expression_is_part_of_the_key(self):
         for factor in (1, 2):

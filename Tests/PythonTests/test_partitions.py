@@ -149,7 +149,7 @@ def test_every_node_serves_a_series_whose_files_are_spread(alone, tmp_path):
         assert summary["assumedNodata"] > 0
         for key in ("products", "files", "tasks", "tasksReused", "assumedNodata", "warnings", "readAs"):
             assert reported[key] == summary[key], key
-        assert f"{summary['assumedNodata']} samples were assumed" in nodes.call("watch", job).stderr
+        assert f"{summary['assumedNodata']} pixel values were assumed" in nodes.call("watch", job).stderr
 
         item = until("the upload ends", lambda: list(tmp_path.glob(f"bucket/{job}/*/mosaic.json")))[0]
         assert contents(item.parent) == files
@@ -229,7 +229,7 @@ def test_an_empty_output_is_reported_by_watch_fetch_and_python(alone, tmp_path):
         job = nodes.submit(
             ["--expression", "wet = mean(rain where rain > 99)", "--resolution", "200", "--range", "0,1"]
         )
-        warning = "wet has no value in any pixel"
+        warning = "wet has no valid pixel"
         assert nodes.call("watch", job).stderr.count(warning) == 1
         assert warning in nodes.call("fetch", job, "--out", tmp_path / "out").stderr
         with pytest.warns(UserWarning, match=warning):

@@ -178,7 +178,7 @@ class Plots(unittest.TestCase):
             assert_allclose(
                 self.table(plots.to_crs(crs), inset=50)[list(wanted)], wanted, rtol=1e-4, atol=1e-5
             )
-            self.assertRegex(self.said, "nothing of 1 of 2 .*thin")
+            self.assertRegex(self.said, "shrinks 1 of 2 fields to nothing.*thin")
         self.assertEqual(self.table(plots, inset=5000)["valid"].tolist(), [0, 0])
 
     def test_arrays(self):
@@ -197,4 +197,4 @@ class Plots(unittest.TestCase):
         after = run(before + 1, like=before).to_xarray()
         assert_array_equal((after - before).v, np.ones((1, 100, 100)))
         self.assertEqual(after.v.sel(latitude=slice(47.1, 47.09)).shape, (1, 10, 100))
-        self.assertRaisesRegex(ab.ArbutusError, "no coordinate system", run, array.rename(lon="x", lat="y"))
+        self.assertRaisesRegex(ab.ArbutusError, "has no CRS", run, array.rename(lon="x", lat="y"))

@@ -77,7 +77,7 @@ def test_other_models_are_refused(table):
 def test_another_scale_gets_a_warning(table):
     ab.save_model(fitted(LGBMClassifier(**LIGHT), table), "m.onnx")
     for output in "", "--by x":
-        assert "gets wet from" in run(
+        assert "gets wet values from" in run(
             f"stack.tif --model m=m.onnx --expression 'x = m(wet * 99 + 200, tall_max, soil)' {output}"
         )
 
@@ -147,7 +147,7 @@ def test_python_remembers_the_table_and_a_node_applies_its_model(scenes, tmp_pat
         job.fetch("out")
     assert_allclose(read("x"), wanted, atol=1e-4)
     assert "use --step 10-days" in refusal(f"scenes {APPLY} --index ndvi")
-    assert "a column of 2023-11" in refusal(f"scenes {APPLY} --datetime 2024")
+    assert "an input from 2023-11" in refusal(f"scenes {APPLY} --datetime 2024")
 
 
 def test_classes_have_a_mode_and_no_median():

@@ -160,7 +160,7 @@ class Points(unittest.TestCase):
         fields = frame(shapes, kind=["oak, red", "007", "x"], x=[1.5, -2, 3])
         scenes, options = [SCENES["home"], SCENES["again"]], {"each": "date", "index": ["ndvi", "red"]}
         mosaic = ab.run(scenes, out=WORK / "rasters", **options)
-        with self.assertWarnsRegex(UserWarning, "1 of 3 fields lies outside all scenes, without a row: c"):
+        with self.assertWarnsRegex(UserWarning, "1 of 3 fields lies outside all scenes, .* no rows for: c"):
             made = ab.run(scenes, fields=fields, pixels=True, keep=["kind", "x"], out=WORK / "px", **options)
         table, names = made.table(), [name for name in mosaic.files if not name.endswith("-png")]
         self.assertEqual(" ".join(table.columns[:9]), "field kind x_1 x y crs longitude latitude share")
@@ -244,7 +244,7 @@ class Files(unittest.TestCase):
         self.assertEqual(named("a.json", None, "--field-id", "AREA")[0], ["1.5", "2.5"])
         names, said = named("b.json", features(*({"id": k, "properties": {"name": "x"}} for k in (7, 3))))
         self.assertEqual(names, ["7", "3"])
-        self.assertIn("the column 'name' has empty or equal values", said)
+        self.assertIn("the column 'name' has empty or duplicate values", said)
         lenient = features(*({"id": k, "properties": {"yield": float("nan")}} for k in (7, 3)))
         self.assertEqual(named("nan.json", lenient)[0], ["7", "3"])
         keyed = frame({"a": at("home", 3, 3), "b": at("home", 4, 4)}, fid=[17, 23])

@@ -1,0 +1,180 @@
+"""GRIB, NetCDF and Zarr files with the peculiarities of real archives."""
+
+import json
+import subprocess
+import zipfile
+
+import netCDF4
+import numpy as np
+import pandas
+import pyproj
+import rasterio
+import zarr
+from cube_case import Case, cube, fresh, netcdf, projected, store
+from harness import PROGRAM
+from numpy.testing import assert_allclose
+from rasterio.transform import from_origin
+from server_case import Server
+
+
+def message(values, box=(10, 49, 11, 50), parameter=134, day=1, member=0, grid=0, table=(128, 98), scan=0):
+    """Returns a padded message of GRIB edition 1."""
+
+    def number(value, size=3):
+        return (abs(round(value)) | (value < 0) << 8 * size - 1).to_bytes(size, "big")
+
+    (rows, columns), (west, south, east, north) = values.shape, (1000 * float(edge) for edge in box)
+    product = bytes([*table, 1, 255, 128, parameter, 1, 0, 0, 21, 1, day, 0, 0, 1, *[0] * 6, 21, *[0] * 15])
+    product += bytes([1, 23, 2, 4, 6, *b"0001", member, 10, 0])
+    place = (
+        bytes([0, 255, grid]) + number(columns, 2) + number(rows, 2) + number(north) + number(west) + b"\x80"
+    )
+    place += number(south) + number(east) + number((east - west) / (columns - 1), 2)
+    place += number(rows / 2 if grid else (north - south) / (rows - 1), 2) + bytes([scan, 0, 0, 0, 0])
+    data = bytes([8, *[0] * 6, 16]) + values.astype(">u2").tobytes() + b"\0"
+    body = b"".join(number(len(section) + 3) + section for section in (product, place, data)) + b"7777"
+    return b"GRIB" + number(len(body) + 8) + b"\1" + body + bytes(-(len(body) + 8) % 120)
+
+
+def grib(*messages):
+    (path := fresh(".grib")).write_bytes(b"".join(messages))
+    return path
+
+
+def level(value):
+    return np.full((5, 5), value)
+
+
+class Points(Case):
+    def at(self, path, formula, *points):
+        (file := fresh(".csv")).write_text("lon,lat\n" + "".join(f"{x},{y}\n" for x, y in points))
+        self.made(path, "--expression", f"m = {formula}", "--fields", file)
+        return list(pandas.read_csv(self.out / "m.csv")["mean"])
+
+
+class Grib(Points):
+    def test_the_unit_is_that_of_the_values(self):
+        for table, parameter in ((128, 98), 167), ((2, 7), 11):
+            path = grib(*[message(level(280), table=table, parameter=parameter, day=day) for day in (1, 2)])
+            band = json.loads(subprocess.check_output([PROGRAM, "inspect", path, "--json"]))["bands"][0]
+            wanted = {"K": 280, "C": 6.85}[band["facts"]["unit"]["value"]]
+            assert_allclose(self.at(path, f"mean({band['names'][0]})", (10.5, 49.5)), wanted, atol=1e-3)
+
+    def test_global_grids(self):
+        gaussian = np.degrees(np.arcsin(np.polynomial.legendre.leggauss(48)[0]))[::-1]
+        for grid, latitudes in (4, gaussian), (0, np.linspace(90, -90, 37)):
+            values = np.arange(len(latitudes) * 96).reshape(-1, 96)
+            path = grib(message(values, (0, latitudes[-1], 356.25, latitudes[0]), grid=grid))
+            points = (15, latitudes[1] - 1.5), (-30, latitudes[-1] + 1.5)
+            assert self.at(path, "mean(sp)", *points) == [values[1, 4], values[-1, -8]]
+
+    def test_fields_of_one_time_are_separate_bands(self):
+        path = grib(
+            *[message(level(10 * one + day), day=day, member=one) for day in (1, 2) for one in (0, 7)]
+        )
+        self.gives(path, [level(71), level(72)], "sp_member7")
+        path = grib(message(level(1)), message(level(2)), message(level(4), day=2))
+        assert self.at(path, "sum(sp)", (10.5, 49.5)) == [5] and "same time and level" in self.said
+
+    def test_what_cannot_be_read_is_named(self):
+        path = grib(message(level(1)), message(level(2), (20, 49, 21, 50), day=2))
+        assert self.at(path, "sum(sp)", (10.5, 49.5)) == [1] and "not on the grid" in self.said
+        self.refuses(grib(message(level(1), grid=50)), "spherical harmonics", "sp")
+        self.refuses(grib(message(level(1), (11, 49, 10, 50), scan=128)), "from east to west", "sp")
+        self.refuses(grib(message(level(1)), message(level(2), day=2)[:130]), "damaged or incomplete", "sp")
+
+
+class Grids(Points):
+    def test_mercator_past_180_degrees(self):
+        for crs in "+proj=merc +lat_ts=20 +R=6371200", "EPSG:3857":
+            place, x = from_origin(14e6, 5e6, 1e5, 1e5), pyproj.Proj(crs)(1, 0)[0]
+            with rasterio.open(
+                path := fresh(".tif"), "w", "GTiff", 250, 60, 1, crs, place, "float32"
+            ) as file:
+                file.write(np.arange(15000).reshape(1, 60, 250))
+            wanted = [
+                250 * ((5e6 - pyproj.Proj(crs)(0, 21)[1]) // 1e5) + (east * x - 14e6) // 1e5
+                for east in (145, 202)
+            ]
+            assert self.at(path, "mean(b1)", (145, 21), (-158, 21)) == wanted
+            for words in (), ("--crs", "4326"):
+                assert (
+                    wanted[1]
+                    in self.made(
+                        path, "--index", "b1", "--bbox=-161,18,-155,24", "--resampling", "nearest", *words
+                    )["b1"]
+                )
+
+    def test_a_rotated_pole_keeps_its_grid(self):
+        mapping = {
+            "grid_mapping_name": "rotated_latitude_longitude",
+            "grid_north_pole_latitude": 39.25,
+            "grid_north_pole_longitude": -162.0,
+        }
+        data = projected(mapping, np.arange(4.0), -np.arange(3.0), "degrees")
+        self.gives(path := netcdf(data), data.v)
+        point = pyproj.Transformer.from_crs(pyproj.CRS.from_cf(mapping), 4326, always_xy=True).transform(
+            3, -2
+        )
+        assert_allclose(
+            pyproj.Transformer.from_crs(4326, self.crs, always_xy=True).transform(*point), (3, -2)
+        )
+        assert self.at(path, "max(v)", point) == [data.v[:, 2, 3].max()]
+
+    def test_units_and_projections_are_never_ignored(self):
+        utm = {"crs_wkt": pyproj.CRS(32633).to_wkt()}
+        self.made(netcdf(projected(utm, [4.5, 5.5], [52.5, 51.5], "100 km")), "--index", "v")
+        assert self.bounds == (4e5, 51e5, 6e5, 53e5)
+        self.refuses(netcdf(projected(utm, [1.0, 2], [2.0, 1], "furlongs")), "unit 'furlongs'")
+        self.refuses(
+            netcdf(projected({"grid_mapping_name": "bonne", "earth_radius": 6371e3}, [1.0, 2], [2.0, 1])),
+            "mapping 'bonne'",
+        )
+
+
+class Arrays(Case):
+    def test_variables_and_their_unlimited_axis_differ_in_length(self):
+        data = cube()
+        for options in {"chunksizes": (2, 4, 5), "zlib": True}, {"fletcher32": True, "dtype": "int16"}:
+            self.gives(netcdf(data.swap_dims(time="record"), unlimited=["record"], **options), data.v)
+            with netCDF4.Dataset(path := netcdf(data, unlimited=["time"], **options), "a") as file:
+                file["time"][3:6] = [3, 4, 5]
+            assert_allclose(self.made(path, "--expression", "m = sum(v)")["m"], data.v.sum("time"))
+
+    def test_the_type_of_a_valid_range_says_what_it_counts(self):
+        data, packing = cube(), {"dtype": "int16", "scale_factor": 0.125, "_FillValue": -1}
+        for limits in np.float32([0, 50]), np.int16([0, 400]):
+            data.v.attrs["valid_range"] = limits
+            for path in (
+                netcdf(data, **packing),
+                netcdf(data, "NETCDF3_CLASSIC", **packing),
+                store(data, **packing),
+            ):
+                self.gives(path, data.v.where(data.v <= 50))
+
+    def test_forms_of_the_reference_time(self):
+        for units in (
+            "ms since 20200102",
+            "hours since 2020-01-02 00:00:00 0:00",
+            "hours since 2020-01-03 00:00 UTC+2",
+        ):
+            data = cube(1).assign_coords(time=("time", [1], {"units": units, "calendar": "JULIAN"}))
+            assert self.gives(netcdf(data), data.v) == ["2020-01-02"]
+
+    def test_omitted_chunks_without_a_fill_value_are_zero(self):
+        data = cube()
+        data.v[1] = 0
+        self.gives(store(data, 2, chunks=(1, 6, 8), _FillValue=None), data.v)
+
+    def test_the_last_entry_of_a_zip_counts(self):
+        for version, method in (2, zipfile.ZIP_DEFLATED), (3, zipfile.ZIP_STORED):
+            data = cube()
+            with zarr.storage.ZipStore(path := fresh(".zarr.zip"), mode="w", compression=method) as zipped:
+                data.to_zarr(
+                    zipped,
+                    zarr_format=version,
+                    encoding={"v": {"dtype": "i2", "scale_factor": 0.5, "_FillValue": -1}},
+                )
+                zarr.open_array(zipped, path="v")[1], data.v[1] = 14, 7
+            assert self.gives(path, data.v)[2] == "2021-01-03"
+            self.gives(f"{Server(path.parent).url}/{path.name}", data.v)
