@@ -1,18 +1,20 @@
 import ArgumentParser
+import Basics
 import CGDAL
 import Engine
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Projection
+import Requests
 import Testing
 
 @testable import arbutus
 
-/// The area of a mosaic: what crops it, what covers it, and what is likely a slip.
+/// Tests how the options determine a mosaic's area and grid, and that likely mistakes in them are rejected.
 @Suite struct AreaCommandTests {
-    private let scenes: HostileScenes
+    private let scenes: ScratchScenes
 
-    init() throws { scenes = try HostileScenes() }
+    init() throws { scenes = try ScratchScenes() }
 
     private func plan(_ words: String...) throws -> MosaicPlan {
         let line = ["plan", "--bands", "red=1,nir=2"] + words
@@ -20,7 +22,7 @@ import Testing
         return try JobPlanner(command.request.validated()).plan()
     }
 
-    private func refusal(_ words: String...) -> String {
+    private func errorMessage(_ words: String...) -> String {
         do {
             let line = ["plan", "--bands", "red=1,nir=2"] + words
             _ = try JobPlanner(parsed(line, as: PlanCommand.self).request.validated()).plan()
@@ -28,12 +30,12 @@ import Testing
         } catch { return "\(error)" }
     }
 
-    /// A triangle in the scene: pixels 100 to 150 of the columns, 200 to 220 of the rows.
+    /// Writes a GeoJSON triangle that spans columns 100 to 150 and rows 200 to 220 of the scene.
     private func field() throws -> String {
-        let back = try CoordinateTransform(from: CRS("EPSG:32633"), to: .wgs84)
+        let toDegrees = try CoordinateTransform(from: CRS("EPSG:32633"), to: .wgs84)
         var x = [601_000.0, 601_500, 601_500, 601_000]
         var y = [5_098_000.0, 5_098_000, 5_097_800, 5_098_000]
-        back.transform(x: &x, y: &y)
+        toDegrees.transform(x: &x, y: &y)
         let ring = zip(x, y).map { "[\($0),\($1)]" }.joined(separator: ",")
         let path = scenes.path + "/field.geojson"
         try Data("{\"type\":\"Polygon\",\"coordinates\":[[\(ring)]]}".utf8).write(to: URL(filePath: path))
@@ -46,7 +48,7 @@ import Testing
         let cropped = try plan(scene, "--clip", clip).grid
         #expect(abs(cropped.columns - 50) <= 1 && abs(cropped.rows - 20) <= 1)
         #expect(abs(cropped.originX - 601_000) <= 10 && abs(cropped.originY - 5_098_000) <= 10)
-        // On the scene's lattice: no pixel is warped.
+        // The mosaic is aligned with the scene's pixel grid, so no pixel is warped.
         #expect(cropped.offset(in: whole) != nil)
         let area = try Area(covering: whole.bounds, in: whole.crs).numbers
         #expect(try plan(scene, "--clip", clip, "--bbox", area).grid.columns >= 512)
@@ -59,16 +61,16 @@ import Testing
             in: CRS("EPSG:32633"))
         let meant = "did you mean `bbox=\(area.numbers)`?"
         func text(_ numbers: Double...) -> String { numbers.map { "\($0)" }.joined(separator: ",") }
-        let mixed = refusal(scene, "--bbox", text(area.west, area.east, area.south, area.north))
+        let mixed = errorMessage(scene, "--bbox", text(area.west, area.east, area.south, area.north))
         #expect(mixed.contains("nearly all of them empty") && mixed.hasSuffix(meant), "\(mixed)")
-        let swapped = refusal(scene, "--bbox", text(area.south, area.west, area.north, area.east))
+        let swapped = errorMessage(scene, "--bbox", text(area.south, area.west, area.north, area.east))
         #expect(swapped.contains("outside all scenes") && swapped.hasSuffix(meant), "\(swapped)")
     }
 
-    @Test func scenesFarApartAreNoMosaic() throws {
+    @Test func scenesFarApartAreRejected() throws {
         let one = try scenes.write(crs: 4326, transform: [10, 0.0001, 0, 50, 0, -0.0001])
         let other = try scenes.write("far.tif", crs: 4326, transform: [30, 0.0001, 0, 40, 0, -0.0001])
-        #expect(refusal(one, other).contains("far apart"))
+        #expect(errorMessage(one, other).contains("far apart"))
     }
 
     /// The pixel at the pole itself is as wide as a continent in degrees.
@@ -79,18 +81,18 @@ import Testing
         #expect((150_000...450_000).contains(grid.columns * grid.rows), "\(grid)")
     }
 
-    /// Newer versions of GDAL can write more systems.
-    @Test func aSystemThatGeoTIFFCannotHoldIsRefusedByThePlan() throws {
-        let sentence = refusal(try scenes.write(), "--crs", "EPSG:8857")
+    /// Newer versions of GDAL can write more CRSs.
+    @Test func aCRSThatGeoTIFFCannotHoldIsRejected() throws {
+        let message = errorMessage(try scenes.write(), "--crs", "EPSG:8857")
         do {
             try CoordinateSystem.checkOutputs(in: CRS("EPSG:8857"))
-            #expect(sentence == "no error")
+            #expect(message == "no error")
         } catch {
-            #expect(sentence.contains("cannot write CRS EPSG:8857 in a GeoTIFF"), "\(sentence)")
+            #expect(message.contains("cannot write CRS EPSG:8857 in a GeoTIFF"), "\(message)")
         }
     }
 
-    /// The ranges of colours that nobody gave are the plan's.
+    /// The planner chooses the colour range if the user gives none.
     @Test func anExpressionTakesItsRangeFromTheScenes() throws {
         let scene = try scenes.write()
         let words = ["--expression", "sum=nir+red", "--expression", "own=(nir-red)/(nir+red)"]
@@ -105,7 +107,7 @@ import Testing
                 == ValueRange(low: 0, high: 2))
     }
 
-    /// The corner of a tile is a quarter of a resampled pixel there, and so are those of the other three.
+    /// Each of the four tiles covers only a quarter of the resampled pixel at their common corner.
     @Test(
         .enabled(if: Program.isBuilt, "the arbutus executable does not lie beside the tests"),
         arguments: [["--crs", "EPSG:3857"], ["--resolution", "7"]])
@@ -116,7 +118,7 @@ import Testing
                 transform: [600_000 + Double(column) * 640, 10, 0, 5_100_000 - Double(row) * 640, 0, -10])
         }
         let ending = try Program.run(
-            scenes.words(tiles[0], "--json", "--no-png") + Array(tiles[1...]) + words)
+            scenes.arguments(tiles[0], "--json", "--no-png") + Array(tiles[1...]) + words)
         let json = try JSONSerialization.jsonObject(with: Data(ending.output.utf8)) as? [String: Any]
         let counts = (json?["products"] as? [[String: Any]])?.first?["counts"] as? [String: Int]
         #expect(counts?["nodata"] == 0 && (counts?["valid"] ?? 0) > 128 * 128, "\(ending)")

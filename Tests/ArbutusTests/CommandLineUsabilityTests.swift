@@ -1,11 +1,12 @@
 import ArgumentParser
-import Mosaic
+import Basics
+import Requests
 import Testing
 
 @testable import arbutus
 
-/// What people type from habit, and what they find in the help.
-@Suite struct TerminalHabitTests {
+/// Tests conveniences of the command line: examples in the help, short forms, suggestions and line wrapping.
+@Suite struct CommandLineUsabilityTests {
     private static func commands(below root: any ParsableCommand.Type, _ path: [String] = []) -> [[String]] {
         var all = [path]
         for command in root.configuration.subcommands where command.configuration.shouldDisplay {
@@ -14,24 +15,24 @@ import Testing
         return all
     }
 
-    private func ending(_ words: [String]) -> Ending? {
+    private func result(_ arguments: [String]) -> CommandExit? {
         do {
-            var command = try Arbutus.parseAsRoot(words)
+            var command = try Arbutus.parseAsRoot(arguments)
             try command.run()
             return nil
         } catch {
-            return Ending(error)
+            return CommandExit(error)
         }
     }
 
     @Test(arguments: commands(below: Arbutus.self))
     func eachCommandHasAnExampleThatParses(_ path: [String]) throws {
-        let help = try #require(ending(path + ["--help"])?.output)
+        let help = try #require(result(path + ["--help"])?.output)
         #expect(help.contains("\nEXAMPLE"))
         for example in try #require(CommandExamples.all[path.joined(separator: " ")]) {
-            let words = example.split(separator: " ").prefix { $0 != ">" }.map { String($0) }
-            #expect(words.starts(with: path))
-            _ = try Arbutus.parseAsRoot(GroupedNumbers.joined(words))
+            let arguments = example.split(separator: " ").prefix { $0 != ">" }.map { String($0) }
+            #expect(arguments.starts(with: path))
+            _ = try Arbutus.parseAsRoot(GroupedNumbers.joined(arguments))
         }
     }
 
@@ -42,7 +43,8 @@ import Testing
         #expect(try request("A", "--resolution", "1km").resolution == 1000)
         let feet = try #require(try request("A", "--crs", "2263", "--resolution", "30m").resolution)
         #expect(abs(feet - 98.425) < 1e-6)
-        #expect(sentence("run", "A", "--crs", "4326", "--resolution", "10m")?.contains("in degrees") == true)
+        #expect(
+            usageError("run", "A", "--crs", "4326", "--resolution", "10m")?.contains("in degrees") == true)
     }
 
     @Test func commasInSeparateNumbersAreDecimal() throws {
@@ -51,11 +53,12 @@ import Testing
                 == Area(west: 14.9, south: 46.7, east: 15.4, north: 47))
     }
 
-    @Test func aShortenedOptionIsOfferedItsWhole() {
-        #expect(ending(["run", "--date", "2024"])?.complaint.contains("Did you mean '--datetime'?") == true)
+    @Test func anAbbreviatedOptionSuggestsTheFullName() {
+        #expect(
+            result(["run", "--date", "2024"])?.errorMessage.contains("Did you mean '--datetime'?") == true)
     }
 
-    @Test func longLinesGoOnBelowTheirColumn() {
+    @Test func longLinesWrapWithAHangingIndent() {
         #expect(
             Wrapping.hanging("size  1\nread  one two three", width: 14)
                 == "size  1\nread  one two\n      three")

@@ -1,21 +1,21 @@
 import ArgumentParser
-import Mosaic
+import Requests
 import Testing
 
 @testable import arbutus
 
-/// Parses `arbutus run` + words, as the process would.
-func request(_ words: String...) throws -> MosaicRequest {
-    try parsed(["run"] + words, as: RunCommand.self).request.request()
+/// Parses the arguments of `arbutus run` into a request, so that tests of options need not start a process.
+func request(_ arguments: String...) throws -> MosaicRequest {
+    try parsed(["run"] + arguments, as: RunCommand.self).request.request()
 }
 
-/// The first line on stderr for a command line that cannot be understood.
-func sentence(_ words: String...) -> String? {
+/// Returns the first line of the error message for these arguments, or nil if they are valid.
+func usageError(_ arguments: String...) -> String? {
     do {
-        _ = try parsed(["run"] + words, as: RunCommand.self).request.validated()
+        _ = try parsed(["run"] + arguments, as: RunCommand.self).request.validated()
         return nil
     } catch {
-        return Ending(error).complaint.split(separator: "\n").first.map(String.init)
+        return CommandExit(error).errorMessage.split(separator: "\n").first.map(String.init)
     }
 }
 

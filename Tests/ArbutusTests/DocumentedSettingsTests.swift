@@ -4,7 +4,7 @@ import Testing
 
 @testable import arbutus
 
-/// Every setting in the tables of Settings.md is accepted in each way that the page offers.
+/// Tests that every setting in Settings.md works in each documented form: file, variable and option.
 @Suite struct DocumentedSettingsTests {
     /// A value for each setting that differs from its default.
     private static let values = [
@@ -14,7 +14,8 @@ import Testing
         "web.advertise": "https://vm7.example.org", "web.token_file": "/token", "web.users": "all",
         "web.tls.certificate_file": "/vm7.pem", "web.tls.key_file": "/vm7.key", "web.private": "true",
         "web.names": "arbutus.example.org", "web.origins": "https://maps.example.org", "work.slots": "7",
-        "work.memory": "1GB", "work.scene_roots": "/scenes", "work.credential_hosts": "archive.example.org",
+        "work.retry_seconds": "60", "work.memory": "1GB", "work.scene_roots": "/scenes",
+        "work.credential_hosts": "archive.example.org", "work.python": "/usr/bin/python3",
         "entries.largest_file": "1GB",
         "entries.room": "7GB", "outputs.store": "s3://team/mosaics", "outputs.url": "https://m.example.org",
         "outputs.check": "bytes", "jobs.keep": "30d", "share.postgres": "postgresql://db.example.org/team",
@@ -51,7 +52,7 @@ import Testing
     private func settings(for key: String, _ fill: (inout SettingsTable) throws -> Void) throws
         -> NodeSettings
     {
-        var table = SettingsTable(known: NodeSettings.known)
+        var table = SettingsTable(known: NodeSettings.validValues)
         try fill(&table)
         if let other = Self.prerequisites[key] {
             try table.set(other, [try #require(Self.values[other])], from: "test")
@@ -60,7 +61,7 @@ import Testing
     }
 
     @Test func thePageListsExactlyTheSettingsOfANode() throws {
-        #expect(try rows(ofCatalogues: false).map(\.key).sorted() == NodeSettings.known.keys.sorted())
+        #expect(try rows(ofCatalogues: false).map(\.key).sorted() == NodeSettings.validValues.keys.sorted())
     }
 
     @Test func fileVariableAndOptionSetTheSameValue() throws {
@@ -73,14 +74,19 @@ import Testing
             let section = "\(levels[0]):\n  \(levels.dropFirst().joined(separator: ".")): \"\(value)\""
             for yaml in [nested, section, "\(key): \"\(value)\""] {
                 #expect(
-                    try settings(for: key) { try $0.lay(yaml: yaml, from: "file") } == expected, "\(yaml)")
+                    try settings(for: key) { try $0.merge(yaml: yaml, from: "file") } == expected, "\(yaml)")
             }
             let variable = "ARBUTUS_" + levels.joined(separator: "_").uppercased()
             #expect(
-                try settings(for: key) { try $0.lay(environment: [variable: value]) } == expected, "\(key)")
+                try settings(for: key) { try $0.merge(environment: [variable: value]) } == expected, "\(key)")
             guard option.hasPrefix("--") else { continue }
             let command = try NodeCommand.parse(value == "true" ? [option] : [option, value])
-            #expect(try settings(for: key) { $0 = try command.table() } == expected, "\(option)")
+            // The command also reads the variables of this process, and the test runner sets some.
+            let inherited = try settings(for: key) {
+                $0 = try NodeCommand.parse([]).table()
+                try $0.set(key, [value], from: "test")
+            }
+            #expect(try settings(for: key) { $0 = try command.table() } == inherited, "\(option)")
         }
     }
 
@@ -89,10 +95,10 @@ import Testing
         #expect(keys.sorted() == Self.catalogueValues.keys.sorted())
         for (key, value) in Self.catalogueValues {
             let fromFile = try settings(for: key) {
-                try $0.lay(yaml: "sources: { earth-search: { \(key): \"\(value)\" } }", from: "file")
+                try $0.merge(yaml: "sources: { earth-search: { \(key): \"\(value)\" } }", from: "file")
             }
             let fromVariable = try settings(for: key) {
-                try $0.lay(environment: ["ARBUTUS_SOURCES_EARTH_SEARCH_\(key.uppercased())": value])
+                try $0.merge(environment: ["ARBUTUS_SOURCES_EARTH_SEARCH_\(key.uppercased())": value])
             }
             #expect(fromFile == fromVariable, "\(key)")
             #expect(try fromFile != settings(for: key) { _ in }, "\(key) has no effect")
@@ -102,12 +108,12 @@ import Testing
     @Test(arguments: [
         ("web: { tls: { key: /a } }", #"there is no setting "web.tls.key""#),
         ("web: { tls: true }", "web.tls in file is not a section"),
-        ("web: { tls: { key_file: { a: b } } }", "web.tls.key_file in file is not a value"),
+        ("web: { tls: { key_file: { a: b } } }", "web.tls.key_file in file is a nested structure"),
         ("web.users: all\nweb: { users: own }", "web.users is set twice in file"),
     ])
     func aMistakeInANestedSectionIsNamed(yaml: String, message: String) {
-        var table = SettingsTable(known: NodeSettings.known)
-        let error = #expect(throws: SettingsError.self) { try table.lay(yaml: yaml, from: "file") }
+        var table = SettingsTable(known: NodeSettings.validValues)
+        let error = #expect(throws: SettingsError.self) { try table.merge(yaml: yaml, from: "file") }
         #expect(error?.description.hasPrefix(message) == true, "\(String(describing: error))")
     }
 }

@@ -1,13 +1,14 @@
 import ArgumentParser
+import Basics
 import Engine
 import Foundation
-import Mosaic
-import Raster
 import RealData
+import Render
 import Testing
 
 @testable import arbutus
 
+/// Tests the report of `arbutus explain` for single pixels of real Sentinel-2 scenes.
 @Suite struct ExplanationTests {
     private func explain(_ words: String...) throws -> Explanation {
         let scenes = try ["20160805", "20160815"].map(RealData.forest)
@@ -36,7 +37,7 @@ import Testing
             "--at", "22.152", "45.205", "--mask", "4", "--select", "count", "--range", "0,2")
         #expect(found.scenes.map { $0.finding.verdicts[0].reason } == ["masked", "masked"])
         #expect(found.decision[0].value == nil)
-        #expect(found.text.hasSuffix("ndvi: no value: masked by the scene classification (--mask)"))
+        #expect(found.text.hasSuffix("ndvi: nodata: masked by the scene classification (--mask)"))
     }
 
     @Test func eachDayHasItsDecision() throws {
@@ -46,7 +47,7 @@ import Testing
         #expect(found.text.contains("ndvi_2016-08-15: 0.92697"))
     }
 
-    /// Whatever the scenes have there.
+    /// A clipped pixel is reported as clipped, whether or not the scenes mask it.
     @Test func theClipIsNamedWhereItDecides() throws {
         let path = FileManager.default.temporaryDirectory.path + "/arbutus-\(UUID().uuidString).geojson"
         defer { Program.remove(path) }

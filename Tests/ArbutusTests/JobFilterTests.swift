@@ -6,7 +6,7 @@ import Testing
 @testable import Client
 @testable import arbutus
 
-/// Which jobs `arbutus jobs` lists.
+/// Tests the options that filter the list of `arbutus jobs`.
 @Suite struct JobFilterTests {
     private func job(_ id: String, _ state: String, _ title: String, created: String?) -> JobReport {
         var job = JobReport(
@@ -16,7 +16,7 @@ import Testing
         return job
     }
 
-    private func listed(_ words: [String]) throws -> [String] {
+    private func listed(_ arguments: [String]) throws -> [String] {
         let jobs = [
             job("1", "complete", "Alps", created: "2026-07-01T10:00:00Z"),
             job("2", "running", "alpine lakes", created: "2026-07-03T10:00:00Z"),
@@ -24,7 +24,7 @@ import Testing
             job("4", "running", "Coast", created: nil),
         ]
         let now = try #require(ISO8601DateFormatter().date(from: "2026-07-03T12:00:00Z"))
-        return try JobFilter.parse(words).apply(to: jobs, now: now).map(\.jobID)
+        return try JobFilter.parse(arguments).apply(to: jobs, now: now).map(\.jobID)
     }
 
     @Test(
@@ -35,10 +35,12 @@ import Testing
             (["--since", "2d"], ["2", "3"]), (["--since", "2026-07-03"], ["2"]),
             (["--since", "1w", "--state", "complete"], ["1"]),
         ] as [([String], [String])])
-    func onlyWhatIsWanted(_ words: [String], _ ids: [String]) throws { #expect(try listed(words) == ids) }
+    func listsOnlyMatchingJobs(_ arguments: [String], _ ids: [String]) throws {
+        #expect(try listed(arguments) == ids)
+    }
 
     @Test(arguments: [["--state", "done"], ["--limit", "0"], ["--limit", "-3"], ["--since", "yesterday"]])
-    func whatMakesNoSenseIsSaid(_ words: [String]) {
-        #expect { try listed(words) } throws: { "\($0)".contains(words[0]) }
+    func invalidFiltersAreRejected(_ arguments: [String]) {
+        #expect { try listed(arguments) } throws: { "\($0)".contains(arguments[0]) }
     }
 }

@@ -5,11 +5,11 @@ import Testing
 
 @testable import arbutus
 
-/// The table of `arbutus members`.
+/// Tests the table that `arbutus members` prints.
 @Suite struct MemberListingTests {
-    @Test func namesComeFirstAndTheDeadHaveNoRoom() throws {
+    @Test func membersAreSortedByNameAndDeadOnesShowNoCapacity() throws {
         let json = """
-            {"node": "b1", "members": [
+            {"node": "b1", "resilience": {"canLoseNode": true, "text": "Yes."}, "members": [
               {"node": "a1", "name": "vm10", "state": "dead", "address": "c:1", "epoch": 1, "slots": 8,
                "hasRoom": true, "why": "shut down"},
               {"node": "b1", "name": "vm2", "state": "alive", "address": "b:1", "epoch": 3, "slots": 4,
@@ -22,6 +22,8 @@ import Testing
         let report = try JSONDecoder().decode(MembersReport.self, from: Data(json.utf8))
         #expect(
             MemberListing.text(report) == """
+                Can I lose a node now? Yes.
+
                 name  node          state  address  epoch  slots  room  version  why
                 vm1   c1            alive  a:1          2      2  no    0.2.0    reachable
                 vm2   b1 (answers)  alive  b:1          3      4  yes   –        this node

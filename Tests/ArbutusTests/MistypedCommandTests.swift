@@ -2,8 +2,9 @@ import Testing
 
 @testable import arbutus
 
+/// Tests the suggestions for mistyped subcommands.
 @Suite struct MistypedCommandTests {
-    private func complaint(_ words: String...) -> String {
+    private func message(_ words: String...) -> String {
         do {
             try MistypedCommand.check(words, of: Arbutus.self)
             return ""
@@ -12,15 +13,15 @@ import Testing
 
     @Test func aNearNameIsSuggested() {
         #expect(
-            complaint("rnu", "a")
+            message("rnu", "a")
                 == "arbutus has no command 'rnu'; did you mean 'run'? 'arbutus --help' lists the commands")
-        #expect(complaint("store", "siez").contains("did you mean 'size'?"))
-        #expect(complaint("banana") == "arbutus has no command 'banana'; 'arbutus --help' lists the commands")
+        #expect(message("store", "siez").contains("did you mean 'size'?"))
+        #expect(message("banana") == "arbutus has no command 'banana'; 'arbutus --help' lists the commands")
     }
 
-    @Test func whatIsACommandPasses() {
+    @Test func validCommandsAreAccepted() {
         #expect(
-            complaint("run", "rnu") == "" && complaint("store", "size") == "" && complaint("--help") == "")
-        #expect(complaint() == "" && complaint("help", "run") == "")
+            message("run", "rnu") == "" && message("store", "size") == "" && message("--help") == "")
+        #expect(message() == "" && message("help", "run") == "")
     }
 }

@@ -5,20 +5,21 @@ import Web
 
 @testable import arbutus
 
-/// Defaults < file < environment < flags, and a sentence for whatever is wrong.
+/// Tests a node's settings: their defaults, the precedence of file, environment and flags, and error
+/// messages.
 @Suite struct NodeSettingsTests {
     private func settings(
         _ yaml: String = "", environment: [String: String] = [:], flags: [String: [String]] = [:],
         user: UInt32 = 1000
     ) throws -> NodeSettings {
-        var table = SettingsTable(known: NodeSettings.known)
-        try table.lay(yaml: yaml, from: "node.yaml")
-        try table.lay(environment: environment)
+        var table = SettingsTable(known: NodeSettings.validValues)
+        try table.merge(yaml: yaml, from: "node.yaml")
+        try table.merge(environment: environment)
         for (key, texts) in flags { try table.set(key, texts, from: "--flag") }
         return try NodeSettings(example: table, user: user)
     }
 
-    private func refusal(_ yaml: String, environment: [String: String] = [:]) -> String {
+    private func errorMessage(_ yaml: String, environment: [String: String] = [:]) -> String {
         do {
             return "taken: \(try settings(yaml, environment: environment))"
         } catch {
@@ -26,23 +27,23 @@ import Web
         }
     }
 
-    @Test func aPersonsNodeWithoutATokenIsHerOwn() throws {
+    @Test func aPersonalNodeWithoutATokenServesOnlyItsUser() throws {
         #expect(try settings().isOwnUserOnly && settings(user: 0).isOwnUserOnly)
         #expect(try !settings(user: 998).isOwnUserOnly)
         #expect(try settings("web: {users: own}", user: 998).isOwnUserOnly)
         #expect(try !settings("web: {users: all}").isOwnUserOnly)
         #expect(try !settings("web: {token_file: /t}").isOwnUserOnly)
-        #expect(refusal("web: {users: own, token_file: /t}").contains("the token decides"))
-        #expect(refusal("web: {users: me}").contains("or all"))
+        #expect(errorMessage("web: {users: own, token_file: /t}").contains("the token decides"))
+        #expect(errorMessage("web: {users: me}").contains("or all"))
     }
 
-    @Test func finishedJobsStayAsLongAsIsSaid() throws {
+    @Test func jobRetentionIsParsed() throws {
         #expect(try settings().keepJobs == nil)
         for (text, hours) in [("1h", 1.0), ("12h", 12), ("30d", 720), ("8w", 1344), ("365d", 8760)] {
             #expect(try settings("jobs: {keep: \(text)}").keepJobs == hours * 3600)
         }
         for text in ["30", "0d", "-1d", "3651d", "1.5d", "5m", "for ever"] {
-            #expect(refusal("jobs: {keep: \(text)}").contains("from 1h to 3650d"), "\(text)")
+            #expect(errorMessage("jobs: {keep: \(text)}").contains("from 1h to 3650d"), "\(text)")
         }
     }
 
@@ -53,11 +54,11 @@ import Web
         #expect(try settings("cluster: {listen: '127.0.0.1:0'}").listen.port == 0)
     }
 
-    @Test func rootMayGiveASecretToAGroupOfOurs() {
+    @Test func aSecretOwnedByRootMayBeGroupReadable() {
         func isClosed(_ mode: mode_t, owner: uid_t = 0, group: gid_t = 7, user: uid_t = 999) -> Bool {
             var facts = stat()
             (facts.st_mode, facts.st_uid, facts.st_gid) = (mode, owner, group)
-            return SecretFile.isClosed(facts, user: user, groups: [7])
+            return SecretFile.isPrivate(facts, user: user, groups: [7])
         }
         #expect(isClosed(0o440) && isClosed(0o640) && isClosed(0o600, owner: 999))
         #expect(!isClosed(0o444) && !isClosed(0o460) && !isClosed(0o440, group: 8))
@@ -108,10 +109,10 @@ import Web
         #expect(settings.store.map { "\($0.address)" } == "s3://team/mosaics")
         #expect(settings.store?.url == "https://maps.example.org/m")
         #expect(settings.store?.readsBack == true)
-        #expect(!refusal("outputs: { store: \"s3://key:password@team/mosaics\" }").contains("password"))
+        #expect(!errorMessage("outputs: { store: \"s3://key:password@team/mosaics\" }").contains("password"))
     }
 
-    @Test func laterLayersHideEarlierOnes() throws {
+    @Test func laterLayersOverrideEarlierOnes() throws {
         let yaml = "node: { name: a }\nwork: { slots: 1 }"
         #expect(try settings(yaml).name == "a")
         let environment = [
@@ -158,7 +159,7 @@ import Web
         ("web: { advertise: vm1 }", ["web.advertise", "vm1:8480", "https://"]),
         ("web: { advertise: \"ftp://vm1:21\" }", ["web.advertise", "ftp"]),
         ("web: { advertise: \"https://example.org/vm1?a\" }", ["web.advertise", "example.org/vm1"]),
-        ("web: { advertise: \"0.0.0.0:8480\" }", ["web.advertise", "no browser"]),
+        ("web: { advertise: \"0.0.0.0:8480\" }", ["web.advertise", "browsers cannot"]),
         ("web: { names: [\"vm1:8480\"] }", ["web.names", "vm1:8480", "without ports"]),
         ("web: { private: true }", ["web.private", "web.token_file"]),
         ("web: { private: maybe }", ["web.private", "maybe", "true", "false"]),
@@ -171,12 +172,12 @@ import Web
         ("node: {", ["node.yaml", "YAML"]),
         ("- a", ["node.yaml", "sections"]),
     ]) func saysWhatIsWrong(_ yaml: String, _ words: [String]) {
-        let text = refusal(yaml)
+        let text = errorMessage(yaml)
         for word in words { #expect(text.contains(word), "\(text)") }
         #expect(!text.hasPrefix("taken"))
     }
 
-    /// No shell reads settings.
+    /// No shell expands `~` in settings, so the node has to.
     @Test func aTildeIsTheHomeFolderOfTheNodesUser() throws {
         let settings = try settings(
             """
@@ -192,8 +193,8 @@ import Web
         #expect(settings.sceneRoots == ["/home/u/scenes", "/data"])
         #expect(settings.outputs == "/home/u/mosaics")
         #expect(try self.settings(environment: ["ARBUTUS_NODE_DATA": "~/y"]).data == "/home/u/y")
-        #expect(refusal("node: { data: ~nobody-has-this-name/x }").contains("no such user"))
-        #expect(refusal("node: { data: $HOME/x }").contains("no variables"))
+        #expect(errorMessage("node: { data: ~nobody-has-this-name/x }").contains("does not exist"))
+        #expect(errorMessage("node: { data: $HOME/x }").contains("variables are not expanded"))
     }
 
     @Test func aCheckSaysAllThatIsWrong() throws {
@@ -205,8 +206,8 @@ import Web
             """
         let settings = check.settings(
             of: { complain in
-                var table = SettingsTable(known: NodeSettings.known)
-                try table.lay(yaml: yaml, from: "node.yaml", complain)
+                var table = SettingsTable(known: NodeSettings.validValues)
+                try table.merge(yaml: yaml, from: "node.yaml", complain)
                 return table
             }, { try NodeSettings($0, hostName: "vm1", home: "/home/u", cores: 3, installed: 10_000_000_000) }
         )
@@ -219,17 +220,17 @@ import Web
     }
 
     @Test func saysWhichVariableIsWrong() {
-        #expect(refusal("", environment: ["ARBUTUS_WORK_SLOTS": "many"]).contains("ARBUTUS_WORK_SLOTS"))
+        #expect(errorMessage("", environment: ["ARBUTUS_WORK_SLOTS": "many"]).contains("ARBUTUS_WORK_SLOTS"))
     }
 
     @Test func findsMisspelledVariables() {
         let environment = [
             "ARBUTUS_CLUSTER_LISTN": "x", "ARBUTUS_CLUSTER_LISTEN": "x", "ARBUTUS_NODES": "x", "HOME": "x",
         ]
-        let table = SettingsTable(known: NodeSettings.known)
+        let table = SettingsTable(known: NodeSettings.validValues)
         #expect(table.unknownVariables(environment) == ["ARBUTUS_CLUSTER_LISTN"])
     }
 
     @Test(arguments: ["vm1", ":1", "a:0", "a b:1", "::1:80", "[a]:1", "a:b", ""])
-    func refusesWhatIsNoAddress(_ text: String) { #expect(HostPort(text) == nil) }
+    func rejectsInvalidAddresses(_ text: String) { #expect(HostPort(text) == nil) }
 }

@@ -2,7 +2,8 @@ import Testing
 
 @testable import arbutus
 
-@Suite struct OptionWordsTests {
+/// Tests that request keys in messages are rewritten as command-line flags.
+@Suite struct OptionMarkupTests {
     @Test(arguments: [
         ("check `clip`, or settle it with `offset=-1000`", "check --clip, or settle it with --offset -1000"),
         ("`mask_buffer` -1 is out of range", "--mask-buffer -1 is out of range"),
@@ -12,12 +13,12 @@ import Testing
         ("choose another folder with `out`", "choose another folder with --out"),
         ("it leads through `..` or `other`", "it leads through `..` or `other`"),
     ])
-    func fieldsBecomeOptions(_ sentence: String, _ shown: String) {
-        #expect(OptionWords.worded(sentence) == shown)
+    func keysBecomeFlags(_ sentence: String, _ shown: String) {
+        #expect(OptionMarkup.withFlags(sentence) == shown)
     }
 
-    @Test func anErrorFromBelowSpeaksOfOptions() {
-        let words = sentence("scene", "--mask-buffer", "-1")
-        #expect(words == "arbutus: --mask-buffer -1 is out of range; use 0 to 10000 metres")
+    @Test func aValidationErrorNamesTheFlag() {
+        let message = usageError("scene", "--mask-buffer", "-1")
+        #expect(message == "arbutus: --mask-buffer -1 is out of range; use 0 to 10000 metres")
     }
 }

@@ -1,8 +1,9 @@
 import Foundation
 import Testing
 
+/// Tests that the manual's generated reference of options is up to date.
 @Suite struct OptionsPageTests {
-    @Test func theReferenceIsWhatTheProgramSays() throws {
+    @Test func theReferenceMatchesTheProgram() throws {
         let products = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent()
         let process = Process()
         process.executableURL =

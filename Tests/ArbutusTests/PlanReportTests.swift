@@ -1,10 +1,14 @@
+import Basics
 import Engine
 import Foundation
-import Mosaic
+import Plans
+import Platform
+import Requests
 import Testing
 
 @testable import arbutus
 
+/// Tests the cost estimates and the text of `arbutus plan`.
 @Suite struct PlanReportTests {
     private let grid = Grid(
         crs: CRS("EPSG:32633"), originX: 500_000, originY: 5_200_000, pixelWidth: 10, pixelHeight: 10,
@@ -17,7 +21,7 @@ import Testing
             nodata: 0, radiometry: Radiometry(scale: 0.0001, offset: -1000, origin: .productMetadata))
     }
 
-    /// - Parameter depth: scenes that lie one over the other.
+    /// - Parameter depth: the number of overlapping scenes.
     private func plan(_ jobGrid: Grid, mask: MaskRule, depth: Int = 1) throws -> RenderPlan {
         let scene = Scene(
             id: "S2A_33TWM", sensor: .sentinel2, level: "L2A", acquired: 1_692_093_477, cloudCover: 0.21,
@@ -27,13 +31,13 @@ import Testing
         let plan = MosaicPlan(
             grid: jobGrid, scenes: Array(repeating: scene, count: depth),
             extents: Array(repeating: grid.bounds, count: depth),
-            indices: try SpectralIndex.resolve(MosaicRequest()), rules: RenderRules(mask: mask), taskEdge: 512
+            indices: try OutputLayer.resolve(MosaicRequest()), rules: RenderRules(mask: mask), taskEdge: 512
         )
         return RenderPlan(request: MosaicRequest(), plan: plan, fingerprint: "test")
     }
 
     @Test func bytesAreCountedForTheBandsAndThePartThatIsUsed() throws {
-        // 1024 × 1024 samples of 2 bytes are 2 097 152 bytes: what a file of unknown size is taken for.
+        // A file of unknown size counts as uncompressed: 1024 × 1024 × 2 = 2 097 152 bytes.
         let whole = JobEstimate(try plan(grid, mask: .none), threads: 1)
         #expect(whole.bytesToRead == 3_097_152)
         #expect(whole.bytesDecoded == 4_194_304)
@@ -59,13 +63,13 @@ import Testing
         #expect(resumed.secondsLow - idle < (whole.secondsLow - idle) / 2)
     }
 
-    /// What a job takes without any task.
+    /// Returns the estimated time of a job with no tasks left.
     private func idleSeconds() throws -> Double {
         let job = try plan(grid, mask: .none)
         return JobEstimate(job, finished: Set(job.keys), threads: 1).secondsLow
     }
 
-    @Test func whatIsShown() throws {
+    @Test func theReportShowsGridCostAndScenes() throws {
         let limits = MachineLimits(threads: 2, memory: 1_000_000_000)
         let job = try plan(grid, mask: .automatic)
         let report = try PlanReport(job, finished: Set(job.keys.suffix(1)), limits: limits)

@@ -1,11 +1,13 @@
 import ArgumentParser
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Engine
+@testable import Platform
 @testable import arbutus
 
+/// Tests the formatting of progress lines, quantities, summaries and tables.
 @Suite struct PrinterTests {
     private func rendering(_ tasks: Int, _ pixels: Int) -> RenderProgress {
         var progress = RenderProgress()
@@ -17,7 +19,7 @@ import Testing
         return progress
     }
 
-    @Test func aJobsLines() {
+    @Test func progressLinesShowTasksSpeedAndTimeLeft() {
         var line = ProgressLine()
         line.update(rendering(0, 0), at: 1)
         #expect(line.plain == "rendering: 0 of 8 tasks, 0 %")
@@ -27,7 +29,7 @@ import Testing
         worse.tasksReused = 1
         worse.tasksFailed = 2
         line.update(worse, at: 5)
-        // Of 4 Mpx in 4 s one was reused.
+        // One of the 4 Mpx was cached, so the speed is 3 Mpx in 4 s.
         #expect(line.plain == "rendering: 4 of 8 tasks, 50 %, 1 reused, 2 failed, 750 kpx/s, 5.3 s left")
         var end = rendering(8, 8_000_000)
         end.phase = .assembling
@@ -37,7 +39,7 @@ import Testing
         #expect(line.plain == "assembling: 3.00 MB, 75 %")
     }
 
-    @Test func speedForgetsWhatIsLongAgo() {
+    @Test func speedIgnoresOldSamples() {
         var line = ProgressLine()
         for second in 0...60 {
             line.update(rendering(1, second < 30 ? second * 1000 : 30_000), at: Double(second))
@@ -99,7 +101,7 @@ import Testing
                 written  3.00 kB
                 files in out:
                   ndvi.tif  ndvi.png  mosaic.json
-                failed; their pixels are marked:
+                failed tasks (their pixels are marked):
                   cannot read A.tif: it is cut short
                 """)
         var empty = summary
@@ -115,10 +117,11 @@ import Testing
     }
 }
 
+/// Tests the options for memory, threads and the cache folder.
 @Suite struct MachineOptionsTests {
     private func options(_ words: String...) throws -> MachineOptions { try MachineOptions.parse(words) }
 
-    private func complaint(_ body: () throws -> Void) -> String {
+    private func errorMessage(_ body: () throws -> Void) -> String {
         do {
             try body()
             return "no error"
@@ -139,20 +142,20 @@ import Testing
     @Test func absurdAmountsAreRefused() {
         for word in ["", "x", "-1GB", "2XB", "101%", "1e99GB", "GB"] {
             #expect(
-                complaint { _ = try options("--memory", word).memoryBytes(of: 8_000_000_000) }
+                errorMessage { _ = try options("--memory", word).memoryBytes(of: 8_000_000_000) }
                     == "invalid memory limit \"\(word)\": use --memory with a value such as 2GB, "
                     + "512MB or 60%")
         }
         #expect(
-            complaint { _ = try options("--memory", "1MB").memoryBytes(of: 8_000_000_000) }
-                == "--memory 1MB is too little; give at least 192MB")
+            errorMessage { _ = try options("--memory", "1MB").memoryBytes(of: 8_000_000_000) }
+                == "--memory 1MB is too small; give at least 192MB")
         #expect(
-            complaint { _ = try options("--memory", "9GB").memoryBytes(of: 8_000_000_000) }
-                == "--memory 9GB is more than this machine has (8.00 GB); give less")
+            errorMessage { _ = try options("--memory", "9GB").memoryBytes(of: 8_000_000_000) }
+                == "--memory 9GB is more than this machine has (8.00 GB); use a smaller limit")
         for word in ["0", "-1", "x", "1.5", "1025"] {
             #expect(
-                complaint { _ = try options("--threads", word).threadCount() }
-                    == "invalid thread count \"\(word)\": use a whole number from 1 to 1024")
+                errorMessage { _ = try options("--threads", word).threadCount() }
+                    == "invalid thread count \"\(word)\": use an integer from 1 to 1024")
         }
     }
 

@@ -4,7 +4,7 @@ import Testing
 
 @testable import arbutus
 
-/// The program itself, as scripts use it: exit codes, streams, files.
+/// Runs the built executable as a script would, and tests its exit codes, output streams and files.
 @Suite(.enabled(if: Program.isBuilt, "the arbutus executable does not lie beside the tests"), .serialized)
 struct ProcessTests {
     @Test(
@@ -14,11 +14,11 @@ struct ProcessTests {
             (["store", "size", "--store", "/proc/arbutus"], 1),
         ] as [([String], Int32)])
     func exitCodes(words: [String], code: Int32) throws {
-        let ending = try Program.run(words)
-        #expect(ending.code == code)
-        #expect(ending.output.isEmpty == (code != 0))
-        #expect(ending.words.isEmpty == (code == 0))
-        if code != 0 { #expect(ending.words.hasPrefix("arbutus: ")) }
+        let result = try Program.run(words)
+        #expect(result.code == code)
+        #expect(result.output.isEmpty == (code != 0))
+        #expect(result.errorOutput.isEmpty == (code == 0))
+        if code != 0 { #expect(result.errorOutput.hasPrefix("arbutus: ")) }
     }
 
     @Test func completionsAreValidShell() throws {
@@ -50,10 +50,10 @@ struct ProcessTests {
             "--json",
         ]
         for reused in [false, true] {
-            // A soft limit is no reason to fail: the program raises it.
-            let ending = try Program.run(words, openFiles: 12)
-            #expect(ending.code == 0 && ending.words.isEmpty)
-            let json = try JSONSerialization.jsonObject(with: Data(ending.output.utf8)) as? [String: Any]
+            // The program raises a low soft limit on open files instead of failing.
+            let result = try Program.run(words, openFiles: 12)
+            #expect(result.code == 0 && result.errorOutput.isEmpty)
+            let json = try JSONSerialization.jsonObject(with: Data(result.output.utf8)) as? [String: Any]
             let summary = try #require(json)
             #expect(summary["state"] as? String == "done")
             #expect(summary["tasksReused"] as? Int == (reused ? summary["tasks"] as? Int : 0))
@@ -67,17 +67,19 @@ struct ProcessTests {
         defer { Program.remove(folder) }
         let scenes = try [RealData.path(RealData.winter), RealData.forest("20160805")]
         let options = [
-            "--datetime", "2017", "--out", folder + "/out", "--store", folder + "/store", "--json-lines",
+            "--datetime", "2017", "--step", "season", "--out", folder + "/out", "--store", folder + "/store",
+            "--json-lines",
         ]
-        let ending = try Program.run(["run"] + scenes + options)
-        #expect(ending.code == 0 && ending.words.isEmpty)
-        let events = try ending.output.split(separator: "\n").map { line in
+        let result = try Program.run(["run"] + scenes + options)
+        #expect(result.code == 0 && result.errorOutput.isEmpty)
+        let events = try result.output.split(separator: "\n").map { line in
             try #require(try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: Any])
         }
         func scenesOf(_ code: String) -> [String]? {
             events.first { $0["code"] as? String == code }?["scenes"] as? [String]
         }
-        #expect(scenesOf("scenes_left_out") == [] && scenesOf("scene") == [RealData.winter])
+        #expect(scenesOf("time") == [] && scenesOf("scene") == [RealData.winter])
+        #expect(scenesOf("scenes_left_out") == nil)
         #expect(events.contains { $0["event"] as? String == "progress" && $0["percent"] is Int })
         #expect(events.last?["event"] as? String == "summary" && events.last?["state"] as? String == "done")
     }

@@ -1,29 +1,32 @@
 import Foundation
 import Testing
 
-/// The built executable.
+/// Runs the built `arbutus` executable for tests, and captures its exit code, stdout and stderr.
 enum Program {
     static let path = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent().path + "/arbutus"
     static let isBuilt = FileManager.default.isExecutableFile(atPath: path)
 
-    struct Ending {
+    struct ProcessResult {
         var code: Int32
         var output: String
-        var words: String
+        var errorOutput: String
     }
 
-    /// Runs `arbutus` with these words and waits for its end.
+    /// Runs `arbutus` with these arguments and waits for it to exit.
     ///
     /// - Parameters:
-    ///   - shell: what a shell appends to the command: `>&-`, `| head -1`.
-    ///   - openFiles: the soft limit with which it starts; nil: that of the tests.
-    static func run(_ words: [String], shell: String? = nil, openFiles: Int? = nil) throws -> Ending {
+    ///   - shell: shell syntax to append to the command, such as `>&-` or `| head -1`.
+    ///   - openFiles: the soft limit on open files, or nil to inherit it.
+    static func run(_ arguments: [String], shell: String? = nil, openFiles: Int? = nil) throws
+        -> ProcessResult
+    {
         let shell = openFiles.map { _ in shell ?? "" } ?? shell
         let limit = openFiles.map { "ulimit -Sn \($0); " } ?? ""
         let process = Process()
         process.executableURL = URL(filePath: shell == nil ? path : "/bin/bash")
         process.arguments =
-            shell.map { ["-o", "pipefail", "-c", limit + "\"$@\" " + $0, "bash", path] + words } ?? words
+            shell.map { ["-o", "pipefail", "-c", limit + "\"$@\" " + $0, "bash", path] + arguments }
+            ?? arguments
         let folder = FileManager.default.temporaryDirectory.path
         let names = ["out", "err"].map { "\(folder)/arbutus-\(UUID().uuidString).\($0)" }
         defer { names.forEach(remove) }
@@ -33,7 +36,7 @@ enum Program {
         try process.run()
         process.waitUntilExit()
         let texts = try names.map { String(decoding: try Data(contentsOf: URL(filePath: $0)), as: UTF8.self) }
-        return Ending(code: process.terminationStatus, output: texts[0], words: texts[1])
+        return ProcessResult(code: process.terminationStatus, output: texts[0], errorOutput: texts[1])
     }
 
     static func remove(_ path: String) {

@@ -2,7 +2,7 @@ import Foundation
 
 @testable import arbutus
 
-/// The files of the checkout that the tests were built from.
+/// Reads files from the source checkout, for tests that check the documentation.
 enum Repository {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
         .standardizedFileURL

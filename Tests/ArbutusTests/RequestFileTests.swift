@@ -1,9 +1,11 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import arbutus
 
+/// Tests reading requests from JSON and YAML files, and the error messages for invalid ones.
 @Suite struct RequestFileTests {
     private func withFile(_ text: String, _ body: (String) throws -> Void) throws {
         let path = FileManager.default.temporaryDirectory.path + "/arbutus-request-\(UUID().uuidString)"
@@ -12,7 +14,7 @@ import Testing
         try body(path)
     }
 
-    private func unreadable(_ text: String) -> String {
+    private func decodingError(_ text: String) -> String {
         do {
             _ = try RequestFile.decode(Data(text.utf8))
             return "no error"
@@ -62,14 +64,14 @@ import Testing
     @Test(arguments: ["{\"indexes\": []}", "indexes: []"])
     func aMisspeltKeyIsNamed(text: String) {
         #expect(
-            unreadable(text).hasPrefix(
+            decodingError(text).hasPrefix(
                 "the request has an unknown key \"indexes\"; use title, indices, "))
     }
 
-    /// Foundation would take the first of them, Python and jq the last.
+    /// Foundation would take the first value, but Python and jq the last.
     @Test func aKeyGivenTwiceIsRefused() {
-        #expect(unreadable(#"{"offset": -1000, "offset": 0}"#).contains("offset"))
-        #expect(unreadable("offset: -1000\noffset: 0").contains("offset"))
+        #expect(decodingError(#"{"offset": -1000, "offset": 0}"#).contains("offset"))
+        #expect(decodingError("offset: -1000\noffset: 0").contains("offset"))
     }
 
     @Test func yamlMayBeginWithABrace() throws {
@@ -78,19 +80,19 @@ import Testing
     }
 
     @Test func wrongTypesAreNamed() {
-        #expect(unreadable(#"{"scenes": "A"}"#) == "scenes must be a list")
-        #expect(unreadable(#"{"scenes": [1]}"#) == "scenes[0] must be a text")
-        #expect(unreadable(#"{"png": "yes"}"#) == "png must be true or false")
-        #expect(unreadable(#"{"offset": "x"}"#) == "offset must be a number")
-        #expect(unreadable(#"{"bands": {"red": 1.5}}"#) == "bands.red must be a whole number")
-        #expect(unreadable(#"{"expressions": [{"name": "a"}]}"#) == "expressions[0] lacks formula")
-        #expect(unreadable("scenes: [[A]]") == "scenes[0] must be a single value")
-        #expect(unreadable("[1, 2]") == "the request must be a table of keys and values")
-        #expect(unreadable("select: frist").hasPrefix("invalid value \"frist\" for select"))
-        #expect(unreadable("mask: clouds").hasPrefix("invalid mask \"clouds\""))
+        #expect(decodingError(#"{"scenes": "A"}"#) == "scenes must be a list")
+        #expect(decodingError(#"{"scenes": [1]}"#) == "scenes[0] must be a text")
+        #expect(decodingError(#"{"png": "yes"}"#) == "png must be true or false")
+        #expect(decodingError(#"{"offset": "x"}"#) == "offset must be a number")
+        #expect(decodingError(#"{"bands": {"red": 1.5}}"#) == "bands.red must be an integer")
+        #expect(decodingError(#"{"expressions": [{"name": "a"}]}"#) == "expressions[0] lacks formula")
+        #expect(decodingError("scenes: [[A]]") == "scenes[0] must be a single value")
+        #expect(decodingError("[1, 2]") == "the request must be a table of keys and values")
+        #expect(decodingError("select: frist").hasPrefix("invalid value \"frist\" for select"))
+        #expect(decodingError("mask: clouds").hasPrefix("invalid mask \"clouds\""))
     }
 
-    /// As PowerShell and old editors save them.
+    /// PowerShell and old editors save files in these encodings.
     @Test func requestsInUTF16AndWithAByteOrderMarkAreRead() throws {
         let json = "{\"scenes\": [\"Köln\"], \"indices\": [\"ndvi\"], \"title\": \"👩\u{200D}🎨\"}"
         let units = Array(json.utf16)
@@ -103,22 +105,22 @@ import Testing
         }
     }
 
-    @Test func whatIsNoRequestEndsInASentence() {
-        #expect(unreadable("{\"a\": ").hasPrefix("it is not valid JSON or YAML: "))
+    @Test func invalidFilesGiveAClearError() {
+        #expect(decodingError("{\"a\": ").hasPrefix("it is not valid JSON or YAML: "))
         #expect(
-            unreadable("a: [1")
+            decodingError("a: [1")
                 == "it is not valid JSON or YAML: 2:1: error: parser: while parsing a flow "
                 + "sequence in line 1, column 4, did not find expected ',' or ']'")
-        #expect(unreadable("") == "it is empty; write at least {}")
+        #expect(decodingError("") == "it is empty; write at least {}")
         #expect(throws: RequestError("it is not text; save it as JSON or YAML in UTF-8")) {
             try RequestFile.decode(Data([0xFF, 0xFE, 0x00]))
         }
         #expect(
-            sentence("--request", "/nowhere/r.json")
+            usageError("--request", "/nowhere/r.json")
                 == "arbutus: cannot read request \"/nowhere/r.json\": No such file or directory; "
                 + "use --request with a JSON or YAML file"
         )
-        #expect(sentence("--request", "/")?.hasPrefix("arbutus: cannot read request \"/\": ") == true)
+        #expect(usageError("--request", "/")?.hasPrefix("arbutus: cannot read request \"/\": ") == true)
     }
 
     @Test func theSchemaHasTheKeysOfTheRequest() throws {
@@ -153,6 +155,14 @@ import Testing
         (request.lets, request.models) = ([NamedExpression(name: "a", formula: "red")], ["m": "m.onnx"])
         (request.rgb, request.columns, request.by) = (["nir", "red", "green"], ["area"], "cover")
         request.sheet = SheetPart(plan: "0a", window: PixelWindow(x: 0, y: 0, width: 9, height: 9), side: 512)
+        (request.function, request.functionCode, request.margin) = ("m.py:f", "e30=", 1)
+        (request.functionArguments, request.functionFiles) = (["a": "1"], ["w": "w.bin"])
+        (request.functionMemory, request.functionTimeout) = (100, 10)
+        let probe = """
+            {"outputs": [], "imports": [], "python": "3.11", "localModules": "", "baseBytes": 0,
+            "bytesPerPixel": 0}
+            """
+        request.functionProbe = try JSONDecoder().decode(FunctionProbe.self, from: Data(probe.utf8))
         let written = try JSONSerialization.jsonObject(with: JSONEncoder().encode(request)) as? [String: Any]
         #expect(Set(properties.keys) == Set(try #require(written).keys))
         let rules = properties["select"]?["anyOf"] as? [[String: Any]]

@@ -1,18 +1,20 @@
 import ArgumentParser
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import arbutus
 
+/// Tests how command-line arguments are parsed into a request, and the error messages for invalid ones.
 @Suite struct RequestOptionsTests {
-    @Test func scenesByPlaceAndByFlag() throws {
+    @Test func scenesMayBePositionalOrFlagged() throws {
         let found = try request("A.SAFE", "B.SAFE", "--scene", "C", "D", "--index", "ndvi", "--scene", "E")
         #expect(found.scenes == ["A.SAFE", "B.SAFE", "C", "D", "E"])
         #expect(found.indices == ["ndvi"])
     }
 
-    @Test func nothingGivenIsTheDefault() throws {
+    @Test func noArgumentsGiveTheDefaultRequest() throws {
         #expect(try request() == MosaicRequest())
     }
 
@@ -82,7 +84,7 @@ import Testing
         #expect(try RequestFile.decode(Data("select: Newest".utf8)).select == .newest)
     }
 
-    /// Shells do it for words that begin with a tilde, and for nothing behind an equals sign.
+    /// Shells expand a tilde at the start of an argument, but not after an equals sign.
     @Test func aTildeIsTheHomeFolder() {
         let home = HomeFolder.path("~")
         #expect(home.hasPrefix("/"))
@@ -98,7 +100,7 @@ import Testing
             _ = try Arbutus.parseAsRoot(["--version"])
             Issue.record("--version is no command")
         } catch {
-            let ending = Ending(error)
+            let ending = CommandExit(error)
             #expect(ending.status == 0 && ending.output == "arbutus \(ArbutusVersion.string)")
         }
     }
@@ -137,8 +139,7 @@ import Testing
         (["A", "--mask-buffer", "-5"], "arbutus: --mask-buffer -5 is out of range; use 0 to 10000 metres"),
         (
             ["A", "--resolution", "0"],
-            "arbutus: --resolution 0 is out of range; give the pixel size in units of the "
-                + "coordinate system, up to 1000000"
+            "arbutus: --resolution 0 is out of range; give the pixel size in CRS units, up to 1000000"
         ),
         (
             ["A", "--bands", "red"],
@@ -179,37 +180,37 @@ import Testing
         (["A", "--stroe", "x"], "arbutus: Unknown option '--stroe'. Did you mean '--store'?"),
         (["A", "--title"], "arbutus: Missing value for '--title <title>'"),
     ])
-    func aWrongValueEndsInASentence(words: [String], expected: String) throws {
-        var ending: Ending?
+    func anInvalidValueGivesAUsageError(arguments: [String], expected: String) throws {
+        var ending: CommandExit?
         do {
-            _ = try parsed(["run"] + words, as: RunCommand.self).request.validated()
+            _ = try parsed(["run"] + arguments, as: RunCommand.self).request.validated()
         } catch {
-            ending = Ending(error)
+            ending = CommandExit(error)
         }
         let found = try #require(ending)
-        #expect(found.complaint.split(separator: "\n").first.map(String.init) == expected)
+        #expect(found.errorMessage.split(separator: "\n").first.map(String.init) == expected)
         #expect(found.status == 2)
         #expect(found.output.isEmpty)
     }
 
-    @Test func helpAndCompletionsEndWell() throws {
-        for words in [["run", "--help"], ["help", "run"], ["--generate-completion-script", "bash"]] {
+    @Test func helpAndCompletionsExitWithZero() throws {
+        for arguments in [["run", "--help"], ["help", "run"], ["--generate-completion-script", "bash"]] {
             do {
-                var command = try Arbutus.parseAsRoot(words)
+                var command = try Arbutus.parseAsRoot(arguments)
                 try command.run()
-                Issue.record("\(words) asked for help")
+                Issue.record("\(arguments) asked for help")
             } catch {
-                let ending = Ending(error)
+                let ending = CommandExit(error)
                 #expect(ending.status == 0)
-                #expect(!ending.output.isEmpty && ending.complaint.isEmpty)
+                #expect(!ending.output.isEmpty && ending.errorMessage.isEmpty)
             }
         }
     }
 
     @Test func otherErrorsFail() {
-        #expect(Ending(ExitCode(3)).status == 3)
-        let unreadable = Ending(CocoaError(.fileReadNoSuchFile))
+        #expect(CommandExit(ExitCode(3)).status == 3)
+        let unreadable = CommandExit(CocoaError(.fileReadNoSuchFile))
         #expect(unreadable.status == 1)
-        #expect(!unreadable.complaint.contains("Error Domain"))
+        #expect(!unreadable.errorMessage.contains("Error Domain"))
     }
 }

@@ -1,10 +1,10 @@
 import CGDAL
+import Files
 import Foundation
-import Raster
 import Testing
 
-/// A folder of scenes that a test may spoil; it vanishes with the test.
-final class HostileScenes {
+/// A temporary folder in which a test writes valid or deliberately broken GeoTIFF scenes.
+final class ScratchScenes {
     let path: String
 
     init() throws {
@@ -16,8 +16,8 @@ final class HostileScenes {
 
     var out: String { path + "/out" }
 
-    /// The words of a run over `scene` with red and near-infrared as its two bands.
-    func words(_ scene: String, _ more: String...) -> [String] {
+    /// Returns the arguments of `arbutus run` for a scene whose two bands are red and near-infrared.
+    func arguments(_ scene: String, _ more: String...) -> [String] {
         ["run", scene, "--bands", "red=1,nir=2", "--out", out, "--store", path + "/store"] + more
     }
 
@@ -47,13 +47,13 @@ final class HostileScenes {
         var transform = transform
         GDALSetGeoTransform(dataset, &transform)
         if let crs {
-            let system = OSRNewSpatialReference(nil)
-            defer { OSRDestroySpatialReference(system) }
-            #expect(OSRImportFromEPSG(system, crs) == OGRERR_NONE)
-            GDALSetSpatialRef(dataset, system)
+            let reference = OSRNewSpatialReference(nil)
+            defer { OSRDestroySpatialReference(reference) }
+            #expect(OSRImportFromEPSG(reference, crs) == OGRERR_NONE)
+            GDALSetSpatialRef(dataset, reference)
         }
         for number in 1...bands {
-            // Too irregular for deflate to make small: a cut goes through the pixels.
+            // Noise compresses badly, so truncating the file cuts into the pixel data.
             var state = UInt64(number)
             var samples = (0..<edge * edge).map { _ -> UInt16 in
                 state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
@@ -68,9 +68,9 @@ final class HostileScenes {
         return file
     }
 
-    /// Cuts a file to a share of its bytes.
-    func cut(_ file: String, to share: Double) throws {
+    /// Truncates a file to a fraction of its size.
+    func cut(_ file: String, to fraction: Double) throws {
         let bytes = try Data(contentsOf: URL(filePath: file))
-        try bytes.prefix(Int(Double(bytes.count) * share)).write(to: URL(filePath: file))
+        try bytes.prefix(Int(Double(bytes.count) * fraction)).write(to: URL(filePath: file))
     }
 }

@@ -1,12 +1,14 @@
 import ArgumentParser
+import Basics
 import Foundation
-import Mosaic
-import NodeRuntime
+import NodeScenes
+import Requests
 import Services
 import Testing
 
 @testable import arbutus
 
+/// Tests the options for scene searches, the settings of catalogues, and the tables of results.
 @Suite struct SearchOptionsTests {
     private let area = ["--bbox", "15,46,16,47"]
 
@@ -23,10 +25,10 @@ import Testing
         #expect(try request("A").search == nil)
     }
 
-    /// They choose among scenes that are named, too, and among both where there is a search besides.
+    /// The date and cloud filters also apply to scenes given by path, with or without a search.
     @Test func datesAndCloudsNeedNoSearch() throws {
-        let own = try request("A", "--datetime", "2024-07", "--max-cloud", "20")
-        #expect(own.datetime?.text == "2024-07" && own.maxCloud == 20 && own.search == nil)
+        let byPath = try request("A", "--datetime", "2024-07", "--max-cloud", "20")
+        #expect(byPath.datetime?.text == "2024-07" && byPath.maxCloud == 20 && byPath.search == nil)
         let both = try request("A", "--stac", "nodes", "--datetime", "2024-07")
         #expect(both.datetime?.text == "2024-07" && both.search?.datetime?.text == "2024-07")
         #expect(try request("--stac", "nodes", "--datetime", "2024-07").datetime == nil)
@@ -49,7 +51,7 @@ import Testing
         ),
         (
             ["--stac", "earth-search", "--limit", "many"],
-            "arbutus: invalid limit \"many\": use --limit with a whole number from 1"
+            "arbutus: invalid limit \"many\": use --limit with an integer of at least 1"
         ),
         (
             ["--stac", "cdse", "--earthdaily"],
@@ -60,17 +62,17 @@ import Testing
             "arbutus: a search needs an area; give a bounding box, two corners, a clip or fields"
         ),
     ])
-    func aWrongSearchEndsInASentence(words: [String], expected: String) throws {
+    func anInvalidSearchGivesAUsageError(words: [String], expected: String) throws {
         do {
             _ = try parsed(["run"] + words, as: RunCommand.self).request.validated()
             Issue.record("\(words) were taken")
         } catch {
-            #expect(Ending(error).complaint == expected)
-            #expect(Ending(error).status == ExitStatus.usage)
+            #expect(CommandExit(error).errorMessage == expected)
+            #expect(CommandExit(error).status == ExitStatus.usage)
         }
     }
 
-    /// What was found stays, unless something else is asked for.
+    /// Stored search results are kept unless the query changes.
     @Test func aRequestFileWithScenesIsNotSearchedAgain() throws {
         let file = FileManager.default.temporaryDirectory.appending(path: "arbutus-\(UUID().uuidString).json")
             .path
@@ -85,9 +87,9 @@ import Testing
     }
 
     private func services(_ yaml: String, environment: [String: String] = [:]) throws -> ServiceList {
-        var table = SettingsTable(known: NodeSettings.known)
-        try table.lay(yaml: yaml, from: "config.yaml")
-        try table.lay(environment: environment)
+        var table = SettingsTable(known: NodeSettings.validValues)
+        try table.merge(yaml: yaml, from: "config.yaml")
+        try table.merge(environment: environment)
         return table.services.list
     }
 

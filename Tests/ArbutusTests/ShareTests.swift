@@ -4,16 +4,16 @@ import Testing
 
 @testable import arbutus
 
-/// The data share's settings, and whose turn it is to serve it.
+/// Tests the settings of the team's database, and the choice of the nodes that serve it.
 @Suite struct ShareTests {
     private func settings(_ yaml: String, environment: [String: String] = [:]) throws -> ShareSettings? {
-        var table = SettingsTable(known: NodeSettings.known)
-        try table.lay(yaml: yaml, from: "node.yaml")
-        try table.lay(environment: environment)
+        var table = SettingsTable(known: NodeSettings.validValues)
+        try table.merge(yaml: yaml, from: "node.yaml")
+        try table.merge(environment: environment)
         return try ShareSettings(table, catalogues: ["earthdaily", "mine"])
     }
 
-    private func refusal(_ yaml: String, environment: [String: String] = [:]) -> String {
+    private func errorMessage(_ yaml: String, environment: [String: String] = [:]) -> String {
         do { return "taken: \(try settings(yaml, environment: environment) != nil)" } catch {
             return "\(error)"
         }
@@ -27,20 +27,22 @@ import Testing
         #expect(try settings("share: { url: 'http://a' }") == nil)
     }
 
-    /// Several hosts, and passwords, have commas.
-    @Test func aVariableIsTakenAsItStands() throws {
+    /// Host lists and passwords may contain commas.
+    @Test func theVariableIsNotSplitAtCommas() throws {
         let text = "postgresql://ann:a,b@db1,db2/team"
         let share = try settings("", environment: ["ARBUTUS_SHARE_POSTGRES": text])
         #expect(try share == settings("share: { postgres: '\(text)' }"))
     }
 
-    @Test func whatIsWrongIsSaidWithoutThePassword() {
-        let wrong = refusal("share: { postgres: 'host=db password=a hidden word' }")
-        #expect(wrong.hasPrefix("share.postgres: invalid address of the database"))
+    @Test func errorsOmitThePassword() {
+        let wrong = errorMessage("share: { postgres: 'host=db password=a hidden word' }")
+        #expect(wrong.hasPrefix("share.postgres: invalid database URL"))
         #expect(!wrong.contains("hidden"))
-        #expect(refusal("share: { postgres: a, url: 'ftp://x' }").hasPrefix("share.url: \"ftp://x\""))
-        #expect(refusal("share: { postgres: a, largest_area: -1 }").hasPrefix("share.largest_area: \"-1\""))
-        #expect(refusal("share: { postgres: a, overlay_catalogue: x }").hasPrefix("share.overlay_catalogue"))
+        #expect(errorMessage("share: { postgres: a, url: 'ftp://x' }").hasPrefix("share.url: \"ftp://x\""))
+        #expect(
+            errorMessage("share: { postgres: a, largest_area: -1 }").hasPrefix("share.largest_area: \"-1\""))
+        #expect(
+            errorMessage("share: { postgres: a, overlay_catalogue: x }").hasPrefix("share.overlay_catalogue"))
     }
 
     @Test func theFirstTwoNodesServe() async {
@@ -48,16 +50,16 @@ import Testing
         func serving(_ ids: Set<UInt64>, without others: Set<UInt64> = []) async -> [UInt64] {
             var ours: [UInt64] = []
             for node in nodes where !others.contains(node.short) {
-                var turn = ShareTurn(own: node)
-                let isOurs = await turn.isOurs(among: nodes) { id in
+                var turn = ShareElection(localID: node)
+                let shouldServe = await turn.shouldServe(among: nodes) { id in
                     others.contains(id.short) ? nil : ids.contains(id.short)
                 }
-                if isOurs { ours.append(node.short) }
+                if shouldServe { ours.append(node.short) }
             }
             return ours
         }
         #expect(await serving([1, 2, 3, 4, 5]) == [1, 2])
-        // One that does not reach the database leaves its seat.
+        // A node that cannot reach the database lets the next one serve.
         #expect(await serving([1, 3, 4, 5]) == [1, 2, 3])
         #expect(await serving([3, 4, 5], without: [1, 2]) == [3, 4])
     }

@@ -4,7 +4,7 @@ import Yams
 
 @testable import arbutus
 
-/// Every YAML example in the manual and every shipped YAML file is loaded by the code that would read it.
+/// Tests that the program accepts every YAML example in the manual and every shipped YAML file.
 @Suite struct YAMLExampleTests {
     private static func pages() throws -> [String] {
         try ["README.md"] + Repository.files(below: "docs", suffixes: [".md"])
@@ -24,7 +24,7 @@ import Yams
 
     private func isSettings(_ text: String) -> Bool {
         guard let section = firstKey(text)?.split(separator: ".").first else { return false }
-        return section == "sources" || NodeSettings.known.keys.contains { $0.hasPrefix(section + ".") }
+        return section == "sources" || NodeSettings.validValues.keys.contains { $0.hasPrefix(section + ".") }
     }
 
     /// Returns the fenced blocks, indented blocks and inline code of a page that are YAML.
@@ -54,9 +54,9 @@ import Yams
 
     @discardableResult
     private func load(yaml: String = "", variables: [String: String] = [:]) throws -> NodeSettings {
-        var table = SettingsTable(known: NodeSettings.known)
-        try table.lay(yaml: yaml, from: "the example")
-        try table.lay(environment: variables)
+        var table = SettingsTable(known: NodeSettings.validValues)
+        try table.merge(yaml: yaml, from: "the example")
+        try table.merge(environment: variables)
         #expect(table.unknownVariables(variables) == [])
         return try NodeSettings(example: table)
     }

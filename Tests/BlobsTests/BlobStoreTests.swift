@@ -3,6 +3,8 @@ import Testing
 
 @testable import Blobs
 
+/// Tests the disk cache of task results and downloads: integrity checks, eviction, and sharing between
+/// processes.
 @Suite struct BlobStoreTests {
     private let folder = NSTemporaryDirectory() + "arbutus-store-\(UInt64.random(in: 0 ... .max))"
 
@@ -13,7 +15,7 @@ import Testing
     }
 
     @Test func hashesAreBLAKE2b256() {
-        // RFC 7693's function, 32 bytes out: the published digest of "abc".
+        // This is the published 32-byte BLAKE2b digest of "abc" (RFC 7693).
         #expect(
             ContentHash(of: Array("abc".utf8)).description
                 == "bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319")
@@ -21,7 +23,7 @@ import Testing
         #expect(ContentHash(hexadecimal: "12") == nil)
     }
 
-    @Test func downloadsGoBeforeFinishedTasks() throws {
+    @Test func downloadsAreEvictedBeforeTaskResults() throws {
         defer { unlinkTree(folder) }
         let (store, downloads) = (try BlobStore(folder: folder, limit: 50_000), DownloadFolder(store: folder))
         _ = try put(store, 1, bytes: 20_000)
@@ -37,7 +39,7 @@ import Testing
     }
 
     @Test(arguments: [0..<1, 5..<16_384, 16_383..<49_153, 16_384..<50_000, 49_999..<50_000])
-    func anyPartOfADownloadComesBack(part: Range<Int>) throws {
+    func anyRangeOfADownloadCanBeReadAndIsVerified(part: Range<Int>) throws {
         defer { unlinkTree(folder) }
         let data = Data((0..<50_000).map { UInt8($0 % 251) })
         let piece = try #require(
@@ -71,17 +73,17 @@ import Testing
         #expect(access(entry.path, F_OK) != 0)
     }
 
-    /// What this process hashed and pins is not hashed again, unless somebody wrote to it: here the damage is
-    /// dated back, which shows that nobody looked.
+    /// A verified, pinned blob is hashed again only if its file changes. The test backdates the damage to
+    /// show that.
     @Test func aPinnedBlobIsHashedOnce() throws {
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)
         let entry = try put(store, 1, bytes: 100)
-        var facts = stat()
-        #expect(stat(entry.path, &facts) == 0)
+        var status = stat()
+        #expect(stat(entry.path, &status) == 0)
         let file = open(entry.path, O_WRONLY)
         #expect(pwrite(file, [UInt8(9)], 1, 80) == 1)
-        #expect(futimens(file, [facts.st_atim, facts.st_mtim]) == 0)
+        #expect(futimens(file, [status.st_atim, status.st_mtim]) == 0)
         close(file)
         #expect(store.find(key(1)) == entry)
         store.unpin(key(1))
@@ -96,8 +98,8 @@ import Testing
         #expect(store.find(key(1), verify: false) == nil)
     }
 
-    /// What comes from a peer is kept when it is the blob that was asked for, and leaves nothing otherwise.
-    @Test func aBlobInPiecesIsKeptOnlyIfItIsTheOne() throws {
+    /// A blob from a peer is stored if its digest matches, and leaves no file otherwise.
+    @Test func aStreamedBlobIsStoredOnlyIfItsDigestMatches() throws {
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)
         let blob = (0..<100).map(UInt8.init)
@@ -133,7 +135,7 @@ import Testing
         #expect(store.collect(everything: true) == 164)
     }
 
-    /// Until they are hashed, drafts are no blobs; then they are as if each had been put alone.
+    /// Drafts cannot be found until they are hashed. Afterwards they behave like blobs from `put`.
     @Test func draftsBecomeBlobsTogether() throws {
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 0)
@@ -155,7 +157,7 @@ import Testing
         #expect(store.collect(everything: true) == 1800 + 3 * 64)
     }
 
-    /// A slip of `--store` must not cost anybody a file.
+    /// A mistyped `--store` must not delete unrelated files.
     @Test func filesOfOthersAreLeftAlone() throws {
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)
@@ -216,7 +218,7 @@ import Testing
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder + "/live") == [])
     }
 
-    /// A job that goes on pins all its tasks, and reads some of them hours later.
+    /// A resumed job pins all its tasks, and reads some of them hours later.
     @Test func whatAnotherProcessPinnedIsLeftAlone() throws {
         defer { unlinkTree(folder) }
         let (other, mine) = try (BlobStore(folder: folder, limit: 0), BlobStore(folder: folder, limit: 0))
@@ -230,13 +232,13 @@ import Testing
         #expect(mine.collect(everything: true) == 164)
     }
 
-    @Test func theMarkOfADeadProcessKeepsNothing() throws {
+    @Test func theLockFileOfADeadProcessProtectsNothing() throws {
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 0)
         try FileManager.default.createDirectory(
             atPath: folder + "/live", withIntermediateDirectories: true)
         try Data().write(to: URL(filePath: folder + "/live/1.2"))
-        // A young one may only wait for its lock.
+        // The file is backdated, because a recent one may be about to be locked.
         var times = [timespec](repeating: timespec(tv_sec: 1000, tv_nsec: 0), count: 2)
         #expect(utimensat(AT_FDCWD, folder + "/live/1.2", &times, 0) == 0)
         _ = try put(store, 1, bytes: 100)
@@ -253,7 +255,7 @@ import Testing
         #expect(store.find(key(1)) == nil)
     }
 
-    @Test func aFullDiskIsASentence() throws {
+    @Test func anUnwritableFolderThrows() throws {
         #expect(throws: StoreError.self) { try BlobStore(folder: "/proc/arbutus") }
     }
 

@@ -5,8 +5,9 @@ import Testing
 
 @testable import Blobs
 
+/// Tests the incremental and the SIMD implementations of BLAKE2b against libsodium.
 @Suite struct FileHashesTests {
-    /// Bytes that repeat nowhere near.
+    /// Returns pseudo-random bytes.
     private func message(_ count: Int, _ seed: UInt64) -> [UInt8] {
         var state = seed
         return (0..<count).map { _ in
@@ -19,7 +20,7 @@ import Testing
         ContentHash(bytes: Blake2b.digest(message, size: 32))
     }
 
-    /// libsodium's digest, wherever the pieces end.
+    /// The digest matches libsodium's, however the message is split.
     @Test(arguments: [0, 1, 127, 128, 129, 255, 256, 257, 1024, 70_001])
     func aMessageInPiecesHasItsHash(count: Int) {
         let whole = message(count, 9)
@@ -33,9 +34,9 @@ import Testing
         }
     }
 
-    /// Lengths around a block's and a piece's end, each beside others that end sooner or later.
+    /// The lengths are near the boundaries of hash blocks and read buffers, and differ within each group.
     @Test(arguments: [[0], [1, 128, 129, 0], [65_536, 65_537, 300_000], [127, 256, 200_000, 65_535]])
-    func filesSideBySideHaveTheirOwnHashes(_ lengths: [Int]) throws {
+    func filesHashedInParallelMatchTheReference(_ lengths: [Int]) throws {
         let messages = lengths.enumerated().map { message($1, UInt64($0)) }
         let path = NSTemporaryDirectory() + "arbutus-hashes-\(UInt64.random(in: 0 ... .max))"
         #expect(FileManager.default.createFile(atPath: path, contents: Data([7] + messages.joined())))
@@ -47,9 +48,9 @@ import Testing
             defer { start += message.count }
             return FileHashes.Part(file: file, start: start, length: message.count)
         }
-        #expect(FileHashes.side(by: parts) == messages.map(reference))
+        #expect(FileHashes.hashes(of: parts) == messages.map(reference))
         let tooLong = FileHashes.Part(file: file, start: 1, length: start)
-        #expect(FileHashes.side(by: parts.dropLast() + [tooLong]) == nil)
+        #expect(FileHashes.hashes(of: parts.dropLast() + [tooLong]) == nil)
     }
 
     @Test func allKernelsGiveTheSameWords() {

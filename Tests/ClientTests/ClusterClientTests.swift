@@ -7,57 +7,57 @@ import Testing
 
 @testable import Client
 
-/// The client against real nodes with their HTTP API.
+/// Tests the client against real nodes with their HTTP API.
 @Suite(.tags(.sockets), .serialized) struct ClusterClientTests {
-    private let nowhere = String(repeating: "0", count: 32)
+    private let unknownID = String(repeating: "0", count: 32)
 
-    @Test(.timeLimit(.minutes(1))) func refusalsAreSentences() async throws {
-        let stations = try await Stations(token: "secret word")
-        let url = try stations.all[0].url
-        let stranger = client([url])
+    @Test(.timeLimit(.minutes(1))) func errorsHaveHelpfulMessages() async throws {
+        let cluster = try await ServingCluster(token: "secret word")
+        let url = try cluster.all[0].url
+        let anonymous = client([url])
         await #expect(
             throws: ClientError.refused(
-                status: 404, detail: "there is no job \(nowhere) known to this node")
-        ) { try await stranger.job(nowhere) }
+                status: 404, detail: "there is no job \(unknownID) known to this node")
+        ) { try await anonymous.job(unknownID) }
         await #expect {
-            try await stranger.submit(Data("{}".utf8), id: nowhere)
+            try await anonymous.submit(Data("{}".utf8), id: unknownID)
         } throws: { error in
             "\(error)".hasPrefix("writing needs the node's token") && "\(error)".contains("--token-file")
         }
-        let friend = client([url], token: "secret word")
+        let authorized = client([url], token: "secret word")
         await #expect {
-            try await friend.submit(Data("{}".utf8), id: nowhere)
+            try await authorized.submit(Data("{}".utf8), id: unknownID)
         } throws: { error in
             guard case ClientError.refused(400, let detail) = error else { return false }
             return detail.contains("scene")
         }
-        await #expect(throws: ClientError.self) { try await friend.jobID(from: "xyz") }
+        await #expect(throws: ClientError.self) { try await authorized.jobID(from: "xyz") }
         await #expect {
-            try await friend.jobID(from: "abcd")
+            try await authorized.jobID(from: "abcd")
         } throws: { "\($0)".contains("abcd") }
-        try await stations.stop()
+        try await cluster.stop()
     }
 
     @Test(.timeLimit(.minutes(1))) func theNextNodeIsAskedWhenOneIsDead() async throws {
-        let stations = try await Stations()
+        let cluster = try await ServingCluster()
         let dead = try NodeURL("http://127.0.0.1:1")
-        let living = try stations.all[0].url
-        let asking = client([dead, living])
-        #expect(try await asking.members().members.node == "\(stations.all[0].node.id)")
-        #expect(asking.node == living)
-        await stations.all[0].deafen()
+        let living = try cluster.all[0].url
+        let api = client([dead, living])
+        #expect(try await api.members().members.node == "\(cluster.all[0].node.id)")
+        #expect(api.node == living)
+        await cluster.all[0].stopServing()
         await #expect {
-            try await asking.jobs()
+            try await api.jobs()
         } throws: { error in
             guard case ClientError.noNode(let reasons) = error else { return false }
             return reasons.count == 2 && reasons[1] == "http://127.0.0.1:1: nothing listens at this address"
         }
-        try await stations.stop()
+        try await cluster.stop()
     }
 
     /// The first node knows nothing of the job, as after a divided network.
     @Test(.timeLimit(.minutes(2))) func aMosaicIsFetchedFromTheNextNode() async throws {
-        let (without, with) = (try await Stations(), try await Stations())
+        let (without, with) = (try await ServingCluster(), try await ServingCluster())
         let urls = [try without.all[0].url, try with.all[0].url]
         let request = try JSONSerialization.data(
             withJSONObject: ["scenes": try with.scenes(), "indices": ["ndvi"]])
@@ -67,7 +67,7 @@ import Testing
         let files = try await JobFetch(client(urls), job: id, into: with.folder + "/out").run { _ in }
         #expect(files.contains { $0.name == "ndvi.tif" })
         await #expect {
-            try await JobFetch(client(urls), job: nowhere, into: with.folder + "/none").run { _ in }
+            try await JobFetch(client(urls), job: unknownID, into: with.folder + "/none").run { _ in }
         } throws: { error in
             guard case ClientError.refused(404, let detail) = error else { return false }
             return urls.allSatisfy { detail.contains("\($0): there is no job") }
@@ -76,37 +76,37 @@ import Testing
         try await with.stop()
     }
 
-    /// Each question on the way shows the token: these nodes want it for reading, too.
+    /// These nodes require the token for reading, so every request must carry it.
     @Test(.timeLimit(.minutes(3))) func aJobFromSubmissionToFiles() async throws {
-        let stations = try await Stations(2, token: "secret word", isPrivate: true)
-        let urls = [try stations.all[1].url, try stations.all[0].url]
-        let stranger = client(urls)
+        let cluster = try await ServingCluster(2, token: "secret word", isPrivate: true)
+        let urls = [try cluster.all[1].url, try cluster.all[0].url]
+        let anonymous = client(urls)
         await #expect {
-            try await stranger.jobs()
+            try await anonymous.jobs()
         } throws: { error in
             "\(error)".hasPrefix("reading needs the node's token") && "\(error)".contains("--token-file")
         }
-        let asking = client(urls, token: "secret word")
-        let scenes = try stations.scenes()
+        let api = client(urls, token: "secret word")
+        let scenes = try cluster.scenes()
         let request = try JSONSerialization.data(withJSONObject: ["scenes": scenes, "indices": ["ndvi"]])
         let id = ClusterClient.newJobID()
-        #expect(try await asking.submit(request, id: id) >= 2)
+        #expect(try await api.submit(request, id: id) >= 2)
         // A repetition is the same job.
-        #expect(try await asking.submit(request, id: id) >= 1)
-        #expect(try await asking.jobs().jobs.map(\.jobID) == [id])
-        #expect(try await asking.jobID(from: String(id.prefix(6)).uppercased()) == id)
+        #expect(try await api.submit(request, id: id) >= 1)
+        #expect(try await api.jobs().jobs.map(\.jobID) == [id])
+        #expect(try await api.jobID(from: String(id.prefix(6)).uppercased()) == id)
         // The node that was asked dies while the job is watched.
-        let watch = JobWatch(asking, job: id)
+        let watch = JobWatch(api, job: id)
         async let last = watch.run { _ in }
-        await stations.all[1].deafen()
+        await cluster.all[1].stopServing()
         #expect(try await last.ending == .done)
 
-        let out = stations.folder + "/out"
+        let out = cluster.folder + "/out"
         try FileManager.default.createDirectory(atPath: out, withIntermediateDirectories: false)
         try Data("own".utf8).write(to: URL(filePath: out + "/ndvi.png"))
-        let former = FormerOutputs(in: out)
-        var fetch = JobFetch(asking, job: id, into: out)
-        fetch.makeRoom = { _ = former.setAside($0) }
+        let former = PreviousOutputs(in: out)
+        var fetch = JobFetch(api, job: id, into: out)
+        fetch.willPlaceFile = { _ = former.setAside($0) }
         let files = try await fetch.run { _ in }
         #expect(try Data(contentsOf: URL(filePath: out + "/ndvi.png~")) == Data("own".utf8))
         try FileManager.default.removeItem(atPath: out + "/ndvi.png~")
@@ -122,19 +122,19 @@ import Testing
 
         // Nothing is fetched twice, and damage is noticed.
         try Data("other".utf8).write(to: URL(filePath: out + "/ndvi.tif"))
-        let again = try await JobFetch(asking, job: id, into: out).run { _ in }
+        let again = try await JobFetch(api, job: id, into: out).run { _ in }
         #expect(again.filter { !$0.wasHere }.map(\.name) == ["ndvi.tif"])
         #expect(try Data(contentsOf: URL(filePath: out + "/ndvi.tif")) == whole)
-        try await checkResumption(asking, id, out, whole)
-        try await stations.stop()
+        try await checkResumption(api, id, out, whole)
+        try await cluster.stop()
     }
 
-    /// Both of its holders end at once; the third node has tasks of it, and finds the scenes.
+    /// Both replica nodes stop at once; the third node has some task results, and finds the scenes.
     @Test(.timeLimit(.minutes(3))) func aMosaicThatNoLiveNodeHasIsAssembledAgain() async throws {
-        let stations = try await Stations(3)
-        let scenes = try stations.scenes()
+        let cluster = try await ServingCluster(3)
+        let scenes = try cluster.scenes()
         let request = try JSONSerialization.data(withJSONObject: ["scenes": scenes, "indices": ["ndvi"]])
-        let first = client([try stations.all[0].url])
+        let first = client([try cluster.all[0].url])
         let id = ClusterClient.newJobID()
         _ = try await first.submit(request, id: id)
         _ = try await JobWatch(first, job: id).run { _ in }
@@ -143,24 +143,24 @@ import Testing
             holders = try await first.job(id).job.holders
             return holders.count == 2
         }
-        let whole = try await fetched(first, id, to: stations.folder + "/before")
+        let whole = try await fetched(first, id, to: cluster.folder + "/before")
 
-        let gone = stations.all.filter { holders.contains("\($0.node.id)") }
-        let left = try #require(stations.all.first { !holders.contains("\($0.node.id)") })
+        let gone = cluster.all.filter { holders.contains("\($0.node.id)") }
+        let left = try #require(cluster.all.first { !holders.contains("\($0.node.id)") })
         #expect(gone.count == 2)
-        for station in gone { await station.deafen() }
+        for testNode in gone { await testNode.stopServing() }
         await withTaskGroup { group in
             for node in gone.map(\.node) { group.addTask { await node.shutDown() } }
         }
         let last = client([try left.url])
-        try await eventually("the mosaic counts as lost") { try await last.job(id).job.lacksHolders }
-        var revival = MosaicRevival(last, job: id)
+        try await eventually("the mosaic counts as lost") { try await last.job(id).job.lacksReplicas }
+        var revival = OutputRecovery(last, job: id)
         revival.timeout = 2
         let job = try await revival.run { _ in }
         #expect(job.ending == .done && job.run == 2)
         #expect(job.holders == ["\(left.node.id)"])
-        #expect(try await fetched(last, id, to: stations.folder + "/after") == whole)
-        try await stations.stop()
+        #expect(try await fetched(last, id, to: cluster.folder + "/after") == whole)
+        try await cluster.stop()
     }
 
     private func fetched(_ client: ClusterClient, _ id: String, to folder: String) async throws -> Data {
@@ -169,7 +169,7 @@ import Testing
     }
 
     /// What is left of an interrupted fetch is continued, and thrown away when it is damaged.
-    private func checkResumption(_ asking: ClusterClient, _ id: String, _ out: String, _ whole: Data)
+    private func checkResumption(_ api: ClusterClient, _ id: String, _ out: String, _ whole: Data)
         async throws
     {
         let checksum = try Multihash.blake2b(ofFile: out + "/ndvi.tif")
@@ -179,8 +179,11 @@ import Testing
         ] {
             try FileManager.default.removeItem(atPath: out + "/ndvi.tif")
             try left.write(to: URL(filePath: part))
-            let least = Least()
-            _ = try await JobFetch(asking, job: id, into: out).run { progress in
+            let outdated = out + "/.ndvi.tif.000000000000.part"
+            try left.write(to: URL(filePath: outdated))
+            defer { #expect(!FileManager.default.fileExists(atPath: outdated)) }
+            let least = Minimum()
+            _ = try await JobFetch(api, job: id, into: out).run { progress in
                 if progress.file == "ndvi.tif" { least.take(progress.bytesDone) }
             }
             #expect(try Data(contentsOf: URL(filePath: out + "/ndvi.tif")) == whole, "left \(from) bytes")
@@ -189,7 +192,7 @@ import Testing
     }
 
     /// The smallest number seen.
-    private final class Least: @unchecked Sendable {
+    private final class Minimum: @unchecked Sendable {
         private let lock = NSLock()
         private(set) var value = Int.max
         func take(_ number: Int) { lock.withLock { value = min(value, number) } }
@@ -198,17 +201,17 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aDamagedCopyIsNeverPutInPlace() async throws {
         let folder = NSTemporaryDirectory() + "arbutus-transfer-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        let stations = try await Stations()
-        let asking = client([try stations.all[0].url])
+        let cluster = try await ServingCluster()
+        let api = client([try cluster.all[0].url])
         // The bytes of this address never have that checksum.
         let output = OutputReport(
             href: "/healthz", type: "text/plain", size: 3,
             checksum: "a0e40220" + String(repeating: "0", count: 64))
         await #expect {
-            _ = try await FileTransfer(asking, output, to: folder + "/x").run { _ in }
+            _ = try await FileTransfer(api, output, to: folder + "/x").run { _ in }
         } throws: { "\($0)".contains("does not match its checksum") }
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder).isEmpty)
-        try await stations.stop()
+        try await cluster.stop()
         try FileManager.default.removeItem(atPath: folder)
     }
 }

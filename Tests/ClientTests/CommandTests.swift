@@ -1,13 +1,13 @@
 import API
 import ArgumentParser
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Client
 @testable import arbutus
 
-/// The client commands' words: what they understand, and what they show.
+/// Tests the argument parsing and the output of the commands that talk to a cluster.
 @Suite struct CommandTests {
     private let job = JobReport(
         jobID: "3450dfce8a6c00edaa92d95e64919697", status: "running", title: "ndvi", message: "no room",
@@ -61,19 +61,20 @@ import Testing
         #expect(request.clip == "/nowhere/area.geojson")
     }
 
-    @Test func whatIsShown() {
+    @Test func reportsAreFormatted() {
         #expect(
-            WatchPrinter.line(.stands(job))
+            WatchPrinter.line(.status(job))
                 == "waiting for room, run 2, no room, coordinated by d3772cb97fb2f8cd")
         var counted = job
         (counted.phase, counted.message, counted.run) = ("running", nil, 1)
         (counted.tasksTotal, counted.tasksDone, counted.secondsLeft) = (48, 12, [50, 62])
         #expect(
-            WatchPrinter.line(.stands(counted))
+            WatchPrinter.line(.status(counted))
                 == "running, 12 of 48 tasks, 25 %, 1 min 2 s left, coordinated by d3772cb97fb2f8cd")
         #expect(
-            WatchPrinter.bar(.stands(counted), columns: 110, colour: false)?.hasPrefix("███████░░░") == true)
-        #expect(WatchPrinter.line(.silence("vm1 fell silent")) == "arbutus: vm1 fell silent; trying again")
+            WatchPrinter.bar(.status(counted), columns: 110, colour: false)?.hasPrefix("███████░░░") == true)
+        #expect(
+            WatchPrinter.line(.unreachable("vm1 fell silent")) == "arbutus: vm1 fell silent; trying again")
         #expect(
             JobListing.text([job]).split(separator: "\n").last?.hasPrefix(job.jobID + "  running  ") == true)
         #expect(JobListing.text([counted]).contains("  12 of 48, 25 %  "))
@@ -82,8 +83,8 @@ import Testing
         dated.created = "2026-07-15T12:05:31Z"
         #expect(JobListing.text([dated]).contains("  2026-07-15 "))
         let names = NodeNames([member(job.coordinator, "vm1"), member("aa", "vm2")])
-        #expect(WatchPrinter.line(.stands(counted), names).hasSuffix("coordinated by vm1"))
-        #expect(JobListing.text(counted, names).contains("coordinator  vm1"))
+        #expect(WatchPrinter.line(.status(counted), names).hasSuffix("coordinated by vm1"))
+        #expect(JobListing.text(counted, names).contains("coordinator   vm1"))
         let progress = JobFetch.Progress(
             file: "ndvi.tif", bytesDone: 12_300_000, bytesTotal: 45_600_000, filesDone: 2, filesTotal: 8)
         #expect(FetchPrinter.line(progress) == "downloading ndvi.tif: 12.3 MB of 45.6 MB, 2 of 8 files")

@@ -1,41 +1,41 @@
 import API
 import Foundation
-import NodeRuntime
 import TestSupport
 import Testing
 
 @testable import Client
 
+/// Tests that a corrupt output file is detected and repaired, both by a check and by a download.
 @Suite(.tags(.sockets), .serialized) struct DamagedCopyTests {
-    @Test(.timeLimit(.minutes(3))) func whoeverFindsDamageHasItRepaired() async throws {
-        let stations = try await Stations(1)
-        let asking = client([try stations.all[0].url])
+    @Test(.timeLimit(.minutes(3))) func checksAndDownloadsTriggerRepair() async throws {
+        let cluster = try await ServingCluster(1)
+        let api = client([try cluster.all[0].url])
         let id = ClusterClient.newJobID()
-        _ = try await asking.submit(try JSONEncoder().encode(["scenes": stations.scenes(size: 64)]), id: id)
-        _ = try await JobWatch(asking, job: id).run { _ in }
-        let offered = try await asking.value([String: OutputReport].self, .anywhere("/jobs/\(id)/results"))
+        _ = try await api.submit(try JSONEncoder().encode(["scenes": cluster.scenes(size: 64)]), id: id)
+        _ = try await JobWatch(api, job: id).run { _ in }
+        let offered = try await api.value([String: OutputReport].self, .anywhere("/jobs/\(id)/results"))
         let digest = try #require(offered["ndvi.tif"]?.checksum).dropFirst(8)
-        let file = URL(filePath: "\(stations.folder)/n0/mosaics/files/\(digest)")
+        let file = URL(filePath: "\(cluster.folder)/n0/mosaics/files/\(digest)")
         let bytes = try Data(contentsOf: file)
-        let spoiled = bytes.dropLast(1) + [~bytes[bytes.count - 1]]
+        let corrupt = bytes.dropLast(1) + [~bytes[bytes.count - 1]]
 
-        try spoiled.write(to: file)
-        #expect(try await asking.checkCopies(of: id)?.map(\.files) == [["ndvi.tif"]])
+        try corrupt.write(to: file)
+        #expect(try await api.checkCopies(of: id)?.map(\.files) == [["ndvi.tif"]])
         #expect(try Data(contentsOf: file) == bytes)
 
-        try spoiled.write(to: file)
-        // A reader that checks nothing does not get all of it.
+        try corrupt.write(to: file)
+        // Even a client that verifies no checksum gets an error, because the response is aborted.
         await #expect(throws: (any Error).self) {
-            try await asking.data(.anywhere("/artifacts/\(id)/ndvi.tif"))
+            try await api.data(.anywhere("/artifacts/\(id)/ndvi.tif"))
         }
         try await eventually("it is repaired") { (try? Data(contentsOf: file)) == bytes }
 
-        let metrics = String(decoding: try await asking.data(.anywhere("/metrics")).0, as: UTF8.self)
+        let metrics = String(decoding: try await api.data(.anywhere("/metrics")).0, as: UTF8.self)
         #expect(metrics.contains("arbutus_mosaics{copies=\"1\"} 1\n"))
         #expect(metrics.contains("arbutus_jobs_waiting{reason=\"input\"} 0\n"))
-        #expect(try await asking.jobs(["state": "complete", "limit": "1"]).jobs.map(\.jobID) == [id])
-        #expect(try await asking.jobs(["since": "2100-01-01T00:00:00Z"]).jobs == [])
-        await #expect(throws: ClientError.self) { try await asking.jobs(["limit": "none"]) }
-        try await stations.stop()
+        #expect(try await api.jobs(["state": "complete", "limit": "1"]).jobs.map(\.jobID) == [id])
+        #expect(try await api.jobs(["since": "2100-01-01T00:00:00Z"]).jobs == [])
+        await #expect(throws: ClientError.self) { try await api.jobs(["limit": "none"]) }
+        try await cluster.stop()
     }
 }

@@ -1,7 +1,5 @@
 import ArgumentParser
-import Engine
 import Foundation
-import NodeRuntime
 import TestSupport
 import Testing
 
@@ -9,36 +7,36 @@ import Testing
 @testable import Client
 @testable import arbutus
 
-/// `arbutus rm`: what it asks of a node, and what it says.
+/// Tests the requests and the output of `arbutus rm`.
 @Suite(.tags(.sockets), .serialized) struct DeletionTests {
     @Test(.timeLimit(.minutes(3))) func jobsAreDeletedInEachState() async throws {
-        let stations = try await Stations()
-        let asking = client([try stations.all[0].url])
-        let scenes = try stations.scenes()
+        let cluster = try await ServingCluster()
+        let api = client([try cluster.all[0].url])
+        let scenes = try cluster.scenes()
         let request = try JSONSerialization.data(withJSONObject: ["scenes": scenes, "indices": ["ndvi"]])
         let id = ClusterClient.newJobID()
-        _ = try await asking.submit(request, id: id)
+        _ = try await api.submit(request, id: id)
         try await eventually("the job is complete", within: 60) {
-            try await asking.job(id).job.state == "complete"
+            try await api.job(id).job.state == "complete"
         }
-        let size = try #require(try await asking.job(id).job.size)
-        let deleted = try await asking.delete(id, forced: false)
+        let size = try #require(try await api.job(id).job.size)
+        let deleted = try await api.delete(id, forced: false)
         let title = "ndvi of 33TWM 33TXM, 2024-07-10 to 2024-07-15"
         #expect(deleted == DeletionReport(jobID: id, title: title, size: size))
-        #expect(try await asking.jobs().jobs == [])
+        #expect(try await api.jobs().jobs == [])
         await #expect(
             throws: ClientError.refused(
                 status: 404, detail: "there is no job \(id) known to this node")
-        ) { try await asking.delete(id, forced: true) }
+        ) { try await api.delete(id, forced: true) }
 
-        // Nobody has its scene; whether it still waits for that does not matter.
+        // This job's scene does not exist. Deletion must work whether it is still waiting or has failed.
         let lost = try JSONSerialization.data(
-            withJSONObject: ["scenes": [stations.folder + "/lost"], "indices": ["ndvi"]])
+            withJSONObject: ["scenes": [cluster.folder + "/lost"], "indices": ["ndvi"]])
         let waiting = ClusterClient.newJobID()
-        _ = try await asking.submit(lost, id: waiting)
-        #expect(try await asking.delete(waiting, forced: true).size == nil)
-        #expect(try await asking.jobs().jobs == [])
-        try await stations.stop()
+        _ = try await api.submit(lost, id: waiting)
+        #expect(try await api.delete(waiting, forced: true).size == nil)
+        #expect(try await api.jobs().jobs == [])
+        try await cluster.stop()
     }
 
     @Test func itSaysWhatWasDeletedAndWhatStays() throws {

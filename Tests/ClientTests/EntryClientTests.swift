@@ -5,11 +5,11 @@ import Testing
 @testable import Client
 @testable import arbutus
 
-/// Entries by way of the commands' client, at a real node.
+/// Tests importing, exporting and uploading map entries with the client against a real node.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct EntryClientTests {
-    @Test func filesGoInAndOut() async throws {
-        let stations = try await Stations()
-        let client = client([try stations.all[0].url])
+    @Test func entriesAreImportedAndExported() async throws {
+        let cluster = try await ServingCluster()
+        let client = client([try cluster.all[0].url])
         let table = Data("name,lat,lon,date\nHut & Söhne,47.1,15.4,2024-07-01\nSpring,47.2,15.5,\n".utf8)
         let read = try await client.importEntries(table, name: "a.csv", creator: "Ann + Bob", isShared: true)
         #expect(read.entries.map(\.properties.name) == ["Hut & Söhne", "Spring"])
@@ -23,21 +23,21 @@ import Testing
         let one = try await client.entry(read.entries[1].id)
         #expect(String(decoding: one, as: UTF8.self).contains("\"Spring\""))
         await #expect(throws: ClientError.self) { try await client.entry(UUID().uuidString) }
-        try await stations.stop()
+        try await cluster.stop()
     }
 
-    @Test func aPictureIsUploadedInPieces() async throws {
-        let stations = try await Stations()
-        let client = client([try stations.all[0].url])
-        // The beginning of a PNG, and more than one piece of it.
+    @Test func anImageIsUploadedInChunks() async throws {
+        let cluster = try await ServingCluster()
+        let client = client([try cluster.all[0].url])
+        // The file has a PNG signature, and is larger than one upload chunk.
         let bytes = Data([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A]) + Data(count: 9 << 20)
-        let path = stations.folder + "/map.png"
+        let path = cluster.folder + "/map.png"
         try bytes.write(to: URL(filePath: path))
         #expect(try await client.upload(path).count == 64)
-        try await stations.stop()
+        try await cluster.stop()
     }
 
-    @Test func wrongWordsAreUsage() {
+    @Test func invalidArgumentsAreUsageErrors() {
         #expect(Arbutus.execute(["share", "list", "--bbox", "1,2"]) == ExitStatus.usage)
         #expect(Arbutus.execute(["share", "get", "--format", "shp"]) == ExitStatus.usage)
         #expect(Arbutus.execute(["share", "put", "/nowhere/a.csv"]) == ExitStatus.usage)

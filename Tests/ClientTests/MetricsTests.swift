@@ -9,7 +9,7 @@ import Testing
 @testable import Web
 @testable import arbutus
 
-/// What watches over nodes read: metrics and log lines.
+/// Tests a node's Prometheus metrics and the format of its log lines.
 @Suite(.tags(.sockets), .serialized) struct MetricsTests {
     @Test func theTextIsPrometheus() {
         var page = PrometheusText()
@@ -42,7 +42,7 @@ import Testing
 
     @Test func aLogLineIsKeysAndValues() {
         let time = Date(timeIntervalSince1970: 1_782_900_000.25)
-        let line = LogLines.line(
+        let line = LogfmtHandler.line(
             time: time, .warning, node: "vm1", "a node is \"dead\"",
             ["member": "1f0e", "reason": "it did\nnot refute", "empty": ""])
         #expect(
@@ -51,10 +51,10 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(2))) func aNodeCountsWhatItDoes() async throws {
-        let stations = try await Stations(2)
-        let asking = client([try stations.all[0].url])
+        let cluster = try await ServingCluster(2)
+        let api = client([try cluster.all[0].url])
         func figures() async throws -> [String: Double] {
-            let (bytes, _) = try await asking.data(ClusterClient.Call("/metrics"))
+            let (bytes, _) = try await api.data(ClusterClient.Call("/metrics"))
             let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
             let pairs = lines.filter { !$0.hasPrefix("#") }.compactMap { line -> (String, Double)? in
                 guard let blank = line.lastIndex(of: " "),
@@ -72,14 +72,14 @@ import Testing
         #expect((before["process_resident_memory_bytes"] ?? 0) > 1e6)
         #expect((before["process_start_time_seconds"] ?? 0) > 1.5e9)
         try await eventually("the node is ready") {
-            try await asking.data(ClusterClient.Call("/readyz")).0 == Data("ready\n".utf8)
+            try await api.data(ClusterClient.Call("/readyz")).0 == Data("ready\n".utf8)
         }
-        let request = try JSONSerialization.data(withJSONObject: ["scenes": try stations.scenes(size: 130)])
+        let request = try JSONSerialization.data(withJSONObject: ["scenes": try cluster.scenes(size: 130)])
         let id = ClusterClient.newJobID()
-        _ = try await asking.submit(request, id: id)
-        _ = try await JobWatch(asking, job: id).run { _ in }
+        _ = try await api.submit(request, id: id)
+        _ = try await JobWatch(api, job: id).run { _ in }
         // The node would report the earlier size of its store for another 15 s.
-        stations.all[0].node.storeCount.withLock { $0 = nil }
+        cluster.all[0].node.cachedStoreUsage.withLock { $0 = nil }
         let after = try await figures()
         #expect(after["arbutus_jobs{state=\"complete\"}"] == 1)
         #expect((after["arbutus_sent_bytes_total{kind=\"job\"}"] ?? 0) > 100)
@@ -95,10 +95,10 @@ import Testing
             + (after["arbutus_tasks_total{outcome=\"copied\"}"] ?? 0)
         #expect(ended > 0)
         #expect(after["arbutus_assemblies_total"] == 1)
-        try await asking.drain("\(stations.all[0].node.id)", forced: false)
+        try await api.drain("\(cluster.all[0].node.id)", forced: false)
         await #expect {
-            try await asking.data(ClusterClient.Call("/readyz"))
+            try await api.data(ClusterClient.Call("/readyz"))
         } throws: { "\($0)".contains("draining") }
-        try await stations.stop()
+        try await cluster.stop()
     }
 }
