@@ -2,29 +2,30 @@ import API
 import Cluster
 import Foundation
 import NodeRuntime
+import NodeState
 import TestSupport
 import Testing
 
 @testable import Client
 @testable import arbutus
 
-/// Keys and leaving, asked of real nodes over HTTP.
+/// Tests key rotation, banning, draining and verification on real nodes over HTTP.
 @Suite(.tags(.sockets), .serialized) struct OperationTests {
     @Test(.timeLimit(.minutes(2))) func aKeyIsRotatedWithoutAStop() async throws {
-        let stations = try await Stations(2, token: "secret word")
-        let asking = client([try stations.all[0].url, try stations.all[1].url], token: "secret word")
-        let first = try await asking.keys().keys
+        let cluster = try await ServingCluster(2, token: "secret word")
+        let api = client([try cluster.all[0].url, try cluster.all[1].url], token: "secret word")
+        let first = try await api.keys().keys
         #expect(first.map(\.isInUse) == [true])
         let old = try #require(first.first?.id)
-        let name = try await asking.installKey(String(repeating: "ab", count: 32))
-        // The same key again is the same key.
-        #expect(try await asking.installKey(String(repeating: "ab", count: 32)) == name)
+        let name = try await api.installKey(String(repeating: "ab", count: 32))
+        // Installing a key is idempotent.
+        #expect(try await api.installKey(String(repeating: "ab", count: 32)) == name)
         await #expect {
-            try await asking.retireKey(old, forced: false)
+            try await api.retireKey(old, forced: false)
         } throws: { "\($0)".contains("is active") }
-        // Every live node has to hold it first, which is waited for.
-        #expect(try await asking.useKey(name).keys.first { $0.id == name }?.isInUse == true)
-        let other = client([try stations.all[1].url], token: "secret word")
+        // The call waits until every live node has the key.
+        #expect(try await api.useKey(name).keys.first { $0.id == name }?.isInUse == true)
+        let other = client([try cluster.all[1].url], token: "secret word")
         try await eventually("the other node uses the key") {
             try await other.keys().keys.first { $0.id == name }?.isInUse == true
         }
@@ -37,38 +38,38 @@ import Testing
             try await other.useKey("12345678")
         } throws: { "\($0)".contains("key 12345678 is not installed") }
         // The nodes still hear each other, under the new key alone.
-        for station in stations.all {
-            try await eventually("node \(station.node.id) sees the other") {
-                await station.node.members().map(\.standing) == [.alive]
+        for testNode in cluster.all {
+            try await eventually("node \(testNode.node.id) sees the other") {
+                await testNode.node.members().map(\.status) == [.alive]
             }
         }
-        let stranger = client([try stations.all[0].url])
+        let stranger = client([try cluster.all[0].url])
         await #expect(throws: ClientError.self) { try await stranger.keys() }
-        try await stations.stop()
+        try await cluster.stop()
     }
 
     @Test(.timeLimit(.minutes(2))) func aDeniedNodeIsShutOut() async throws {
-        let stations = try await Stations(3)
-        let (first, second, lost) = (stations.all[0].node, stations.all[1].node, stations.all[2].node)
-        let asking = client([try stations.all[0].url])
+        let cluster = try await ServingCluster(3)
+        let (first, second, lost) = (cluster.all[0].node, cluster.all[1].node, cluster.all[2].node)
+        let api = client([try cluster.all[0].url])
         let secret = String(repeating: "cd", count: 32)
         await #expect {
-            try await asking.deny("\(first.id)", secret: secret)
+            try await api.deny("\(first.id)", secret: secret)
         } throws: { "\($0)".contains("cannot ban itself") }
-        let keys = try await asking.deny("\(lost.id)", secret: secret).keys
+        let keys = try await api.deny("\(lost.id)", secret: secret).keys
         #expect(keys.map(\.isInUse).count { $0 } == 1)
         #expect(keys.first { !$0.isInUse }?.stage == "narrowed")
         for (node, other) in [(first, second), (second, first)] {
             try await eventually("node \(node.id) calls the denied one left, and hears the other") {
-                let seen = Dictionary(uniqueKeysWithValues: await node.members().map { ($0.id, $0.standing) })
+                let seen = Dictionary(uniqueKeysWithValues: await node.members().map { ($0.id, $0.status) })
                 return seen[lost.id] == .left && seen[other.id] == .alive
             }
         }
         try await eventually("the denied node hears nobody") {
-            await lost.members().allSatisfy { $0.standing != .alive }
+            await lost.members().allSatisfy { $0.status != .alive }
         }
-        #expect(await first.members().first { $0.id == lost.id }?.standing == .left)
-        try await stations.stop()
+        #expect(await first.members().first { $0.id == lost.id }?.status == .left)
+        try await cluster.stop()
     }
 
     @Test func aKeyIsNotSentInClear() async throws {
@@ -76,84 +77,86 @@ import Testing
         await #expect {
             try await far.installKey("ab")
         } throws: { "\($0)".contains("unencrypted") }
-        #expect(try NodeURL("https://c.example.org").keepsSecrets)
-        #expect(try NodeURL("http://[::1]:8480").keepsSecrets)
-        #expect(try !NodeURL("http://vm1:8480").keepsSecrets)
+        #expect(try NodeURL("https://c.example.org").isConfidential)
+        #expect(try NodeURL("http://[::1]:8480").isConfidential)
+        #expect(try NodeURL("http://127.0.0.2:8480").isConfidential)
+        #expect(try !NodeURL("http://vm1:8480").isConfidential)
+        #expect(try !NodeURL("http://127.example.org:8480").isConfidential)
     }
 
     @Test(.timeLimit(.minutes(3)), arguments: [nil, 512])
     func aDrainedCoordinatorHandsItsJobOn(sheets: Int?) async throws {
-        let stations = try await Stations(3)
-        let asking = client([try stations.all[1].url, try stations.all[2].url])
+        let cluster = try await ServingCluster(3)
+        let api = client([try cluster.all[1].url, try cluster.all[2].url])
         let request = try JSONSerialization.data(
             withJSONObject: [
-                "scenes": try stations.scenes(size: 300), "indices": ["ndvi", "ndsi"],
+                "scenes": try cluster.scenes(size: 300), "indices": ["ndvi", "ndsi"],
                 "sheets": sheets ?? NSNull(),
             ] as [String: Any])
-        let direct = client([try stations.all[0].url])
+        let direct = client([try cluster.all[0].url])
         let id = ClusterClient.newJobID()
         _ = try await direct.submit(request, id: id)
-        let leaver = stations.all[0].node
-        try await asking.drain("\(leaver.id)", forced: false)
+        let leaver = cluster.all[0].node
+        try await api.drain("\(leaver.id)", forced: false)
         #expect(await leaver.departure() == .drained)
-        await stations.all[0].deafen()
+        await cluster.all[0].stopServing()
         await leaver.shutDown(.left)
-        try await asking.departure(of: "\(leaver.id)")
-        let last = try await JobWatch(asking, job: id).run { _ in }
+        try await api.waitForDeparture(of: "\(leaver.id)")
+        let last = try await JobWatch(api, job: id).run { _ in }
         #expect(last.ending == .done)
         #expect(
-            try await asking.nodeID(from: "\(stations.all[2].node.id)".prefix(12).lowercased())
-                == "\(stations.all[2].node.id)")
+            try await api.nodeID(from: "\(cluster.all[2].node.id)".prefix(12).lowercased())
+                == "\(cluster.all[2].node.id)")
         await #expect {
-            try await asking.drain("\(leaver.id)", forced: false)
+            try await api.drain("\(leaver.id)", forced: false)
         } throws: { "\($0)".contains("left") }
-        try await stations.stop()
+        try await cluster.stop()
     }
 
     @Test(.timeLimit(.minutes(2))) func outputsKeepTheirLastNode() async throws {
-        let stations = try await Stations()
-        let asking = client([try stations.all[0].url])
-        let request = try JSONSerialization.data(withJSONObject: ["scenes": try stations.scenes(size: 130)])
+        let cluster = try await ServingCluster()
+        let api = client([try cluster.all[0].url])
+        let request = try JSONSerialization.data(withJSONObject: ["scenes": try cluster.scenes(size: 130)])
         let id = ClusterClient.newJobID()
-        #expect(try await asking.submit(request, id: id) == 1)
-        #expect(try await JobWatch(asking, job: id).run { _ in }.ending == .done)
-        let counted = await asking.withTasks([try await asking.job(id).job])[0]
+        #expect(try await api.submit(request, id: id) == 1)
+        #expect(try await JobWatch(api, job: id).run { _ in }.ending == .done)
+        let counted = await api.withTasks([try await api.job(id).job])[0]
         #expect(counted.tasksTotal == 1 && counted.tasksPercent == 100)
-        let node = "\(stations.all[0].node.id)"
+        let node = "\(cluster.all[0].node.id)"
         await #expect {
-            try await asking.drain(node, forced: false)
+            try await api.drain(node, forced: false)
         } throws: { "\($0)".contains("\(id), are only on node \(node)") }
-        try await asking.drain(node, forced: true)
-        #expect(await stations.all[0].node.departure() == .drained)
-        try await stations.stop()
+        try await api.drain(node, forced: true)
+        #expect(await cluster.all[0].node.departure() == .drained)
+        try await cluster.stop()
     }
 
-    @Test(.timeLimit(.minutes(3))) func othersMakeTheSameTasksAgain() async throws {
-        let stations = try await Stations(2)
-        let asking = client([try stations.all[1].url])
-        let request = try JSONSerialization.data(withJSONObject: ["scenes": try stations.scenes(size: 200)])
+    @Test(.timeLimit(.minutes(3))) func otherNodesReproduceTheTasks() async throws {
+        let cluster = try await ServingCluster(2)
+        let api = client([try cluster.all[1].url])
+        let request = try JSONSerialization.data(withJSONObject: ["scenes": try cluster.scenes(size: 200)])
         let id = ClusterClient.newJobID()
-        _ = try await asking.submit(request, id: id)
-        #expect(try await JobWatch(asking, job: id).run { _ in }.ending == .done)
-        let report = try await asking.verify(id, share: 1) { _ in }
+        _ = try await api.submit(request, id: id)
+        #expect(try await JobWatch(api, job: id).run { _ in }.ending == .done)
+        let report = try await api.verify(id, share: 1) { _ in }
         #expect(report.drawn == report.total && report.drawn > 0)
         #expect(report.tasks.allSatisfy { $0.isEqual == true && $0.maker != nil && $0.maker != $0.checker })
         #expect(Set(report.tasks.map(\.task)).count == report.drawn)
-        // The scenes change: the checker, which reads them from the other node, refuses what is no longer
-        // what was planned, and that is told.
-        for scene in try stations.scenes(size: 200, seed: 2) {
+        // The scenes change. The verifying node, which reads them from the other node, reports that they no
+        // longer match the plan.
+        for scene in try cluster.scenes(size: 200, seed: 2) {
             #expect(FileManager.default.fileExists(atPath: scene))
         }
-        let other = try await asking.verify(id, share: 1) { _ in }
+        let other = try await api.verify(id, share: 1) { _ in }
         #expect(other.tasks.count == report.total)
         #expect(other.tasks.allSatisfy { $0.isEqual != true && $0.reason?.contains("cannot read") == true })
         await #expect {
-            _ = try await asking.verify(id, share: 2) { _ in }
-        } throws: { "\($0)".contains("invalid share '2.0'") }
-        try await stations.stop()
+            _ = try await api.verify(id, share: 2) { _ in }
+        } throws: { "\($0)".contains("invalid fraction '2.0'") }
+        try await cluster.stop()
     }
 
-    @Test func sharesAreUnderstood() throws {
+    @Test func fractionsAreParsed() throws {
         #expect(try VerifyCommand.share("1%") == 0.01)
         #expect(try VerifyCommand.share("12.5 %") == 0.125)
         #expect(try VerifyCommand.share("0.5") == 0.5)

@@ -1,8 +1,8 @@
 import Cluster
-import Engine
 import Foundation
 import Logging
 import NodeRuntime
+import Platform
 import Sample
 import ShareNode
 import ShareWeb
@@ -11,10 +11,10 @@ import Web
 
 @testable import Client
 
-/// Real nodes with their HTTP API over loopback, in a folder that vanishes with them.
-final class Stations {
+/// A test cluster of real nodes that serve their HTTP API on loopback, with their data in a temporary folder.
+final class ServingCluster {
     /// One node and its server.
-    final class Station {
+    final class ServingNode {
         let node: ClusterNode
         let port: Int
         private let serving: Task<Void, any Error>
@@ -28,8 +28,8 @@ final class Stations {
             get throws { try NodeURL("http://127.0.0.1:\(port)") }
         }
 
-        /// Ends the HTTP API; the node goes on.
-        func deafen() async {
+        /// Stops the HTTP server, and leaves the node running.
+        func stopServing() async {
             serving.cancel()
             _ = await serving.result
             isServing = false
@@ -37,16 +37,16 @@ final class Stations {
     }
 
     let folder = NSTemporaryDirectory() + "arbutus-client-" + UUID().uuidString
-    private(set) var all: [Station] = []
+    private(set) var all: [ServingNode] = []
     private var ports: [Int] = []
 
     /// Starts so many nodes and waits until all see all.
     init(_ count: Int = 1, token: String? = nil, isPrivate: Bool = false) async throws {
         let access = AccessRules(token: token, isPrivate: isPrivate)
         for number in 0..<count { try await start("n\(number)", access) }
-        for station in all {
-            try await eventually("node \(station.node.id) sees the others") {
-                await station.node.members().filter { $0.standing == .alive }.count == count - 1
+        for testNode in all {
+            try await eventually("node \(testNode.node.id) sees the others") {
+                await testNode.node.members().filter { $0.status == .alive }.count == count - 1
             }
         }
     }
@@ -59,7 +59,7 @@ final class Stations {
             seeds: ports.map { Address("127.0.0.1:\($0)") }, secret: [UInt8](repeating: 9, count: 32),
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: "\(folder)/\(name)/mosaics",
             logger: logger)
-        setup.part = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
+        setup.makeExtension = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
         setup.scrubs = false
         let node = try ClusterNode(setup)
         ports.append(try await node.start())
@@ -72,7 +72,7 @@ final class Stations {
                 heard.continuation.finish()
             }
         }
-        for await port in heard.stream { all.append(Station(node, port: port, serving: serving)) }
+        for await port in heard.stream { all.append(ServingNode(node, port: port, serving: serving)) }
     }
 
     /// Two small granules.
@@ -83,15 +83,15 @@ final class Stations {
     }
 
     func stop() async throws {
-        for station in all {
-            if station.isServing { await station.deafen() }
-            await station.node.shutDown()
+        for testNode in all {
+            if testNode.isServing { await testNode.stopServing() }
+            await testNode.node.shutDown()
         }
         try FileManager.default.removeItem(atPath: folder)
     }
 }
 
-/// Asks again until it is so.
+/// Polls until the condition holds.
 func eventually(_ what: String, within seconds: Double = 30, _ isSo: () async throws -> Bool) async throws {
     let end = ContinuousClock.now + .seconds(seconds)
     while ContinuousClock.now < end {

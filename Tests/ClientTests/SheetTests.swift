@@ -1,13 +1,12 @@
 import API
 import Foundation
-import NodeRuntime
 import TestSupport
 import Testing
 
 @testable import Client
 @testable import arbutus
 
-/// A mosaic in sheets, as commands and other programs get it from real nodes.
+/// Tests fetching and reading a mosaic that real nodes have cut into several files (sheets).
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(4))) struct SheetTests {
     /// Runs a command of the program, which blocks its thread.
     private func arbutus(_ words: [String]) async -> Int32 {
@@ -16,13 +15,13 @@ import Testing
         }
     }
 
-    private func json(_ path: String, _ asking: ClusterClient) async throws -> [String: Any] {
-        let bytes = try await asking.data(ClusterClient.Call(path)).0
+    private func json(_ path: String, _ api: ClusterClient) async throws -> [String: Any] {
+        let bytes = try await api.data(ClusterClient.Call(path)).0
         return try #require(try JSONSerialization.jsonObject(with: bytes) as? [String: Any])
     }
 
-    /// A strip across a granule that is wider than an overview, with a gap in which a whole sheet
-    /// lies; and a field on the border of two sheets.
+    /// Writes a clip and a field. The clip is a strip that is wider than an overview, with a gap that
+    /// contains a whole sheet. The field straddles two sheets.
     private func places(in scene: String, _ folder: String) throws -> (options: [String], field: String) {
         let name = URL(filePath: scene).lastPathComponent + ".json"
         let item = try JSONSerialization.jsonObject(with: Data(contentsOf: URL(filePath: "\(scene)/\(name)")))
@@ -46,10 +45,10 @@ import Testing
     }
 
     @Test func itHasThePixelsOfOneFileWhereverItIsRead() async throws {
-        let stations = try await Stations()
-        let (folder, url) = (stations.folder, try stations.all[0].url)
-        let (asking, node) = (client([url]), ["--node", url.text])
-        let (options, field) = try places(in: try stations.scenes()[0], folder)
+        let cluster = try await ServingCluster()
+        let (folder, url) = (cluster.folder, try cluster.all[0].url)
+        let (api, node) = (client([url]), ["--node", url.text])
+        let (options, field) = try places(in: try cluster.scenes()[0], folder)
         func table(of mosaic: String) async throws -> [Substring] {
             #expect(await arbutus(["table", mosaic, "--fields", field, "--out", mosaic + "-table"]) == 0)
             return try String(contentsOfFile: mosaic + "-table/ndvi.csv", encoding: .utf8).split(
@@ -59,51 +58,51 @@ import Testing
             await arbutus(["run"] + options + ["--out", folder + "/one", "--store", folder + "/store"]) == 0)
         let expected = try await table(of: folder + "/one")
         #expect(await arbutus(["submit"] + options + ["--sheets", "1024", "--watch"] + node) == 0)
-        let jobs = try await asking.jobs().jobs
+        let jobs = try await api.jobs().jobs
         let id = try #require(jobs.count == 1 ? jobs.first?.jobID : nil)
 
-        // Into the folder of an earlier mosaic.
+        // The files are fetched into the folder of an earlier mosaic.
         #expect(await arbutus(["fetch", id, "--out", folder + "/one"] + node) == 0)
         #expect(!FileManager.default.fileExists(atPath: folder + "/one/ndvi.tif"))
         #expect(try await table(of: folder + "/one") == expected)
 
         // The node's own VRT names the same files.
         let assets =
-            try await json("/stac/collections/mosaics/items/\(id)", asking)["assets"]
+            try await json("/stac/collections/mosaics/items/\(id)", api)["assets"]
             as? [String: [String: Any]]
         #expect(assets?["ndvi"]?["href"] as? String == "\(url.text)/artifacts/\(id)/ndvi.vrt")
         #expect(assets?["ndvi-overview"]?["roles"] as? [String] == ["overview"])
-        try await asking.data(.anywhere("/artifacts/\(id)/ndvi.vrt")).0.write(
+        try await api.data(.anywhere("/artifacts/\(id)/ndvi.vrt")).0.write(
             to: URL(filePath: folder + "/one/ndvi.vrt"))
         #expect(try await table(of: folder + "/one") == expected)
-        let served = try await asking.data(.anywhere("/artifacts/\(id)/sheets/1-0/ndvi.tif")).0
+        let served = try await api.data(.anywhere("/artifacts/\(id)/sheets/1-0/ndvi.tif")).0
         #expect(served == FileManager.default.contents(atPath: folder + "/one/sheets/1-0/ndvi.tif"))
 
-        let sheet = try await asking.sheets(of: id).sheets[0].jobID
-        await #expect { try await asking.delete(sheet, forced: true) } throws: {
+        let sheet = try await api.sheets(of: id).sheets[0].jobID
+        await #expect { try await api.delete(sheet, forced: true) } throws: {
             "\($0)".contains("one sheet of job \(id)")
         }
-        try await stations.stop()
+        try await cluster.stop()
     }
 
     /// Whatever the first node answers, the others are asked.
     @Test(arguments: [500, 502, 403, 404, 200]) func fetchPassesANodeInTrouble(status: Int) async throws {
-        let stations = try await Stations()
-        let url = try stations.all[0].url
+        let cluster = try await ServingCluster()
+        let url = try cluster.all[0].url
         let request = try JSONSerialization.data(withJSONObject: [
-            "scenes": try stations.scenes(size: 64), "sheets": 512,
+            "scenes": try cluster.scenes(size: 64), "sheets": 512,
         ])
         let id = ClusterClient.newJobID()
         _ = try await client([url]).submit(request, id: id)
         #expect(try await JobWatch(client([url]), job: id).run { _ in }.ending == .done)
-        let troubled = ScriptedServer { _, _ in ScriptedServer.says(status) }
+        let troubled = ScriptedServer { _, _ in ScriptedServer.response(status) }
         let nodes = ["--node", troubled.url(""), "--node", url.text]
         #expect(
-            await arbutus(["fetch", String(id.prefix(8)), "--out", stations.folder + "/out"] + nodes) == 0)
-        #expect(FileManager.default.fileExists(atPath: stations.folder + "/out/sheets/0-0/ndvi.tif"))
-        let asking = client([try NodeURL(troubled.url("")), url])
-        #expect(try await asking.sheets(of: id).sheets.count == 1)
+            await arbutus(["fetch", String(id.prefix(8)), "--out", cluster.folder + "/out"] + nodes) == 0)
+        #expect(FileManager.default.fileExists(atPath: cluster.folder + "/out/sheets/0-0/ndvi.tif"))
+        let api = client([try NodeURL(troubled.url("")), url])
+        #expect(try await api.sheets(of: id).sheets.count == 1)
         troubled.stop()
-        try await stations.stop()
+        try await cluster.stop()
     }
 }

@@ -4,25 +4,25 @@ import Testing
 
 @testable import Client
 
+/// Tests the client's retries and failover when it submits a job to scripted servers.
 @Suite(.tags(.sockets)) struct SubmissionTests {
-    /// A busy cluster had the job, and the client gave up: the next one that the user submitted was a second
-    /// job.
+    /// A busy cluster may have the job without confirming it. Submitting under a new id would duplicate it.
     @Test(.timeLimit(.minutes(1))) func whatIsNotConfirmedIsSubmittedAgainUnderItsID() async throws {
         let id = ClusterClient.newJobID()
         let busy = Data(#"{"title": "", "status": 503, "detail": "not confirmed yet"}"#.utf8)
         let server = ScriptedServer { _, number in
             number < 2
-                ? ScriptedServer.says(503, "Retry-After: 1\r\n", busy)
-                : ScriptedServer.says(201, "", Data(#"{"jobID": "\#(id)", "copies": 3}"#.utf8))
+                ? ScriptedServer.response(503, "Retry-After: 1\r\n", busy)
+                : ScriptedServer.response(201, "", Data(#"{"jobID": "\#(id)", "copies": 3}"#.utf8))
         }
-        let asking = client([try NodeURL(server.url(""))])
-        #expect(try await asking.submit(Data("{}".utf8), id: id) == 3)
-        #expect(server.asked.count == 3)
-        #expect(server.asked.allSatisfy { $0.contains(id) })
+        let api = client([try NodeURL(server.url(""))])
+        #expect(try await api.submit(Data("{}".utf8), id: id) == 3)
+        #expect(server.receivedRequests.count == 3)
+        #expect(server.receivedRequests.allSatisfy { $0.contains(id) })
         server.stop()
     }
 
-    @Test(.timeLimit(.minutes(1))) func anOlderNodeIsPassedOverOrNamed() async throws {
+    @Test(.timeLimit(.minutes(1))) func anOlderNodeIsSkippedOrReported() async throws {
         let id = ClusterClient.newJobID()
         let unknown = Data(#"{"title": "", "status": 400, "detail": "unknown key `new`"}"#.utf8)
         let members = """
@@ -33,10 +33,11 @@ import Testing
             """
         let old = ScriptedServer { request, _ in
             request.hasPrefix("GET /members")
-                ? ScriptedServer.says(200, "", Data(members.utf8)) : ScriptedServer.says(400, "", unknown)
+                ? ScriptedServer.response(200, "", Data(members.utf8))
+                : ScriptedServer.response(400, "", unknown)
         }
         let new = ScriptedServer { _, _ in
-            ScriptedServer.says(201, "", Data(#"{"jobID": "\#(id)", "copies": 2}"#.utf8))
+            ScriptedServer.response(201, "", Data(#"{"jobID": "\#(id)", "copies": 2}"#.utf8))
         }
         let nodes = try [old, new].map { try NodeURL($0.url("")) }
         #expect(try await client(nodes).submit(Data("{}".utf8), id: id) == 2)
@@ -49,15 +50,15 @@ import Testing
         for server in [old, new] { server.stop() }
     }
 
-    /// A full disk is not mended by asking again.
-    @Test(.timeLimit(.minutes(1))) func aRefusalIsTold() async throws {
+    /// A retry does not help against a full disk.
+    @Test(.timeLimit(.minutes(1))) func aRefusalIsReportedWithoutRetry() async throws {
         let full = Data(#"{"title": "", "status": 503, "detail": "the disk is full"}"#.utf8)
-        let server = ScriptedServer { _, _ in ScriptedServer.says(503, "", full) }
-        let asking = client([try NodeURL(server.url(""))])
+        let server = ScriptedServer { _, _ in ScriptedServer.response(503, "", full) }
+        let api = client([try NodeURL(server.url(""))])
         await #expect(throws: ClientError.self) {
-            try await asking.submit(Data("{}".utf8), id: ClusterClient.newJobID())
+            try await api.submit(Data("{}".utf8), id: ClusterClient.newJobID())
         }
-        #expect(server.asked.count == 1)
+        #expect(server.receivedRequests.count == 1)
         server.stop()
     }
 }

@@ -2,19 +2,20 @@ import Testing
 
 @testable import Cluster
 
+/// Tests how nodes merge the cluster's list of hosts that may receive credentials.
 @Suite struct CredentialHostsTests {
     @Test func aRemovedHostReturnsOnlyWhenItIsNamedAgain() throws {
-        var here = KeyTable(first: KeyID(bits: 1), secret: [1])
-        here.hosts.add(["https://a", "https://b"])
-        var away = here
-        try here.hosts.remove("https://a")
-        #expect(here.digest != away.digest)
-        let changed = [here.unite(away), away.unite(here)]
-        #expect(changed == [false, true] && away.hosts.listed == ["https://b"])
-        away.hosts.add(["https://a"])
-        _ = here.unite(away)
-        #expect(here == away && here.hosts.listed == ["https://a", "https://b"])
-        #expect(throws: KeyRefusal.unknownHost("https://c")) { try here.hosts.remove("https://c") }
+        var local = KeyTable(first: KeyID(bits: 1), secret: [1])
+        local.hosts.add(["https://a", "https://b"])
+        var stale = local
+        try local.hosts.remove("https://a")
+        #expect(local.digest != stale.digest)
+        let changed = [local.unite(stale), stale.unite(local)]
+        #expect(changed == [false, true] && stale.hosts.listed == ["https://b"])
+        stale.hosts.add(["https://a"])
+        _ = local.unite(stale)
+        #expect(local == stale && local.hosts.listed == ["https://a", "https://b"])
+        #expect(throws: KeyRefusal.unknownHost("https://c")) { try local.hosts.remove("https://c") }
     }
 
     @Test func fullListsConverge() {

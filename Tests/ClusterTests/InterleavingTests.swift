@@ -1,5 +1,6 @@
-// Random interleavings with loss, doubling, reordering, kills and restarts: whatever happens, no undone task
-// is lost (S4), no task gets two digests (S6), manifests only rise (S7), and the job ends.
+// Tests jobs under random message loss, duplication, reordering, kills and restarts. The job must end, and
+// the invariants of Invariants.md must hold: no task is lost (S4), no task gets two digests (S6), and a job's
+// state never goes back (S7).
 
 import TestSupport
 import Testing
@@ -9,10 +10,10 @@ import Testing
 @Suite struct InterleavingTests {
     static let expected = TestWorld.outputs((0..<24).map { result($0).digest })
 
-    /// The job is complete in the eyes of every living node.
+    /// Returns whether every live node sees the job as complete.
     static func isOver(_ world: TestWorld) -> Bool {
         world.alive.allSatisfy {
-            world.nodes[$0]?.book[job(1)]?.state.manifest == .complete(outputs: expected)
+            world.nodes[$0]?.jobTable[job(1)]?.state.outcome == .complete(outputs: expected)
         }
     }
 
@@ -25,7 +26,7 @@ import Testing
         var world = TestWorld(seed: 1, nodes: nodes, plan: testPlan(24))
         Self.submit(&world, at: node(1))
         world.run(until: 60) { !Self.isOver($0) }
-        #expect(world.trouble == [])
+        #expect(world.violations == [])
         #expect(Self.isOver(world))
         #expect(world.acknowledged[job(1)] ?? 0 >= min(2, nodes))
         let again = world.runs.values.filter { $0 > 1 }.count
@@ -41,18 +42,18 @@ extension InterleavingTests {
     /// Runs one seed: 2 to 5 nodes, loss up to 30 %, doubling, long delays, kills and restarts in the first
     /// 20 s.
     static func run(seed: UInt64) -> TestWorld {
-        var dice = TestGenerator(seed &* 31)
-        let nodes = 2 + Int(dice.next() % 4)
+        var generator = TestGenerator(seed &* 31)
+        let nodes = 2 + Int(generator.next() % 4)
         var world = TestWorld(
             seed: seed, nodes: nodes, plan: testPlan(24, cost: { 0.2 + Double($0 * 7 % 11) / 5 }))
-        world.loss = [0, 0.05, 0.15, 0.3][Int(dice.next() % 4)]
-        world.doubling = [0, 0.1, 0.5][Int(dice.next() % 3)]
-        world.longestDelay = [0.005, 0.1, 1.5][Int(dice.next() % 3)]
+        world.loss = [0, 0.05, 0.15, 0.3][Int(generator.next() % 4)]
+        world.duplication = [0, 0.1, 0.5][Int(generator.next() % 3)]
+        world.longestDelay = [0.005, 0.1, 1.5][Int(generator.next() % 3)]
         submit(&world, at: node(1))
-        for _ in 0..<Int(dice.next() % 4) {
-            let victim = node(1 + dice.next() % UInt64(nodes))
-            let moment = 1 + Double(dice.next() % 1500) / 100
-            let back = 0.3 + Double(dice.next() % 800) / 100
+        for _ in 0..<Int(generator.next() % 4) {
+            let victim = node(1 + generator.next() % UInt64(nodes))
+            let moment = 1 + Double(generator.next() % 1500) / 100
+            let back = 0.3 + Double(generator.next() % 800) / 100
             world.later(moment) { world in
                 // One node at a time, and only once the record is on two disks: S10 promises no more.
                 guard world.alive.count == nodes, world.acknowledged[job(1)] ?? 0 >= 2 else { return }
@@ -61,9 +62,9 @@ extension InterleavingTests {
             }
         }
         world.later(25) { world in
-            (world.loss, world.doubling, world.longestDelay) = (0, 0, 0.02)
+            (world.loss, world.duplication, world.longestDelay) = (0, 0, 0.02)
         }
-        for k in 1...20 { world.later(Double(5 * k)) { $0.compareBooks() } }
+        for k in 1...20 { world.later(Double(5 * k)) { $0.compareJobTables() } }
         world.run(until: 120) { !isOver($0) }
         return world
     }
@@ -75,8 +76,8 @@ extension InterleavingTests {
     func whateverHappensTheJobEndsAndNothingIsLost(part: UInt64) {
         for seed in part * 30..<part * 30 + 30 {
             let world = Self.run(seed: seed)
-            let isFine = world.trouble.isEmpty && Self.isOver(world)
-            #expect(isFine, "seed \(seed): \(world.trouble)\n\(world.summary)")
+            let isFine = world.violations.isEmpty && Self.isOver(world)
+            #expect(isFine, "seed \(seed): \(world.violations)\n\(world.summary)")
         }
     }
 }

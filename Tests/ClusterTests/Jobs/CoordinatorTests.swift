@@ -2,24 +2,25 @@ import Testing
 
 @testable import Cluster
 
-/// Node 1 of three coordinates a job of eight tasks; the transcript shows what it says and asks for.
+/// Tests the messages and actions of a job's coordinator. Node 1 of three coordinates a job of eight tasks.
 @Suite struct CoordinatorTests {
     let plan = testPlan(8)
-    let three = view(3)
+    let threeNodes = view(3)
     let first = Term(counter: 1, node: node(1), start: 1)
 
     func message(_ body: JobMessage.Body, term: Term? = nil, run: UInt32 = 1) -> JobMessage {
         JobMessage(job: job(1), run: RunID(run), term: term ?? first, body: body)
     }
 
+    /// Returns a replica node's confirmation that it has stored the job's record.
     func kept(_ machine: NodeJobs, plan: Digest? = nil, done: TaskSet = TaskSet(), checksum: UInt64 = 0)
         -> JobMessage
     {
-        let revision = machine.coordinators[job(1)]?.header.reign.revision ?? 0
+        let revision = machine.coordinators[job(1)]?.header.termState.revision ?? 0
         return message(.report(.kept(first, revision: revision, plan: plan, done: done, checksum: checksum)))
     }
 
-    /// What was sent, and to whom.
+    /// Returns the messages that the actions send to a peer.
     func sent(_ actions: [JobAction], to peer: NodeID) -> [JobMessage.Body] {
         actions.compactMap { action in
             guard case .send(let message, to: peer) = action else { return nil }
@@ -27,9 +28,9 @@ import Testing
         }
     }
 
-    /// Up to the first grants.
+    /// Returns a coordinator that has planned the job and granted the first tasks.
     func running() -> NodeJobs {
-        var (machine, dice) = (NodeJobs(view: three, slots: 1), TestGenerator(1))
+        var (machine, generator) = (NodeJobs(view: threeNodes, slots: 1), TestGenerator(1))
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         guard let header = machine.coordinators[job(1)]?.header else { return machine }
         _ = machine.persisted(header, plan: nil, now: at(0.1))
@@ -38,16 +39,17 @@ import Testing
         _ = machine.planned(job(1), run: .first, plan, now: at(0.3))
         _ = machine.received(kept(machine, plan: plan.digest), from: node(2), now: at(0.4))
         _ = machine.received(kept(machine, plan: plan.digest), from: node(3), now: at(0.4))
-        _ = machine.advance(now: at(0.4), using: &dice)
+        _ = machine.advance(now: at(0.4), using: &generator)
         return machine
     }
 
     @Test func aJobIsOnTwoDisksBeforeItIsPlannedAndItsPlanBeforeItStarts() throws {
-        var machine = NodeJobs(view: three, slots: 1)
+        var machine = NodeJobs(view: threeNodes, slots: 1)
         let asked = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         let header = try #require(machine.coordinators[job(1)]?.header)
         #expect(asked == [.persist(header, contentFrom: nil)])
-        // Nothing is said before the term is on our disk; then the two best candidates are asked.
+        // Nothing is sent before the term is on disk. Then the two best candidates are asked to store
+        // replicas.
         let stored = machine.persisted(header, plan: nil, now: at(0.1))
         #expect(stored.first == .changed(header))
         #expect(sent(stored, to: node(2)) == [.order(.keep(header))])
@@ -55,7 +57,7 @@ import Testing
         let confirmed = machine.received(kept(machine), from: node(2), now: at(0.2))
         #expect(confirmed.contains(.acknowledged(job(1), request: digest(1), copies: 2)))
         #expect(confirmed.last == .plan(job(1), .first, fingerprint: engine))
-        // The plan is there, a keeper lacks it: no grant yet.
+        // No task is granted while the replica node lacks the plan.
         let planned = machine.planned(job(1), run: .first, plan, now: at(0.3))
         #expect(!planned.contains { if case .start = $0 { true } else { false } })
         let shared = machine.received(kept(machine, plan: plan.digest), from: node(2), now: at(0.4))
@@ -67,13 +69,13 @@ import Testing
             })
     }
 
-    /// A member that says to keep what never was is no second disk (seeds 200151 and 200274).
-    @Test func whoKeepsWhatNeverWasIsNoKeeper() throws {
-        var machine = NodeJobs(view: three, slots: 1)
+    /// A node that confirms an impossible record does not count as a replica (seeds 200151 and 200274).
+    @Test func anImpossibleConfirmationDoesNotCountAsAReplica() throws {
+        var machine = NodeJobs(view: threeNodes, slots: 1)
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         let header = try #require(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
-        let revision = header.reign.revision
+        let revision = header.termState.revision
         func told(_ revision: UInt32, _ done: TaskSet) -> [JobAction] {
             let body = JobMessage.Body.report(
                 .kept(
@@ -90,82 +92,83 @@ import Testing
         #expect(machine.coordinators[job(1)]?.diskCount == 0)
     }
 
-    /// A restarted coordinator whose disk is full has a term that nobody may hear of (seed 350008).
-    @Test func nothingIsSaidUnderATermThatTheDiskHasNotTaken() throws {
-        var (machine, dice) = (NodeJobs(view: three, slots: 1), TestGenerator(1))
+    /// A restarted coordinator whose disk is full must not announce its new term (seed 350008).
+    @Test func nothingIsSentUnderAnUnpersistedTerm() throws {
+        var (machine, generator) = (NodeJobs(view: threeNodes, slots: 1), TestGenerator(1))
         let past = Term(counter: 1, node: node(1), start: 9)
         let header = JobHeader(id: job(1), title: "t", request: digest(1), term: past)
         _ = machine.restore(
             header, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
-        for step in 1...20 { _ = machine.advance(now: at(Double(step) * 0.25), using: &dice) }
+        for step in 1...20 { _ = machine.advance(now: at(Double(step) * 0.25), using: &generator) }
         let term = try #require(machine.coordinators[job(1)]?.header.term)
         #expect(term == past.next(for: node(1), start: 1))
         let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: 1)
-        let question = message(.talk(.ask(ask, asVictim: false)), term: past)
+        let question = message(.peer(.ask(ask, asVictim: false)), term: past)
         let answer = machine.received(question, from: node(2), now: at(6))
         #expect(sent(answer, to: node(2)).isEmpty)
     }
 
-    /// Who takes a job over without its plan, and makes the same plan again, still knows the results that it
-    /// was told under the old one (seed 200137).
+    /// A node that takes over a job without its plan, and makes the same plan again, keeps the results that
+    /// it received earlier (seed 200137).
     @Test func aPlanThatIsMadeAgainFindsItsResults() throws {
-        var (machine, dice) = (NodeJobs(view: three, slots: 1), TestGenerator(1))
+        var (machine, generator) = (NodeJobs(view: threeNodes, slots: 1), TestGenerator(1))
         let gone = Term(counter: 1, node: node(2), start: 1)
         let early = JobHeader(id: job(1), title: "t", request: digest(1), term: gone)
         _ = machine.restore(
             early, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
         var planned = early
-        planned.reign.plan = plan.digest
-        planned.reign.revision = 1
+        planned.termState.plan = plan.digest
+        planned.termState.revision = 1
         _ = machine.received(
-            JobMessage(job: job(1), run: .first, term: gone, body: .talk(.header(planned))), from: node(2),
+            JobMessage(job: job(1), run: .first, term: gone, body: .peer(.header(planned))), from: node(2),
             now: at(0))
         _ = machine.planKnown(job(1), plan, now: at(0.1))
         _ = machine.received(
             JobMessage(
-                job: job(1), run: .first, term: gone, body: .talk(.results(plan: plan.digest, [result(6)]))),
+                job: job(1), run: .first, term: gone, body: .peer(.results(plan: plan.digest, [result(6)]))),
             from: node(2), now: at(0.2))
         #expect(machine.done(of: job(1))?.done == set(6..<7))
-        // The successor's header has lost the plan, and then the successor: we are the last resort.
+        // The successor's header lacks the plan. Then the successor dies, and only this node is left.
         let lost = JobHeader(
             id: job(1), title: "t", request: digest(1), term: gone.next(for: node(3), start: 1))
         _ = machine.received(
-            JobMessage(job: job(1), run: .first, term: lost.term, body: .talk(.header(lost))), from: node(3),
+            JobMessage(job: job(1), run: .first, term: lost.term, body: .peer(.header(lost))), from: node(3),
             now: at(0.3))
         _ = machine.viewChanged(view(3, dead: [2, 3]), now: at(4))
-        for step in 0..<10 { _ = machine.advance(now: at(5 + Double(step)), using: &dice) }
+        for step in 0..<10 { _ = machine.advance(now: at(5 + Double(step)), using: &generator) }
         let mine = try #require(machine.coordinators[job(1)]?.header)
-        #expect(mine.reign.plan == nil)
+        #expect(mine.termState.plan == nil)
         _ = machine.persisted(mine, plan: nil, now: at(20))
         _ = machine.planned(job(1), run: .first, plan, now: at(20.1))
         #expect(machine.done(of: job(1))?[TaskID(6)] == result(6).digest)
         #expect(machine.coordinators[job(1)]?.done?.done == set(6..<7))
     }
 
-    @Test func aResultGoesToTheDiskTheKeepersAndIsPulledOnce() {
+    @Test func aResultIsPersistedReplicatedAndPulledOnce() {
         var machine = running()
         let finished = message(
             .report(.finished(plan: plan.digest, result(6), took: .seconds(1), start: 1, holdSequence: 1)))
         let actions = machine.received(finished, from: node(2), now: at(2))
         #expect(actions.contains(.persistResults(job(1), plan: plan.digest, [result(6)])))
         #expect(actions.contains(.pull(job(1), plan: plan.digest, result(6), from: [node(2)])))
-        #expect(sent(actions, to: node(3)) == [.talk(.results(plan: plan.digest, [result(6)]))])
+        #expect(sent(actions, to: node(3)) == [.peer(.results(plan: plan.digest, [result(6)]))])
         #expect(machine.received(finished, from: node(2), now: at(2.1)) == [])
         let held = machine.pulled(job(1), plan: plan.digest, result(6), from: node(2), .held, now: at(2.2))
         #expect(!held.contains { if case .pull = $0 { true } else { false } })
-        #expect(machine.coordinators[job(1)]?.holders?.holders(of: TaskID(6)) == [node(1), node(2)])
+        #expect(
+            machine.coordinators[job(1)]?.blobLocations?.nodesWithBlob(of: TaskID(6)) == [node(1), node(2)])
     }
 
-    /// The coordinator makes a task itself, and a keeper copies the blob.
-    @Test func whoMadeATaskIsCreditedAndNotWhoHoldsACopy() throws {
+    /// The coordinator renders a task itself, and another node copies the blob.
+    @Test func aTaskIsCreditedToTheNodeThatRenderedIt() throws {
         var machine = running()
         _ = machine.finished(job(1), plan: plan.digest, result(0), now: at(2))
         let copied = message(
             .report(.finished(plan: plan.digest, result(0), took: nil, start: 1, holdSequence: 1)))
         _ = machine.received(copied, from: node(2), now: at(3))
         let coordinator = try #require(machine.coordinators[job(1)])
-        #expect(coordinator.holders?.holders(of: TaskID(0)) == [node(1), node(2)])
-        #expect(coordinator.sight(knowing: TaskSet()).fresh == [TaskID(0): node(1)])
+        #expect(coordinator.blobLocations?.nodesWithBlob(of: TaskID(0)) == [node(1), node(2)])
+        #expect(coordinator.progressSnapshot(knowing: TaskSet()).fresh == [TaskID(0): node(1)])
     }
 
     @Test func twoDigestsOfATaskFailTheJobLoudly() {
@@ -179,11 +182,11 @@ import Testing
         }
         _ = finish(digest(1), 2)
         #expect(finish(digest(2), 3).contains(.conflict(job(1), TaskID(6), digest(1), digest(2))))
-        #expect(machine.book[job(1)]?.state.manifest == .partial(done: 1, outputs: nil))
+        #expect(machine.jobTable[job(1)]?.state.outcome == .partial(done: 1, outputs: nil))
         #expect(machine.done(of: job(1))?[TaskID(6)] ?? digest(1) == digest(1))
     }
 
-    @Test func aKeepersLogThatDiffersIsComparedAndConflictsAreFound() {
+    @Test func aDifferingReplicaLogRevealsConflicts() {
         var machine = running()
         let body = JobMessage.Body.report(
             .finished(
@@ -198,32 +201,32 @@ import Testing
             now: at(3))
         #expect(sent(answer, to: node(3)).contains(.order(.wantResults(plan: plan.digest, set(6..<7)))))
         let told = machine.received(
-            message(.talk(.results(plan: plan.digest, [other]))), from: node(3), now: at(3.1))
+            message(.peer(.results(plan: plan.digest, [other]))), from: node(3), now: at(3.1))
         #expect(told.contains(.conflict(job(1), TaskID(6), result(6).digest, digest(5))))
     }
 
     @Test func aLowerTermIsToldTheHigherOneAndNotObeyed() throws {
         var machine = running()
-        let header = try #require(machine.book[job(1)])
-        var reign = Reign(term: first.next(for: node(2), start: 1))
+        let header = try #require(machine.jobTable[job(1)])
+        var reign = TermState(term: first.next(for: node(2), start: 1))
         (reign.phase, reign.plan, reign.fingerprint) = (.running, plan.digest, engine)
         let higher = JobHeader(
-            id: job(1), title: "t", request: digest(1), reign: reign, state: header.state)
+            id: job(1), title: "t", request: digest(1), termState: reign, state: header.state)
         let down = machine.received(
-            message(.talk(.header(higher)), term: higher.term), from: node(2), now: at(3))
+            message(.peer(.header(higher)), term: higher.term), from: node(2), now: at(3))
         #expect(machine.coordinators[job(1)] == nil)
-        // Our own share is told to the winner at once.
+        // This node reports its claimed tasks to the new coordinator at once.
         #expect(sent(down, to: node(2)).contains { if case .report(.heartbeat) = $0 { true } else { false } })
         let grant = Grant(plan: plan.digest, request: nil, tasks: set(7..<8))
         #expect(
             machine.received(message(.order(.grant(grant))), from: node(3), now: at(3.1))
-                == [.send(message(.talk(.header(higher)), term: higher.term), to: node(3))])
-        #expect(!machine.worker.owned(of: job(1)).contains(TaskID(7)))
-        // And whatever comes late for the coordinator that we were says nothing.
+                == [.send(message(.peer(.header(higher)), term: higher.term), to: node(3))])
+        #expect(!machine.worker.claimedTasks(of: job(1)).contains(TaskID(7)))
+        // A late message for the old term is only answered with the new header.
         let late = message(.report(.heartbeat(plan: plan.digest, beat(9, set(4..<8)))))
         #expect(
             machine.received(late, from: node(3), now: at(3.2))
-                == [.send(message(.talk(.header(higher)), term: higher.term), to: node(3))])
+                == [.send(message(.peer(.header(higher)), term: higher.term), to: node(3))])
     }
 
     @Test func impossibleMessagesDropThePeerAndChangeNothing() {
@@ -234,7 +237,7 @@ import Testing
             .report(.knows(plan: plan.digest, set(0..<9), checksum: 0)),
             .report(.failed(plan: plan.digest, TaskID(8), .error(reason: "x"))),
             .report(.finished(plan: plan.digest, result(8), took: nil, start: 1, holdSequence: 1)),
-            .talk(.results(plan: plan.digest, (0..<501).map { _ in result(1) })),
+            .peer(.results(plan: plan.digest, (0..<501).map { _ in result(1) })),
         ]
         for body in bad {
             let actions = machine.received(message(body), from: node(2), now: at(2))
@@ -246,8 +249,8 @@ import Testing
         #expect(machine.coordinators[job(1)]?.done?.done == TaskSet())
     }
 
-    /// A node without room tries nothing, so nothing waits for its verdict.
-    @Test func aNodeWithoutRoomHasNoVoiceInPoison() {
+    /// A node without disk space runs no task, so a failing task is abandoned without waiting for it.
+    @Test func aFailedTaskDoesNotWaitForNodesWithoutDiskSpace() {
         var machine = running()
         _ = machine.viewChanged(view(3, noRoom: [2, 3]), now: at(1))
         _ = machine.failed(job(1), plan: plan.digest, TaskID(0), .error(reason: "bad"), now: at(2))
@@ -257,20 +260,20 @@ import Testing
     /// The request says `on_error: fail`: there are no outputs with holes, and nobody works on in vain.
     @Test func aPlanWithoutHolesFailsWithTheFirstTaskThatIsGivenUp() throws {
         let strict = JobPlan(digest: digest(3), fingerprint: engine, tasks: plan.tasks, allowsHoles: false)
-        var (machine, dice) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
+        var (machine, generator) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         let header = try #require(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
         _ = machine.planned(job(1), run: .first, strict, now: at(0.2))
-        _ = machine.advance(now: at(0.3), using: &dice)
+        _ = machine.advance(now: at(0.3), using: &generator)
         _ = machine.failed(job(1), plan: strict.digest, TaskID(0), .error(reason: "bad"), now: at(1))
-        let ended = try #require(machine.book[job(1)])
-        #expect(ended.state.manifest == .partial(done: 0, outputs: nil))
+        let ended = try #require(machine.jobTable[job(1)])
+        #expect(ended.state.outcome == .partial(done: 0, outputs: nil))
         #expect(
             ended.note == JobReason("1 of 8 tasks failed: bad", code: .tasksFailed, tally: .init(1, of: 8)))
     }
 
-    @Test func everyMessageDoubledChangesNothingMore() {
+    @Test func duplicateMessagesChangeNothing() {
         var machine = running()
         let messages: [JobMessage.Body] = [
             .report(.heartbeat(plan: plan.digest, beat(1, set(4..<8), running: [4]))),
@@ -288,12 +291,13 @@ import Testing
             #expect(once?.free == twice?.free)
             #expect(once?.done == twice?.done)
             #expect(once?.failures == twice?.failures)
-            #expect(once?.holders == twice?.holders)
+            #expect(once?.blobLocations == twice?.blobLocations)
             #expect(once?.header == twice?.header)
         }
     }
 }
 
+/// Tests when failed tasks are retried, moved to another node or abandoned.
 @Suite struct FailuresTests {
     @Test func inputsAreTriedAgainAfterOneToSixtySeconds() {
         var failures = Failures()
@@ -303,7 +307,7 @@ import Testing
                 TaskID(1), on: node(1), .input(reason: "503"), live: [node(1)], now: at(now))
             #expect(outcome == .wait)
             #expect(failures.nextDeadline == at(now + pause))
-            // Doubled: nothing changes.
+            // A duplicate report changes nothing.
             _ = failures.failed(TaskID(1), on: node(1), .input(reason: "503"), live: [node(1)], now: at(now))
             #expect(failures.nextDeadline == at(now + pause))
             now += pause
@@ -329,7 +333,7 @@ import Testing
     }
 
     /// Tasks that fail at different places of one file fail for one reason.
-    @Test func aReasonIsToldOnce() {
+    @Test func aReasonIsReportedOnce() {
         var failures = Failures()
         func fail(_ task: Int, _ text: String, in file: String? = nil) {
             let reason = JobReason(text, code: file == nil ? .other : .unreadable, file: file)

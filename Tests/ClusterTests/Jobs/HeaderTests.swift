@@ -2,36 +2,37 @@ import Testing
 
 @testable import Cluster
 
+/// Tests how job headers, the summaries of jobs that all nodes share, are ordered, merged and validated.
 @Suite struct HeaderTests {
     let low = Term(counter: 1, node: node(1), start: 1)
     let high = Term(counter: 2, node: node(2), start: 1)
 
-    func header(_ term: Term, _ manifest: Manifest, run: UInt32 = 1, author: Term? = nil) -> JobHeader {
-        var reign = Reign(term: term)
+    func header(_ term: Term, _ manifest: RunOutcome, run: UInt32 = 1, author: Term? = nil) -> JobHeader {
+        var reign = TermState(term: term)
         reign.phase = .running
         return JobHeader(
-            id: job(1), title: "t", request: digest(1), reign: reign,
-            state: RunState(run: RunID(run), manifest: manifest, author: author ?? term))
+            id: job(1), title: "t", request: digest(1), termState: reign,
+            state: RunState(run: RunID(run), outcome: manifest, author: author ?? term))
     }
 
-    @Test func termsAreComparedWhole() {
+    @Test func termsAreOrderedByCounterNodeAndStart() {
         #expect(Term(counter: 1, node: node(9), start: 9) < Term(counter: 2, node: node(1), start: 1))
         #expect(Term(counter: 2, node: node(1), start: 9) < Term(counter: 2, node: node(2), start: 1))
         #expect(Term(counter: 2, node: node(2), start: 1) < Term(counter: 2, node: node(2), start: 2))
     }
 
-    @Test func manifestsRiseFromRunningToComplete() {
-        let ladder: [RunState] = [
-            RunState(run: RunID(1), manifest: .running, author: low),
-            RunState(run: RunID(1), manifest: .running, author: high),
-            RunState(run: RunID(1), manifest: .cancelled, author: low),
-            RunState(run: RunID(1), manifest: .partial(done: 3, outputs: nil), author: high),
-            RunState(run: RunID(1), manifest: .partial(done: 4, outputs: digest(1)), author: low),
-            RunState(run: RunID(1), manifest: .partial(done: 4, outputs: digest(1)), author: high),
-            RunState(run: RunID(1), manifest: .complete(outputs: digest(1)), author: low),
-            RunState(run: RunID(2), manifest: .running, author: low),
+    @Test func runStatesAreOrderedFromRunningToComplete() {
+        let ascending: [RunState] = [
+            RunState(run: RunID(1), outcome: .running, author: low),
+            RunState(run: RunID(1), outcome: .running, author: high),
+            RunState(run: RunID(1), outcome: .cancelled, author: low),
+            RunState(run: RunID(1), outcome: .partial(done: 3, outputs: nil), author: high),
+            RunState(run: RunID(1), outcome: .partial(done: 4, outputs: digest(1)), author: low),
+            RunState(run: RunID(1), outcome: .partial(done: 4, outputs: digest(1)), author: high),
+            RunState(run: RunID(1), outcome: .complete(outputs: digest(1)), author: low),
+            RunState(run: RunID(2), outcome: .running, author: low),
         ]
-        for (a, b) in zip(ladder, ladder.dropFirst()) {
+        for (a, b) in zip(ascending, ascending.dropFirst()) {
             #expect(a < b)
             #expect(!(b < a))
         }
@@ -49,15 +50,16 @@ import Testing
 
     @Test func aPartialOfALowerTermDoesNotStopARunningHigherTerm() {
         let merged = header(high, .running).merged(with: header(low, .partial(done: 2, outputs: digest(5))))
-        #expect(merged.state.manifest == .partial(done: 2, outputs: digest(5)))
+        #expect(merged.state.outcome == .partial(done: 2, outputs: digest(5)))
         #expect(merged.isLive)
         #expect(!header(low, .partial(done: 2, outputs: digest(5))).isLive)
         #expect(!header(high, .running).merged(with: header(low, .cancelled)).isLive)
     }
 
-    /// Two clients gave one id to two requests: every node names the same one, and with outputs their own.
-    @Test func ofTwoRequestsOneStandsEverywhere() {
-        func other(_ term: Term, _ manifest: Manifest) -> JobHeader {
+    /// Two clients gave the same ID to different requests. Every node picks the same one, even if the other
+    /// has outputs.
+    @Test func allNodesPickTheSameOfTwoRequests() {
+        func other(_ term: Term, _ manifest: RunOutcome) -> JobHeader {
             var other = header(term, manifest)
             (other.title, other.request) = ("other", digest(2))
             return other
@@ -73,18 +75,19 @@ import Testing
     }
 
     @Test func mergingIsCommutativeAssociativeAndIdempotent() {
-        var dice = TestGenerator(7)
-        let manifests: [Manifest] = [
+        var generator = TestGenerator(7)
+        let manifests: [RunOutcome] = [
             .running, .cancelled, .partial(done: 1, outputs: nil), .partial(done: 2, outputs: digest(3)),
             .complete(outputs: digest(4)),
         ]
         func random() -> JobHeader {
             let terms = [low, high, Term(counter: 2, node: node(1), start: 3)]
-            let term = terms[Int(dice.next() % 3)]
+            let term = terms[Int(generator.next() % 3)]
             var header = header(
-                term, manifests[Int(dice.next() % 5)], run: UInt32(1 + dice.next() % 2),
-                author: terms[Int(dice.next() % 3)])
-            header.outputHolders = header.state.manifest.outputs == nil ? [] : [node(1 + dice.next() % 6)]
+                term, manifests[Int(generator.next() % 5)], run: UInt32(1 + generator.next() % 2),
+                author: terms[Int(generator.next() % 3)])
+            header.outputReplicas =
+                header.state.outcome.outputs == nil ? [] : [node(1 + generator.next() % 6)]
             // Each coordinator may have been given another request under the id.
             header.request = digest(term == low ? 1 : term == high ? 2 : 3)
             return header
@@ -98,26 +101,28 @@ import Testing
     }
 
     @Test func hostileHeadersAreRefused() {
-        var book = JobTable()
+        var table = JobTable()
         var long = header(low, .running)
         long = JobHeader(
-            id: long.id, title: String(repeating: "x", count: 5000), request: long.request, reign: long.reign,
+            id: long.id, title: String(repeating: "x", count: 5000), request: long.request,
+            termState: long.termState,
             state: long.state)
         let absurd = header(Term(counter: .max, node: node(1), start: 1), .running)
         for (bad, why) in [(long, "job title over 800 bytes"), (absurd, "an invalid term")] {
             let aged = AgedHeader(header: bad, finishedFor: .zero)
-            #expect(book.received(aged, from: node(2), now: at(0)) == [.drop(node(2), reason: why)])
+            #expect(table.received(aged, from: node(2), now: at(0)) == [.drop(node(2), reason: why)])
         }
         #expect(header(low, .running).encodedSize <= 400)
     }
 }
 
+/// Tests how nodes synchronise their job tables.
 @Suite struct JobTableTests {
-    func header(_ n: UInt64, _ manifest: Manifest = .running) -> JobHeader {
+    func header(_ n: UInt64, _ manifest: RunOutcome = .running) -> JobHeader {
         let term = Term(counter: 1, node: node(1), start: 1)
         return JobHeader(
-            id: job(n), title: "", request: digest(n), reign: Reign(term: term),
-            state: RunState(run: .first, manifest: manifest, author: term))
+            id: job(n), title: "", request: digest(n), termState: TermState(term: term),
+            state: RunState(run: .first, outcome: manifest, author: term))
     }
 
     @Test func aRumourPullsTheHeaderOnce() {
@@ -134,18 +139,18 @@ import Testing
         #expect(b.heard(new.rumour, from: node(1), now: at(1)) == [])
     }
 
-    @Test func theExchangeMakesTwoBooksEqual() {
+    @Test func theExchangeMakesTwoTablesEqual() {
         var (a, b) = (JobTable(), JobTable())
         for n in 0..<300 { _ = a.update(header(UInt64(n)), now: at(0)) }
         for n in 200..<500 { _ = b.update(header(UInt64(n)), now: at(0)) }
-        var post = a.compare(with: node(2)).map { (node(1), $0) }
-        while let (from, action) = post.first {
-            post.removeFirst()
+        var pending = a.compare(with: node(2)).map { (node(1), $0) }
+        while let (from, action) = pending.first {
+            pending.removeFirst()
             guard case .send(let message, let to) = action else { continue }
             let answers =
                 to == node(2)
                 ? b.received(message, from: from, now: at(1)) : a.received(message, from: from, now: at(1))
-            post += answers.map { (to, $0) }
+            pending += answers.map { (to, $0) }
         }
         #expect(a.all == b.all)
         #expect(a.count == 500)
@@ -156,23 +161,23 @@ import Testing
         #expect(b.received(root, from: node(1), now: at(2)) == [])
     }
 
-    /// One exchange, which `a` begins; how many headers it took.
+    /// Runs one exchange that `a` starts, and returns the number of headers sent.
     private func exchange(_ a: inout JobTable, _ b: inout JobTable, bForgets: Bool = false) -> Int {
-        var post = a.compare(with: node(2), forgets: bForgets, now: at(1)).map { (node(1), $0) }[...]
+        var pending = a.compare(with: node(2), forgets: bForgets, now: at(1)).map { (node(1), $0) }[...]
         var count = 0
-        while let (from, action) = post.popFirst() {
+        while let (from, action) = pending.popFirst() {
             guard case .send(let message, let to) = action else { continue }
             if case .headers(let headers) = message { count += headers.count }
             let answers =
                 to == node(2)
                 ? b.received(message, from: from, forgets: bForgets, now: at(1))
                 : a.received(message, from: from, forgets: bForgets, now: at(1))
-            post += answers.map { (to, $0) }
+            pending += answers.map { (to, $0) }
         }
         return count
     }
 
-    @Test func aLongBookIsKeptAndComparedForThePriceOfItsDifferences() {
+    @Test func largeTablesExchangeOnlyTheirDifferences() {
         var (a, b) = (JobTable(), JobTable())
         for n in 0..<12_000 {
             _ = a.update(header(UInt64(n), .cancelled), finishedFor: .seconds(n * 10_000), now: at(0))
@@ -196,7 +201,7 @@ import Testing
         #expect(exchange(&a, &b, bForgets: true) == 0)
     }
 
-    @Test func mergingDatesNeedsNoOrder() {
+    @Test func mergingDatesIsOrderIndependent() {
         let all = [
             nil, JobDates(created: 5, run: .first, started: 5),
             JobDates(created: 4, run: .first, finished: 9),
@@ -211,13 +216,13 @@ import Testing
     }
 
     @Test func malformedExchangesDropThePeer() {
-        var book = JobTable()
+        var table = JobTable()
         let many = (0..<201).map { job(UInt64($0)) }
         #expect(
-            book.received(.want(many), from: node(3), now: at(0))
+            table.received(.want(many), from: node(3), now: at(0))
                 == [.drop(node(3), reason: "asks for 201 headers at once")])
         #expect(
-            book.received(.buckets([1], answer: true), from: node(3), now: at(0))
+            table.received(.buckets([1], answer: true), from: node(3), now: at(0))
                 == [.drop(node(3), reason: "1 buckets instead of 256")])
     }
 }

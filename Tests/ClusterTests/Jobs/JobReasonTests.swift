@@ -2,20 +2,24 @@ import Testing
 
 @testable import Cluster
 
+/// Tests `JobReason`, the message and machine-readable code that say why a job waits or has failed.
 @Suite struct JobReasonTests {
-    /// An older node hands a header on with the texts alone.
+    /// A node of an older release forwards a header with the messages but without their codes.
     @Test func codesOutliveANodeThatDropsThem() {
         let term = Term(counter: 1, node: node(1), start: 1)
         var full = JobHeader(id: job(1), title: "", request: Digest(1, 2, 3, 4), term: term)
-        full.reign.reason = JobReason("waiting", code: .waitingForNodes, nodes: [node(2)])
+        full.termState.reason = JobReason("waiting", code: .waitingForNodes, nodes: [node(2)])
         full.note = JobReason("1 of 2 tasks failed", code: .tasksFailed, tally: .init(1, of: 2))
         var bare = full
-        (bare.reign.reason, bare.note) = (JobReason(full.reign.reason.text), JobReason(full.note.text))
+        (bare.termState.reason, bare.note) = (
+            JobReason(full.termState.reason.text), JobReason(full.note.text)
+        )
         #expect(bare.merged(with: full) == full && full.merged(with: bare) == full)
     }
 
-    @Test func progressHindersNothing() {
-        #expect(!JobReason("found 1 of 9 scenes", code: .findingScenes).hinders && !JobReason.none.hinders)
-        #expect(JobReason("found 1 of 9 scenes").hinders)
+    @Test func aProgressMessageIsNotAnObstacle() {
+        #expect(
+            !JobReason("found 1 of 9 scenes", code: .findingScenes).blocksWork && !JobReason.none.blocksWork)
+        #expect(JobReason("found 1 of 9 scenes").blocksWork)
     }
 }

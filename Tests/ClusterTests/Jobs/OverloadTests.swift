@@ -2,50 +2,50 @@ import Testing
 
 @testable import Cluster
 
-/// What keeps busy nodes from making work for each other.
+/// Tests the backoffs and limits that keep overloaded nodes from causing more work for each other.
 @Suite struct OverloadTests {
     let term = Term(counter: 1, node: node(3), start: 1)
 
     private func header(_ number: UInt64 = 1, revision: UInt32 = 0) -> JobHeader {
-        var reign = Reign(term: term)
-        reign.keepers = [node(1), node(2)]
+        var reign = TermState(term: term)
+        reign.recordReplicas = [node(1), node(2)]
         reign.revision = revision
         return JobHeader(
-            id: job(number), title: "", request: digest(1), reign: reign,
-            state: RunState(run: .first, manifest: .running, author: term))
+            id: job(number), title: "", request: digest(1), termState: reign,
+            state: RunState(run: .first, outcome: .running, author: term))
     }
 
-    @Test func whoDoesNotAnswerIsRemindedLessAndLessOften() {
+    @Test func remindersBackOffExponentially() {
         var reminder = RetryBackoff(after: at(0))
-        let times = (0...40).map(Double.init).filter { reminder.isDue(at($0)) }
+        let times = (0...40).map(Double.init).filter { reminder.fireIfDue(at($0)) }
         #expect(times == [1, 2, 4, 8, 16, 32])
     }
 
-    /// Candidates that are slow were all asked, and each of them every second.
+    /// Only a few candidates are asked to store a replica, and slow ones are not reminded every second.
     @Test func slowCandidatesGetFewMessages() {
         let many = view(20)
-        var keepers = Keepers(job: job(1), now: at(0))
+        var keepers = RecordReplicas(job: job(1), now: at(0))
         var asked = keepers.storedHere(many, needing: nil, now: at(0)).count
         for step in 1...120 {
             asked += keepers.advance(many, needing: nil, now: at(Double(step) * 0.25)).count
         }
-        #expect(asked == Keepers.askedLimit * 6)
+        #expect(asked == RecordReplicas.askedLimit * 6)
     }
 
-    /// The coordinator's message about this job waits behind others of the same process.
+    /// The coordinator's message about this job may be queued behind its other messages.
     @Test func otherMessagesOfTheCoordinatorAreSignsOfLife() {
         var watch = TakeOver(term: term, now: at(0))
         var three = view(3)
-        three.hears(node(3), now: at(2.5))
+        three.noteMessage(from: node(3), now: at(2.5))
         #expect(watch.advance(header(), three, now: at(3)) == [])
-        #expect(watch.nextDeadline(isKeeper: true) == at(5.5))
-        // It says other things for ever, and nothing about this job.
-        three.hears(node(3), now: at(11))
+        #expect(watch.nextDeadline(isRecordReplica: true) == at(5.5))
+        // The coordinator keeps sending, but never about this job.
+        three.noteMessage(from: node(3), now: at(11))
         #expect(watch.advance(header(), three, now: at(11)) == [])
         #expect(watch.advance(header(), three, now: at(12)).count == 2)
     }
 
-    @Test func aMistakenTakeOverMakesPatient() {
+    @Test func aMistakenTakeOverLengthensTheTimeout() {
         var backoff = TakeoverBackoff()
         #expect(backoff.silence == .seconds(3))
         backoff.takes(from: node(3), start: 1, now: at(0))
@@ -65,22 +65,22 @@ import Testing
     }
 
     @Test func aHeaderIsAskedOfOneNodeAtATime() {
-        var book = JobTable()
+        var table = JobTable()
         let (old, new) = (header(), header(revision: 2))
-        #expect(book.heard(old.rumour, from: node(2), now: at(0)) == [.send(.want([job(1)]), to: node(2))])
-        #expect(book.heard(old.rumour, from: node(4), now: at(0.1)) == [])
-        #expect(book.heard(new.rumour, from: node(5), now: at(0.2)) == [])
-        let told = book.received(AgedHeader(header: old, finishedFor: .zero), from: node(2), now: at(0.3))
-        #expect(told.last == .send(.want([job(1)]), to: node(5)))
-        #expect(book.heard(new.rumour, from: node(4), now: at(1.4)) == [.send(.want([job(1)]), to: node(4))])
+        #expect(table.heard(old.rumour, from: node(2), now: at(0)) == [.send(.want([job(1)]), to: node(2))])
+        #expect(table.heard(old.rumour, from: node(4), now: at(0.1)) == [])
+        #expect(table.heard(new.rumour, from: node(5), now: at(0.2)) == [])
+        let actions = table.received(AgedHeader(header: old, finishedFor: .zero), from: node(2), now: at(0.3))
+        #expect(actions.last == .send(.want([job(1)]), to: node(5)))
+        #expect(table.heard(new.rumour, from: node(4), now: at(1.4)) == [.send(.want([job(1)]), to: node(4))])
     }
 
-    @Test func rumoursAreTellableAndBooksMakeUpForTheRest() {
+    @Test func gossipIsBoundedAndTableSyncCoversTheRest() {
         var gossip = JobGossip()
         for number in 1...30 { gossip.add(header(UInt64(number)).rumour, rounds: 2) }
         #expect(gossip.missing == JobGossip.comparisons)
         #expect(gossip.round().map(\.rumour.job) == (7...30).map { job($0) })
-        // What others tell us needs no second round.
+        // A rumour that others already repeat needs no second round.
         gossip.heardAgain(header(7).rumour)
         #expect(gossip.round().map(\.rumour.job) == (8...30).map { job($0) })
         #expect(gossip.isEmpty)
@@ -88,7 +88,7 @@ import Testing
 
     @Test func aNodeBeginsAFewJobsAtATime() {
         var machine = NodeJobs(view: view(1), slots: 1)
-        var dice = TestGenerator(1)
+        var generator = TestGenerator(1)
         var planned: [JobID] = []
         func note(_ actions: [JobAction]) {
             planned += actions.compactMap { if case .plan(let id, _, _, _) = $0 { id } else { nil } }
@@ -98,11 +98,11 @@ import Testing
             note(machine.submit(id, title: "", request: digest(1), now: at(Double(number))))
             guard let header = machine.coordinators[id]?.header else { continue }
             note(machine.persisted(header, plan: nil, now: at(Double(number))))
-            note(machine.advance(now: at(Double(number)), using: &dice))
+            note(machine.advance(now: at(Double(number)), using: &generator))
         }
         #expect(planned == (0..<8).map { job(UInt64(20 - $0)) })
         note(machine.planFailed(planned[0], run: .first, reason: "no scene", now: at(30)))
-        note(machine.advance(now: at(30), using: &dice))
+        note(machine.advance(now: at(30), using: &generator))
         #expect(planned.last == job(12))
     }
 }

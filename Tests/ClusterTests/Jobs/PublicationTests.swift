@@ -2,6 +2,7 @@ import Testing
 
 @testable import Cluster
 
+/// Tests the last phase of a job: its outputs are assembled, replicated and then published.
 @Suite struct PublicationTests {
     private let peers = (1...3).map { Peer(id: NodeID(short: $0), start: 1) }
     private var publication = Publication()
@@ -9,7 +10,7 @@ import Testing
     private mutating func advance(_ now: Instant, among peers: [Peer]) -> [Publication.Action] {
         let header = JobHeader(
             id: job(1), title: "", request: digest(9), term: Term(counter: 1, node: peers[0].id, start: 1))
-        let record = KeptRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
+        let record = ReplicatedRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
         return publication.advance(record, PeerView(me: peers[0].id, peers: peers), now: now)
     }
 
@@ -21,7 +22,7 @@ import Testing
 
     @Test mutating func aSingleNodePublishesAtOnce() {
         assemble()
-        #expect(advance(at(1), among: [peers[0]]) == [.publish(outputs: digest(1), holders: [peers[0].id])])
+        #expect(advance(at(1), among: [peers[0]]) == [.publish(outputs: digest(1), replicas: [peers[0].id])])
     }
 
     @Test mutating func theManifestWaitsForAReplicaHoweverLongItTakes() {
@@ -34,17 +35,17 @@ import Testing
         publication.replicated(digest(1), by: peers[1])
         #expect(
             advance(at(32), among: peers) == [
-                .publish(outputs: digest(1), holders: [peers[0].id, peers[1].id])
+                .publish(outputs: digest(1), replicas: [peers[0].id, peers[1].id])
             ])
     }
 
     @Test mutating func aSuspectIsWaitedForAndANodeWithoutSpaceIsNot() {
         var nodes = peers
-        (nodes[1].standing, nodes[2].freeBytes) = (.suspect, 999)
+        (nodes[1].status, nodes[2].freeBytes) = (.suspect, 999)
         assemble()
         #expect(advance(at(1), among: nodes) == [])
-        nodes[1].standing = .dead
-        #expect(advance(at(2), among: nodes) == [.publish(outputs: digest(1), holders: [peers[0].id])])
+        nodes[1].status = .dead
+        #expect(advance(at(2), among: nodes) == [.publish(outputs: digest(1), replicas: [peers[0].id])])
     }
 
     @Test mutating func anInterruptedAssemblyDoesNotCount() {
