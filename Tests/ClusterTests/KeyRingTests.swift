@@ -2,12 +2,13 @@ import Testing
 
 @testable import Cluster
 
+/// Tests the rotation of cluster keys: installing, using and retiring keys, and banning nodes.
 @Suite struct KeyRingTests {
     let a = NodeID(short: 1), b = NodeID(short: 2), c = NodeID(short: 3)
     let old = KeyID(bits: 1), new = KeyID(bits: 2)
 
-    private func holder(_ id: NodeID, _ standing: Standing, _ keys: [KeyID]) -> KeyRing.Holder {
-        KeyRing.Holder(id: id, standing: standing, keys: keys)
+    private func member(_ id: NodeID, _ status: MemberStatus, _ keys: [KeyID]) -> KeyRing.MemberKeys {
+        KeyRing.MemberKeys(id: id, status: status, keys: keys)
     }
 
     @Test func aKeyIsUsedOnceEveryLiveNodeHoldsIt() throws {
@@ -15,9 +16,9 @@ import Testing
         #expect(throws: KeyRefusal.unknown(new)) { try ring.decide(.use(new), members: []) }
         try ring.decide(.install(new, secret: [2]), members: [])
         #expect(throws: KeyRefusal.notHeldBy(new, [b])) {
-            try ring.decide(.use(new), members: [holder(b, .suspect, [old]), holder(c, .dead, [old])])
+            try ring.decide(.use(new), members: [member(b, .suspect, [old]), member(c, .dead, [old])])
         }
-        try ring.decide(.use(new), members: [holder(b, .alive, [old, new]), holder(c, .dead, [old])])
+        try ring.decide(.use(new), members: [member(b, .alive, [old, new]), member(c, .dead, [old])])
         #expect(ring.table.use.key == new)
     }
 
@@ -26,7 +27,7 @@ import Testing
         #expect(throws: KeyRefusal.inUse(old)) { try ring.decide(.retire(old, forced: true), members: []) }
         try ring.decide(.install(new, secret: [2]), members: [])
         try ring.decide(.use(new), members: [])
-        let members = [holder(b, .dead, [old]), holder(c, .left, [old])]
+        let members = [member(b, .dead, [old]), member(c, .left, [old])]
         #expect(throws: KeyRefusal.notHeldBy(new, [b])) {
             try ring.decide(.retire(old, forced: false), members: members)
         }
@@ -37,9 +38,9 @@ import Testing
         }
     }
 
-    @Test func denyingNarrowsTheOldKeyAndUsesTheNew() throws {
+    @Test func denyingANodeRestrictsTheOldKeyAndUsesANewOne() throws {
         var ring = KeyRing(me: a, table: KeyTable(first: old, secret: [1]))
-        try ring.decide(.deny(b, newKey: new, secret: [2]), members: [holder(b, .alive, [old])])
+        try ring.decide(.deny(b, newKey: new, secret: [2]), members: [member(b, .alive, [old])])
         #expect(ring.table.isDenied(b))
         #expect(ring.table.use.key == new)
         #expect(ring.table[old]?.stage == .narrowed)
@@ -48,12 +49,12 @@ import Testing
         }
     }
 
-    /// Who is denied knows the old key, and no datagram is opened with it.
+    /// A denied node knows the old key, so no datagram is decrypted with it any more.
     @Test func aNarrowedKeyIsNotUsedAgain() throws {
         var ring = KeyRing(me: a, table: KeyTable(first: old, secret: [1]))
         try ring.decide(.deny(c, newKey: new, secret: [2]), members: [])
         #expect(throws: KeyRefusal.narrowed(old)) {
-            try ring.decide(.use(old), members: [holder(b, .alive, [old, new])])
+            try ring.decide(.use(old), members: [member(b, .alive, [old, new])])
         }
         #expect(throws: KeyRefusal.known(new)) {
             try ring.decide(.deny(b, newKey: new, secret: [2]), members: [])
@@ -62,8 +63,8 @@ import Testing
         #expect(ring.table.keyInUse == new)
     }
 
-    /// Each half of a partition decides for itself; the key that both sides use afterwards opens something.
-    @Test(arguments: [true, false]) func aKeyThatIsUsedHereAndShutThereGivesWay(isDenial: Bool) throws {
+    /// The two sides of a network partition decide independently. After merging, they agree on a usable key.
+    @Test(arguments: [true, false]) func aKeyThatTheOtherSideRevokedIsReplaced(isDenial: Bool) throws {
         let third = KeyID(bits: 3)
         var (here, there) = (
             KeyRing(me: a, table: KeyTable(first: old, secret: [1])),
@@ -89,7 +90,7 @@ import Testing
         #expect(!changed)
     }
 
-    /// What is decided last holds, in whatever order three nodes hear of each other.
+    /// The latest decision wins, in whatever order three tables are merged.
     @Test func aRetiredKeyInUseOverturnsNoLaterDecision() throws {
         let keys = (1...3).map { KeyID(bits: $0) }
         func table(_ used: Int, round: UInt32, by author: NodeID, retired: Int? = nil) throws -> KeyTable {
@@ -110,7 +111,7 @@ import Testing
         }
     }
 
-    @Test func tablesUniteInAnyOrderToTheSame() throws {
+    @Test func mergingTablesIsOrderIndependent() throws {
         var left = KeyRing(me: a, table: KeyTable(first: old, secret: [1]))
         var right = KeyRing(me: b, table: KeyTable(first: old, secret: [1]))
         try left.decide(.install(new, secret: [2]), members: [])

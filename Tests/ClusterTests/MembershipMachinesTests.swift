@@ -2,34 +2,37 @@ import Testing
 
 @testable import Cluster
 
-/// Transcripts of the small machines around membership.
+/// Tests the small state machines of the membership protocol: probe relays, fast failure detection,
+/// reconnection, clone detection and local health.
 @Suite struct MembershipMachinesTests {
     let a = NodeID(short: 1), b = NodeID(short: 2)
-    let home = Address("b:1")
+    let peerAddress = Address("b:1")
 
     private func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
 
-    // MARK: Relay desk
+    // MARK: Probe relay
 
     @Test func aRelayAnswersOrSaysNack() {
-        var desk = ProbeRelay(Configuration())
-        #expect(desk.asked(b, for: a, at: home, 5, nonce: 9, now: .zero) == [.ping(b, 9)])
-        #expect(desk.acked(8) == [])
-        #expect(desk.acked(9) == [.ack(a, home, 5)])
-        #expect(desk.asked(b, for: a, at: home, 6, nonce: 10, now: .zero) == [.ping(b, 10)])
-        #expect(desk.timer(at(319)) == [])
-        #expect(desk.timer(at(320)) == [.nack(a, home, 6)])
+        var relay = ProbeRelay(Configuration())
+        #expect(relay.asked(b, for: a, at: peerAddress, 5, nonce: 9, now: .zero) == [.ping(b, 9)])
+        #expect(relay.acked(8) == [])
+        #expect(relay.acked(9) == [.ack(a, peerAddress, 5)])
+        #expect(relay.asked(b, for: a, at: peerAddress, 6, nonce: 10, now: .zero) == [.ping(b, 10)])
+        #expect(relay.timer(at(319)) == [])
+        #expect(relay.timer(at(320)) == [.nack(a, peerAddress, 6)])
     }
 
-    @Test func aRelayTakesNoMoreThanItsBound() {
-        var desk = ProbeRelay(Configuration())
-        for nonce in 0..<300 { _ = desk.asked(b, for: a, at: home, 5, nonce: UInt64(nonce), now: .zero) }
-        #expect(desk.count == 256)
+    @Test func aRelayLimitsItsPendingProbes() {
+        var relay = ProbeRelay(Configuration())
+        for nonce in 0..<300 {
+            _ = relay.asked(b, for: a, at: peerAddress, 5, nonce: UInt64(nonce), now: .zero)
+        }
+        #expect(relay.count == 256)
     }
 
     // MARK: Fast path
 
-    @Test func aRefusalNeedsAWitness() {
+    @Test func aRefusedConnectionMustBeConfirmedByAnotherNode() {
         var path = FastPath(Configuration())
         #expect(path.refused(b, alone: false, nonce: 3, at: .zero) == [])
         #expect(path.linkBroke(b) == [.redial(b)])
@@ -43,7 +46,7 @@ import Testing
         #expect(path.refused(b, alone: true, nonce: 3, at: .zero) == [.suspect(b)])
     }
 
-    @Test func aFrameOrAWitnessThatGetsThroughEndsIt() {
+    @Test func anySignOfLifeEndsTheFastPath() {
         var path = FastPath(Configuration())
         _ = path.linkBroke(b)
         path.heard(b)
@@ -57,86 +60,88 @@ import Testing
     // MARK: Reconnector
 
     @Test func aTargetIsDialledAgainAndAgain() {
-        var chance = SeededGenerator(seed: 1)
+        var generator = SeededGenerator(seed: 1)
         var reconnector = Reconnector(Configuration())
-        reconnector.want(.seed(home), urgently: true, at: .zero, &chance)
+        reconnector.want(.seed(peerAddress), urgently: true, at: .zero, &generator)
         #expect(!reconnector.hasTriedAllSeeds)
-        #expect(reconnector.timer(.zero) { _ in false } == [.seed(home)])
+        #expect(reconnector.timer(.zero) { _ in false } == [.seed(peerAddress)])
         #expect(reconnector.hasTriedAllSeeds)
         for _ in 0..<20 {
-            reconnector.failed(.seed(home), at: .zero, &chance)
+            reconnector.failed(.seed(peerAddress), at: .zero, &generator)
             #expect(reconnector.nextDeadline > .zero && reconnector.nextDeadline <= at(8000))
-            #expect(reconnector.timer(at(8000)) { _ in false } == [.seed(home)])
+            #expect(reconnector.timer(at(8000)) { _ in false } == [.seed(peerAddress)])
         }
     }
 
     @Test func atMostEightDialsAtOnceTheLongestUntriedFirst() {
-        var chance = SeededGenerator(seed: 1)
+        var generator = SeededGenerator(seed: 1)
         var reconnector = Reconnector(Configuration())
         for number in 0..<12 {
             let address = Address("n\(number)")
             reconnector.want(
-                .member(NodeID(short: UInt64(number)), address), urgently: true, at: .zero, &chance)
+                .member(NodeID(short: UInt64(number)), address), urgently: true, at: .zero, &generator)
         }
         let first = reconnector.timer(.zero) { _ in false }
         #expect(first.count == 8)
         #expect(reconnector.nextDeadline == .never)
-        reconnector.failed(first[0], at: .zero, &chance)
+        reconnector.failed(first[0], at: .zero, &generator)
         let second = reconnector.timer(at(9000)) { _ in false }
         #expect(second.count == 1 && !first.contains(second[0]))
     }
 
     @Test func aSeedThatIsAPresentMemberWaits() {
-        var chance = SeededGenerator(seed: 1)
+        var generator = SeededGenerator(seed: 1)
         var reconnector = Reconnector(Configuration())
-        reconnector.want(.seed(home), urgently: true, at: .zero, &chance)
+        reconnector.want(.seed(peerAddress), urgently: true, at: .zero, &generator)
         _ = reconnector.timer(.zero) { _ in false }
-        reconnector.connected(.seed(home), to: b, at: .zero)
+        reconnector.connected(.seed(peerAddress), to: b, at: .zero)
         #expect(reconnector.timer(at(8000)) { $0 == b } == [])
-        #expect(reconnector.timer(at(16_000)) { _ in false } == [.seed(home)])
+        #expect(reconnector.timer(at(16_000)) { _ in false } == [.seed(peerAddress)])
     }
 
-    // MARK: Other start
+    // MARK: Clone detection
 
-    @Test func silenceMeansThatItWasOurPast() {
-        var other = OtherStart(Configuration())
+    @Test func anUnansweredEchoMeansAnEarlierRunOfThisNode() {
+        var other = CloneDetector(Configuration())
         #expect(
-            other.seen(Version(epoch: 9, incarnation: 2), at: home, nonce: 5, now: .zero) == [.echo(home, 5)])
-        #expect(other.timer(at(500)) == [.echo(home, 5)])
+            other.seen(Version(epoch: 9, incarnation: 2), at: peerAddress, nonce: 5, now: .zero) == [
+                .echo(peerAddress, 5)
+            ])
+        #expect(other.timer(at(500)) == [.echo(peerAddress, 5)])
         #expect(other.timer(at(5000)) == [.adopt(above: 9)])
         #expect(other.nextDeadline == .never)
     }
 
-    @Test func ofTwoClonesTheLowerGoes() {
+    @Test func theCloneWithTheLowerStartIDYields() {
         let low = (seniority: UInt32(7), start: StartID(bits: 1))
         let high = (seniority: UInt32(7), start: StartID(bits: 2))
-        var other = OtherStart(Configuration())
-        _ = other.seen(Version(epoch: 7, incarnation: 0), at: home, nonce: 5, now: .zero)
+        var other = CloneDetector(Configuration())
+        _ = other.seen(Version(epoch: 7, incarnation: 0), at: peerAddress, nonce: 5, now: .zero)
         #expect(other.answered(4, by: high, us: low) == [])
         #expect(other.answered(5, by: high, us: low) == [.giveWay])
-        _ = other.seen(Version(epoch: 7, incarnation: 0), at: home, nonce: 6, now: .zero)
+        _ = other.seen(Version(epoch: 7, incarnation: 0), at: peerAddress, nonce: 6, now: .zero)
         #expect(other.answered(6, by: low, us: high) == [.adopt(above: 7)])
     }
 
     @Test func ourOwnEchoProvesNothing() {
         let us = (seniority: UInt32(7), start: StartID(bits: 1))
-        var other = OtherStart(Configuration())
-        _ = other.seen(Version(epoch: 7, incarnation: 0), at: home, nonce: 5, now: .zero)
+        var other = CloneDetector(Configuration())
+        _ = other.seen(Version(epoch: 7, incarnation: 0), at: peerAddress, nonce: 5, now: .zero)
         #expect(other.answered(5, by: us, us: us) == [])
         #expect(other.nextDeadline == at(500))
     }
 
-    /// A clone that speaks under a key which the other has retired hears it and is never heard.
-    @Test func aCloneThatIsNotHeardGoes() {
+    /// A clone that sends with a key which the other clone has retired can receive, but is never heard.
+    @Test func aCloneThatIsNotHeardYields() {
         let (clone, third) = (StartID(bits: 2), StartID(bits: 3))
-        var other = OtherStart(Configuration())
+        var other = CloneDetector(Configuration())
         #expect(other.asked(5, by: clone) == [])
-        // The same question again: half a second later, or doubled on its way.
+        // The request repeats, as a retry after half a second or as a duplicate.
         #expect(other.asked(5, by: clone) == [])
         #expect(other.asked(6, by: clone) == [])
         #expect(other.asked(5, by: clone) == [])
         #expect(other.asked(7, by: clone) == [.giveWay])
-        // It heard us, went and was started again: another start asks for the first time.
+        // The clone heard us, stopped and was restarted, so a new process asks for the first time.
         #expect(other.asked(8, by: third) == [])
     }
 

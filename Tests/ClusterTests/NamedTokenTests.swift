@@ -2,17 +2,19 @@ import Testing
 
 @testable import Cluster
 
+/// Tests how named access tokens are issued, revoked and merged between the key tables of two nodes.
 @Suite struct NamedTokenTests {
     @Test func aRevokedTokenDoesNotComeBackWithAnOlderTable() throws {
-        var here = KeyTable(first: KeyID(bits: 1), secret: [1])
+        var local = KeyTable(first: KeyID(bits: 1), secret: [1])
         let tokens = [UInt64(1), 2].map { NamedToken(hash: Digest($0, 0, 0, 0), name: "lab", role: .submit) }
-        try here.issue(tokens[0])
-        var away = here
-        #expect(throws: KeyRefusal.tokenExists("lab")) { try away.issue(tokens[1]) }
-        try here.revoke("lab")
-        #expect(here.digest != away.digest)
-        try here.issue(tokens[1])
-        let changed = [here.unite(away), away.unite(here)]
-        #expect(changed == [false, true] && here == away && away.tokens.map(\.isRevoked) == [true, false])
+        try local.issue(tokens[0])
+        var stale = local
+        #expect(throws: KeyRefusal.tokenExists("lab")) { try stale.issue(tokens[1]) }
+        try local.revoke("lab")
+        #expect(local.digest != stale.digest)
+        try local.issue(tokens[1])
+        let changed = [local.unite(stale), stale.unite(local)]
+        #expect(
+            changed == [false, true] && local == stale && stale.tokens.map(\.isRevoked) == [true, false])
     }
 }

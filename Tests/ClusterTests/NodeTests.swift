@@ -2,10 +2,10 @@ import Testing
 
 @testable import Cluster
 
-/// One node against a hand-fed world.
+/// Tests the protocol state machine of one node by feeding it messages and timer events.
 @Suite struct NodeTests {
     let me = NodeID(short: 1), b = NodeID(short: 2)
-    let home = Address("b:1")
+    let peerAddress = Address("b:1")
     let key = KeyID(bits: 1)
 
     private func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
@@ -24,10 +24,10 @@ import Testing
     private func gossip(_ rumours: [Rumour]) -> Input {
         let datagram = Datagram(
             sender: b, start: StartID(bits: 5), target: me, message: .gossip, rumours: rumours)
-        return .datagram(datagram, from: home)
+        return .datagram(datagram, from: peerAddress)
     }
 
-    /// A node whose epoch is on disk and whose record is signed.
+    /// Returns a started node, which has persisted its epoch and signed its membership record.
     private func running(epoch: UInt32 = 0, _ configuration: Configuration = Configuration()) -> Node {
         let persisted = Persisted(epoch: epoch, peers: [], keys: KeyTable(first: key, secret: [1]))
         let identity = Membership.Identity(id: me, start: StartID(bits: 9), address: Address("a:1"))
@@ -46,9 +46,9 @@ import Testing
         return node
     }
 
-    /// Each answer to a node that believes something older of us could be answered again at once, if that
-    /// node cannot take our record: once a gossip round is enough.
-    @Test func anOldBeliefIsAnsweredOnceARound() {
+    /// A peer that cannot accept our record would answer each correction at once, so a stale rumour about us
+    /// is corrected only once per gossip round.
+    @Test func aStaleRumourIsCorrectedOncePerRound() {
         var node = running()
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
         let old = Rumour.suspect(
@@ -58,7 +58,7 @@ import Testing
                 guard case .sendDatagram(let datagram, _) = $0, datagram.message == .gossip else {
                     return false
                 }
-                return datagram.rumours.contains { $0.subject == me && $0.standing == .alive }
+                return datagram.rumours.contains { $0.subject == me && $0.status == .alive }
             }
         }
         #expect(answers(node.step(gossip([old]), at: at(10))) == 1)
@@ -67,33 +67,35 @@ import Testing
         #expect(answers(node.step(gossip([old]), at: at(210))) == 1)
     }
 
-    @Test func nothingIsSaidBeforeTheEpochIsOnDisk() {
+    @Test func nothingIsSentBeforeTheEpochIsOnDisk() {
         let persisted = Persisted(epoch: 3, peers: [], keys: KeyTable(first: key, secret: [1]))
         let identity = Membership.Identity(id: me, start: StartID(bits: 9), address: Address("a:1"))
-        var node = Node(identity, persisted: persisted, seeds: [home], generator: SeededGenerator(seed: 1))
+        var node = Node(
+            identity, persisted: persisted, seeds: [peerAddress], generator: SeededGenerator(seed: 1))
         #expect(node.step(.start, at: .zero) == [.persist(.epoch(4), ticket: 1)])
         #expect(node.nextDeadline == nil)
         let ping = Datagram(sender: b, start: StartID(bits: 5), target: me, message: .ping(1))
-        #expect(node.step(.datagram(ping, from: home), at: at(1)) == [])
+        #expect(node.step(.datagram(ping, from: peerAddress), at: at(1)) == [])
         #expect(node.step(.persistFailed(1), at: at(2)) == [])
         #expect(node.step(.timer, at: at(1002)) == [.persist(.epoch(4), ticket: 2)])
     }
 
-    @Test func aPingIsAnsweredWithItsRandom() {
+    @Test func aPingIsAnsweredWithItsNonce() {
         var node = running()
         let ping = Datagram(sender: b, start: StartID(bits: 5), target: me, message: .ping(77))
         let ack = Datagram(sender: me, start: StartID(bits: 9), target: b, message: .ack(77))
-        #expect(node.step(.datagram(ping, from: home), at: at(1)) == [.sendDatagram(ack, to: home)])
+        #expect(
+            node.step(.datagram(ping, from: peerAddress), at: at(1)) == [.sendDatagram(ack, to: peerAddress)])
     }
 
-    /// What the shell closed at our word it tells, and that word may have met a newer link than we knew: then
-    /// nothing is taken for standing, and a dial that is on its way goes on.
-    @Test func aLinkThatWeClosedIsGoneAndTheNextDialIsNot() throws {
+    /// The runtime reports links that it closed on our request, and may have closed a newer link than we
+    /// knew. The link then counts as down, but a dial in progress continues.
+    @Test func closingALinkDoesNotCancelTheNextDial() throws {
         var node = running()
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
         func link() -> LinkState? { node.membership.table[b]?.link }
         let start = StartID(bits: 5)
-        _ = node.step(.linkUp(b, start, seenAt: home, target: nil), at: at(10))
+        _ = node.step(.linkUp(b, start, seenAt: peerAddress, target: nil), at: at(10))
         #expect(link() == .accepted)
         _ = node.step(.linkLost(b, .closed), at: at(11))
         #expect(link() == LinkState.none)
@@ -102,17 +104,17 @@ import Testing
         #expect(link() == .dialling)
         _ = node.step(.linkLost(b, .closed), at: at(12))
         #expect(link() == .dialling)
-        _ = node.step(.linkUp(b, start, seenAt: home, target: .member(b, home)), at: at(13))
+        _ = node.step(.linkUp(b, start, seenAt: peerAddress, target: .member(b, peerAddress)), at: at(13))
         #expect(link() == .dialled)
     }
 
     /// If UDP is blocked, probes go over TCP (Members.md, Probes), and gossip with them, until a datagram
     /// comes again.
-    @Test func whoAnswersOnlyOverItsLinkIsSpokenToOverIt() throws {
+    @Test func aPeerThatAnswersOnlyOverTCPIsContactedOverTCP() throws {
         var node = running()
         let bStart = StartID(bits: 5)
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
-        _ = node.step(.linkUp(b, bStart, seenAt: home, target: nil), at: at(2))
+        _ = node.step(.linkUp(b, bStart, seenAt: peerAddress, target: nil), at: at(2))
         var asked: [UInt64] = []
         var overLink: [UInt64] = []
         for moment in stride(from: 50, through: 3_000, by: 50) {
@@ -133,14 +135,14 @@ import Testing
         #expect(node.membership.table[b]?.prefersLink == false)
     }
 
-    /// The past of a node, or a copy of its machine, at the end of a link hears of the start that we know:
-    /// where UDP is blocked nothing else tells it.
+    /// A restored snapshot or a clone of a node is told over its link which process we know. If UDP is
+    /// blocked, it has no other way to find out.
     @Test func anotherStartIsToldOverItsLink() {
         var node = running()
         let known = record(b, 2, 0)
         _ = node.step(gossip([.alive(known)]), at: at(1))
         let other = StartID(bits: 77)
-        _ = node.step(.linkUp(b, other, seenAt: home, target: nil), at: at(10))
+        _ = node.step(.linkUp(b, other, seenAt: peerAddress, target: nil), at: at(10))
         func told(_ milliseconds: Int, by start: StartID) -> Int {
             let ping = Frame.packet(.ping(1), [])
             return node.step(.frame(ping, from: b, start: start), at: at(milliseconds)).count {
@@ -153,23 +155,23 @@ import Testing
         #expect(told(1400, by: known.start) == 0)
     }
 
-    /// The mosaic is copied to another node, for example. The job's end stays when it was, also on the disk.
+    /// A header changes when the mosaic is replicated, for example. The job's end time stays, also on disk.
     @Test func aHeaderThatChangesLaterKeepsTheTimeOfItsEnd() {
         var node = running()
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
-        _ = node.step(.linkUp(b, StartID(bits: 5), seenAt: home, target: nil), at: at(2))
+        _ = node.step(.linkUp(b, StartID(bits: 5), seenAt: peerAddress, target: nil), at: at(2))
         let term = Term(counter: 1, node: b, start: 5)
-        let state = RunState(run: .first, manifest: .complete(outputs: digest(5)), author: term)
+        let state = RunState(run: .first, outcome: .complete(outputs: digest(5)), author: term)
         var header = JobHeader(
-            id: job(1), title: "t", request: digest(1), reign: Reign(term: term), state: state,
-            outputHolders: [b])
+            id: job(1), title: "t", request: digest(1), termState: TermState(term: term), state: state,
+            outputReplicas: [b])
         _ = node.step(
             .job(
                 .restore(
                     header, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .seconds(1000))),
             at: at(3))
-        header.reign.revision += 1
-        header.outputHolders.append(NodeID(short: 3))
+        header.termState.revision += 1
+        header.outputReplicas.append(NodeID(short: 3))
         let keep = JobMessage(job: job(1), run: .first, term: term, body: .order(.keep(header)))
         let effects = node.step(.frame(.job(keep), from: b, start: StartID(bits: 5)), at: at(5003))
         #expect(effects.contains(.job(.persist(header, contentFrom: nil, finishedFor: .seconds(1005)))))
@@ -183,45 +185,44 @@ import Testing
         func told(_ wanted: NodeID, _ milliseconds: Int) -> [Effect] {
             let answer = Datagram(
                 sender: NodeID(short: 3), start: StartID(bits: 6), target: me, message: .notMe(wanted))
-            return node.step(.datagram(answer, from: home), at: at(milliseconds)).filter {
+            return node.step(.datagram(answer, from: peerAddress), at: at(milliseconds)).filter {
                 if case .lookUp = $0 { true } else { false }
             }
         }
-        #expect(told(b, 10) == [.lookUp(home)])
+        #expect(told(b, 10) == [.lookUp(peerAddress)])
         #expect(told(b, 11) == [])
         #expect(told(NodeID(short: 4), 12) == [], "nobody knows node 4")
         #expect(told(b, 5009) == [])
-        #expect(told(b, 5010) == [.lookUp(home)])
+        #expect(told(b, 5010) == [.lookUp(peerAddress)])
     }
 
-    /// A ping for another node is answered with the id that was meant; such an answer never with another.
+    /// A ping for another node is answered with `notMe`, which itself is never answered.
     @Test func aPingForAnotherNodeIsToldSo() {
         var node = running()
         let other = NodeID(short: 7)
         let ping = Datagram(sender: b, start: StartID(bits: 5), target: other, message: .ping(1))
         let answer = Datagram(sender: me, start: StartID(bits: 9), target: b, message: .notMe(other))
         #expect(
-            node.step(.datagram(ping, from: home), at: at(1)) == [
-                .dropped(b, .wrongTarget), .sendDatagram(answer, to: home),
+            node.step(.datagram(ping, from: peerAddress), at: at(1)) == [
+                .dropped(b, .wrongTarget), .sendDatagram(answer, to: peerAddress),
             ])
         let again = Datagram(sender: b, start: StartID(bits: 5), target: other, message: .notMe(me))
-        #expect(node.step(.datagram(again, from: home), at: at(2)) == [.dropped(b, .wrongTarget)])
+        #expect(node.step(.datagram(again, from: peerAddress), at: at(2)) == [.dropped(b, .wrongTarget)])
     }
 
     @Test func theDeadComeBackOnlyByAHigherRecordOfTheirOwn() {
         var node = running()
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
         _ = node.step(gossip([.dead(b, Version(epoch: 1, incarnation: 0))]), at: at(2))
-        #expect(node.membership.table[b]?.standing == .dead)
+        #expect(node.membership.table[b]?.status == .dead)
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(3))
-        #expect(node.membership.table[b]?.standing == .dead)
+        #expect(node.membership.table[b]?.status == .dead)
         _ = node.step(gossip([.alive(record(b, 1, 1))]), at: at(4))
-        #expect(node.membership.table[b]?.standing == .alive)
+        #expect(node.membership.table[b]?.status == .alive)
     }
 
-    /// An older node passes a farewell on without saying that it was one, and the flag may come later
-    /// by a detour.
-    @Test func aFarewellIsToldApartFromSilence() throws {
+    /// An older node forwards a shutdown notice without its flag, which may arrive later by another route.
+    @Test func aShutdownIsDistinguishedFromACrash() throws {
         var node = running()
         let (c, d) = (NodeID(short: 3), NodeID(short: 4))
         let first = Version(epoch: 1, incarnation: 0)
@@ -235,7 +236,7 @@ import Testing
         #expect(node.membership.table[c]?.hasShutDown == true)
         let slot = try #require(node.membership.table.slot(of: c))
         #expect(node.membership.rumour(about: slot) == .dead(c, first, hasShutDown: true))
-        // What b says of itself is its farewell, also without the flag of newer versions.
+        // A node that reports its own death has shut down, even without the flag of newer releases.
         _ = node.step(gossip([.dead(b, first)]), at: at(5))
         #expect(node.membership.table[b]?.hasShutDown == true)
         _ = node.step(gossip([.alive(record(b, 2, 0))]), at: at(6))
@@ -243,7 +244,7 @@ import Testing
     }
 
     /// A node that comes back with an empty data folder is a new one at its old address.
-    @Test func whoseAddressIsTakenIsForgottenSoon() {
+    @Test func aDeadNodeWhoseAddressIsReusedIsForgottenSoon() {
         var node = running()
         let (old, other) = (NodeID(short: 3), NodeID(short: 4))
         let first = Version(epoch: 1, incarnation: 0)
@@ -258,10 +259,10 @@ import Testing
             _ = node.step(gossip([.alive(record(b, 1, UInt32(moment)))]), at: at(moment))
         }
         #expect(node.membership.table[old] == nil)
-        #expect(node.membership.table[other]?.standing == .dead)
+        #expect(node.membership.table[other]?.status == .dead)
     }
 
-    /// It does not come back, so that it lacks a key matters to nobody.
+    /// A replaced node never returns, so it does not matter that it lacks the new key.
     @Test func noKeyWaitsForANodeThatWasReplaced() {
         var node = running()
         let (old, new) = (NodeID(short: 3), KeyID(bits: 77))
@@ -278,7 +279,7 @@ import Testing
 
     /// Two of four are gone: a host that refuses connections can be reached, so no network is cut.
     @Test(arguments: [(DialFailure.refused, false), (.timedOut, true)])
-    func silenceMeansAPartitionAndRefusalDoesNot(failure: DialFailure, isCut: Bool) {
+    func silenceMeansAPartitionAndRefusalDoesNot(failure: DialFailure, isCutOff: Bool) {
         var node = running()
         let gone = [(NodeID(short: 3), "c:1"), (NodeID(short: 4), "d:1")]
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
@@ -291,25 +292,25 @@ import Testing
             _ = node.step(.dialFailed(.member(id, Address(address)), failure), at: at(3_000))
         }
         let expected = SuspectedPartition(silent: 2, expected: 4)
-        #expect(node.membership.suspectedPartition == (isCut ? expected : nil))
+        #expect(node.membership.suspectedPartition == (isCutOff ? expected : nil))
         _ = node.step(
             gossip([.dead(gone[0].0, Version(epoch: 1, incarnation: 0), hasShutDown: true)]), at: at(3_001))
         #expect(node.membership.suspectedPartition == nil, "who shut down is not missed")
     }
 
-    /// Two nodes that were apart for days have forgotten each other, and each holds the other's tombstone:
-    /// who is told of it rises, although it does not know who says so.
-    @Test func whoWasForgottenRisesWhenAStrangerSaysSo() {
+    /// Two nodes that were apart for days keep only tombstones of each other. A node that learns of its
+    /// tombstone raises its incarnation, although it does not know the sender.
+    @Test func aNodeRefutesItsTombstoneFromAnUnknownPeer() {
         var configuration = Configuration()
         configuration.forgetDead = .seconds(10)
         var node = running(epoch: 0, configuration)
         _ = node.step(gossip([.alive(record(b, 1, 0))]), at: at(1))
         _ = node.step(gossip([.dead(b, Version(epoch: 1, incarnation: 0))]), at: at(2))
-        // Once a minute it is looked who was gone for so long.
+        // Dead members are purged once a minute.
         for moment in stride(from: 50, through: 61_000, by: 50) { _ = node.step(.timer, at: at(moment)) }
         #expect(node.membership.table[b] == nil)
         let start = StartID(bits: 5)
-        _ = node.step(.linkUp(b, start, seenAt: home, target: nil), at: at(61_001))
+        _ = node.step(.linkUp(b, start, seenAt: peerAddress, target: nil), at: at(61_001))
         let hello = Frame.hello(
             record(b, 1, 0), MemberTable.Root(high: 0, low: 0), keys: node.membership.keys.table.digest,
             ofYou: .dead(me, Version(epoch: 1, incarnation: 0)), seenAt: nil)
@@ -352,23 +353,23 @@ import Testing
         var node = running()
         let (ours, seen) = (Address("a:1"), Address("a:2"))
         let other = record(b, 1, 0, at: ours.text)
-        // Whoever tells our address is looked for there.
+        // A node that advertises our address is dialled at that address.
         #expect(node.step(gossip([.alive(other)]), at: at(1)).contains(.dial(.member(b, ours))))
-        _ = node.step(.linkUp(b, other.start, seenAt: home, target: .member(b, ours)), at: at(2))
-        #expect(node.membership.mistake == MistakenAddress(address: ours, other: b, isAnswered: true))
+        _ = node.step(.linkUp(b, other.start, seenAt: peerAddress, target: .member(b, ours)), at: at(2))
+        #expect(node.membership.addressConflict == MistakenAddress(address: ours, other: b, isAnswered: true))
         let hello = Frame.hello(other, node.membership.table.root, keys: 0, ofYou: nil, seenAt: seen)
         let effects = node.step(.frame(hello, from: b, start: other.start), at: at(3))
         let claims = effects.compactMap { if case .sign(let claim) = $0 { claim.address } else { nil } }
         #expect(claims == [seen])
-        #expect(node.membership.mistake?.instead == seen)
+        #expect(node.membership.addressConflict?.instead == seen)
     }
 
-    @Test func aRestoredSnapshotRisesAboveItsPast() {
+    @Test func aRestoredSnapshotAdoptsAHigherEpoch() {
         var node = running(epoch: 6)
         let past = record(me, 9, 0, start: 4)
         let echoes = node.step(gossip([.alive(past)]), at: at(1))
-        guard case .sendDatagram(let echo, home)? = echoes.first, case .echo = echo.message else {
-            Issue.record("expected an echo to \(home), got \(echoes)")
+        guard case .sendDatagram(let echo, peerAddress)? = echoes.first, case .echo = echo.message else {
+            Issue.record("expected an echo to \(peerAddress), got \(echoes)")
             return
         }
         var effects: [Effect] = []
@@ -376,7 +377,7 @@ import Testing
         #expect(effects.contains(.persist(.epoch(10), ticket: 2)))
     }
 
-    @Test func aLateStepRaisesOurDoubtInOurselves() throws {
+    @Test func aLateTimerWorsensLocalHealth() throws {
         var node = running()
         let due = try #require(node.nextDeadline)
         _ = node.step(.timer, at: due + .milliseconds(251))

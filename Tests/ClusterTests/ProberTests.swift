@@ -2,12 +2,13 @@ import Testing
 
 @testable import Cluster
 
+/// Tests the failure detector's probes: direct pings, indirect pings through relays, and timeouts.
 @Suite struct ProberTests {
     let b = NodeID(short: 2)
 
     private func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
 
-    @Test func threePingsThenRelaysThenAVerdict() {
+    @Test func aProbeFailsAfterThreePingsAndIndirectPings() {
         var prober = Prober(Configuration())
         #expect(prober.probe(b, nonce: 7, scale: 1, at: .zero) == [.ping(b, 7)])
         #expect(prober.timer(at(134)) == [.ping(b, 7)])
@@ -20,7 +21,7 @@ import Testing
         #expect(prober.nextDeadline == .never)
     }
 
-    @Test func onlyAnAckWithTheRandomOfAProbeCounts() {
+    @Test func onlyAnAckWithTheProbesNonceCounts() {
         var prober = Prober(Configuration())
         _ = prober.probe(b, nonce: 7, scale: 1, at: .zero)
         #expect(prober.acked(6, by: b) == [])
@@ -28,20 +29,20 @@ import Testing
         #expect(prober.acked(7, by: b) == [])
     }
 
-    @Test func anyFrameOfTheTargetAnswers() {
+    @Test func anyFrameFromTheTargetCountsAsAnAck() {
         var prober = Prober(Configuration())
         _ = prober.probe(b, nonce: 7, scale: 1, at: .zero)
         #expect(prober.heard(b) == [.answered(b)])
     }
 
-    @Test func aSickNodeIsPatient() {
+    @Test func anUnhealthyNodeUsesLongerTimeouts() {
         var prober = Prober(Configuration())
         _ = prober.probe(b, nonce: 7, scale: 3, at: .zero)
         #expect(prober.timer(at(399)) == [])
         #expect(prober.timer(at(400)) == [.ping(b, 7)])
     }
 
-    @Test func oneProbeATarget() {
+    @Test func aTargetHasOnlyOneProbeAtATime() {
         var prober = Prober(Configuration())
         _ = prober.probe(b, nonce: 7, scale: 1, at: .zero)
         #expect(prober.probe(b, nonce: 8, scale: 1, at: at(100)) == [])

@@ -1,4 +1,4 @@
-// Stories of a few nodes: what a user or an operator would see.
+// Tests whole jobs on a small in-memory cluster, with failures, as a user or an operator would see them.
 
 import Testing
 
@@ -11,23 +11,25 @@ import Testing
         return world
     }
 
-    func header(_ world: TestWorld, at id: UInt64 = 1) -> JobHeader? { world.nodes[node(id)]?.book[job(1)] }
+    func header(_ world: TestWorld, at id: UInt64 = 1) -> JobHeader? {
+        world.nodes[node(id)]?.jobTable[job(1)]
+    }
 
     func isOver(_ world: TestWorld) -> Bool {
-        world.alive.allSatisfy { world.nodes[$0]?.book[job(1)]?.isLive == false }
+        world.alive.allSatisfy { world.nodes[$0]?.jobTable[job(1)]?.isLive == false }
     }
 
     func coordinators(_ world: TestWorld) -> [NodeID] {
         world.alive.sorted().filter { world.nodes[$0]?.coordinators[job(1)] != nil }
     }
 
-    @Test func aPoisonTaskIsTriedOnThreeNodesAndEndsTheJobPartial() {
+    @Test func aFailingTaskIsTriedOnThreeNodesAndLeavesAPartialResult() {
         var world = world(5)
         world.failing[TaskID(3)] = .error(reason: "not a GeoTIFF")
         world.run(until: 60) { !isOver($0) }
-        #expect(world.trouble == [])
+        #expect(world.violations == [])
         let outputs = TestWorld.outputs((0..<24).filter { $0 != 3 }.map { result($0).digest })
-        #expect(header(world)?.state.manifest == .partial(done: 23, outputs: outputs))
+        #expect(header(world)?.state.outcome == .partial(done: 23, outputs: outputs))
         #expect(header(world)?.note.text == "1 of 24 tasks failed: not a GeoTIFF")
         #expect(world.runs[TaskID(3)] == 3)
     }
@@ -39,17 +41,17 @@ import Testing
         world.run(until: 60) { $0.runs.count < count }
         let lastBegan = world.now
         world.run(until: 60) { !isOver($0) }
-        #expect(world.trouble == [])
+        #expect(world.violations == [])
         #expect(world.now - lastBegan < .seconds(3))
         #expect(world.disks.values.count { !$0.outputs.isEmpty } == 2)
     }
 
-    @Test func twoNodesAgreeOnPoison() {
+    @Test func twoNodesAbandonATaskThatFailsOnBoth() {
         var world = world(2)
         world.failing[TaskID(3)] = .error(reason: "bad")
         world.run(until: 60) { !isOver($0) }
         #expect(world.runs[TaskID(3)] == 2)
-        guard case .partial(done: 23, _)? = header(world)?.state.manifest else {
+        guard case .partial(done: 23, _)? = header(world)?.state.outcome else {
             Issue.record("\(world.summary)")
             return
         }
@@ -59,28 +61,28 @@ import Testing
         var world = world(2)
         world.failing[TaskID(3)] = .input(reason: "503 of the catalogue")
         world.run(until: 30)
-        #expect(header(world)?.reign.phase == .waitingForInput)
+        #expect(header(world)?.termState.phase == .waitingForInput)
         world.failing = [:]
         world.run(until: 100) { !isOver($0) }
-        #expect(header(world)?.state.manifest == .complete(outputs: InterleavingTests.expected))
-        #expect(world.trouble == [])
+        #expect(header(world)?.state.outcome == .complete(outputs: InterleavingTests.expected))
+        #expect(world.violations == [])
     }
 
     /// Trying the inputs again is still waiting, and the job says so without a break.
     @Test func aJobWhoseInputsAreAllAwayWaitsSteadily() {
         var world = world(3)
         for task in 0..<24 { world.failing[TaskID(task)] = .input(reason: "node 9 is away") }
-        world.run(until: 60) { header($0)?.reign.phase != .waitingForInput }
-        let (began, revision) = (world.now, header(world)?.reign.revision)
-        world.run(until: 200) { header($0)?.reign.phase == .waitingForInput }
+        world.run(until: 60) { header($0)?.termState.phase != .waitingForInput }
+        let (began, revision) = (world.now, header(world)?.termState.revision)
+        world.run(until: 200) { header($0)?.termState.phase == .waitingForInput }
         #expect(world.now - began > .seconds(120))
-        #expect(header(world)?.reign.revision == revision)
+        #expect(header(world)?.termState.revision == revision)
         // The first result says that the inputs are back.
         world.failing = [:]
-        world.run(until: 300) { header($0)?.reign.phase == .waitingForInput }
-        #expect(header(world)?.reign.phase == .running)
+        world.run(until: 300) { header($0)?.termState.phase == .waitingForInput }
+        #expect(header(world)?.termState.phase == .running)
         world.run(until: 400) { !isOver($0) }
-        #expect(header(world)?.state.manifest == .complete(outputs: InterleavingTests.expected))
+        #expect(header(world)?.state.outcome == .complete(outputs: InterleavingTests.expected))
     }
 
     @Test func anInputThatStaysAwayIsGivenUpAfterFifteenMinutes() {
@@ -104,10 +106,10 @@ import Testing
         world.run(until: 3.1)
         request(.cancel, 1, 2, &world)
         world.run(until: 6)
-        #expect(world.answers[1] == .refused(reason: "run 1 is at work"))
+        #expect(world.answers[1] == .refused(reason: "run 1 is still running"))
         #expect(world.answers[2] == .accepted)
-        #expect(header(world, at: 2)?.state.manifest == .cancelled)
-        #expect(world.alive.allSatisfy { world.nodes[$0]?.worker.owned(of: job(1)).isEmpty == true })
+        #expect(header(world, at: 2)?.state.outcome == .cancelled)
+        #expect(world.alive.allSatisfy { world.nodes[$0]?.worker.claimedTasks(of: job(1)).isEmpty == true })
         request(.resume, 1, 3, &world)
         world.run(until: 7)
         request(.cancel, 1, 4, &world)
@@ -116,10 +118,10 @@ import Testing
         #expect(world.answers[4] == .superseded(by: RunID(2)))
         #expect(header(world)?.state.run == RunID(2))
         #expect(InterleavingTests.isOver(world))
-        #expect(world.trouble == [])
-        // What was running at the cancel runs again, nothing else.
+        #expect(world.violations == [])
+        // Only the tasks that were running at the cancellation run again.
         #expect(world.runs.values.reduce(0, +) <= 24 + 3)
-        // The second copy of the outputs is made meanwhile.
+        // The outputs are replicated meanwhile.
         world.run(until: 45)
         let ended = header(world)
         request(.resume, 2, 5, &world)
@@ -143,32 +145,32 @@ import Testing
         world.run(until: 120) { !InterleavingTests.isOver($0) }
         #expect(world.answers[1] == .accepted)
         #expect(header(world, at: 3)?.state.run == RunID(2))
-        #expect(header(world, at: 3)?.state.manifest == .complete(outputs: InterleavingTests.expected))
-        // With the coordinator went blobs that it alone had left.
+        #expect(header(world, at: 3)?.state.outcome == .complete(outputs: InterleavingTests.expected))
+        // Blobs that only the coordinator had are lost with it.
         let again = world.runs.values.reduce(0, +) - before
         #expect(itsCoordinatorIsGone ? (1..<12).contains(again) : again == 1)
         world.at(node(3)) { $0.request(.resume, job(1), run: RunID(1), number: 2, now: $1) }
         world.run(until: 122)
         #expect(world.answers[2] == .superseded(by: RunID(2)))
-        #expect(isOver(world) && world.trouble == [])
+        #expect(isOver(world) && world.violations == [])
     }
 
-    /// A scene that was damaged may be gone by now: what the others gave is not lost for it.
+    /// A damaged scene may have been removed since. The results from the other scenes must survive that.
     @Test func aResumeWithoutSourcesGivesThePartialMosaicAgain() {
         var world = world(3)
         world.failing[TaskID(3)] = .error(reason: "not a GeoTIFF")
         world.run(until: 60) { !isOver($0) }
-        let before = header(world)?.state.manifest
-        world.planTrouble = "no such file"
+        let before = header(world)?.state.outcome
+        world.planningError = "no such file"
         world.at(node(1)) { $0.request(.resume, job(1), run: RunID(1), number: 1, now: $1) }
         world.run(until: 62)
         world.run(until: 120) { !isOver($0) }
         #expect(world.answers[1] == .accepted)
         #expect(header(world)?.state.run == RunID(2))
-        #expect(header(world)?.state.manifest == before)
+        #expect(header(world)?.state.outcome == before)
     }
 
-    /// A keeper whose copy of the record was on its way when the job ended hears of the end by rumour alone.
+    /// A replica node whose record was still in transit learns of the job's end only by gossip.
     @Test(arguments: 1...40) func everyDiskLearnsThatAJobEnded(hundredths: Int) {
         var world = world(4)
         world.run(until: Double(hundredths) / 100)
@@ -194,7 +196,9 @@ import Testing
         var world = world(nodes)
         func durable(_ world: TestWorld) -> [TaskID] {
             world.nodes[node(1)]?.coordinators[job(1)].map { coordinator in
-                coordinator.done?.done.tasks.filter { coordinator.holders?.holders(of: $0).count ?? 0 > 1 }
+                coordinator.done?.done.tasks.filter {
+                    coordinator.blobLocations?.nodesWithBlob(of: $0).count ?? 0 > 1
+                }
                     ?? []
             } ?? []
         }
@@ -209,7 +213,7 @@ import Testing
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
         #expect(durable.filter { world.runs[$0] != 1 } == [])
-        #expect(world.trouble == [])
+        #expect(world.violations == [])
     }
 
     @Test func bothHalvesOfAPartitionWorkAndUnite() {
@@ -220,24 +224,24 @@ import Testing
         world.later(3) { world in
             for a in world.alive.sorted() {
                 for b in world.alive.sorted() where left.contains(a) != left.contains(b) {
-                    world.see(b, standing: .dead, at: a)
+                    world.see(b, status: .dead, at: a)
                 }
             }
         }
         world.later(12) { world in
             world.cut = { _, _ in false }
             for a in world.alive.sorted() {
-                for b in world.alive.sorted() where a != b { world.see(b, standing: .alive, at: a) }
+                for b in world.alive.sorted() where a != b { world.see(b, status: .alive, at: a) }
             }
-            world.compareBooks()
+            world.compareJobTables()
         }
         world.run(until: 60) { $0.now < at(15) || !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(world.trouble == [])
-        #expect(Set(world.alive.map { world.nodes[$0]?.book[job(1)]?.term }).count == 1)
+        #expect(world.violations == [])
+        #expect(Set(world.alive.map { world.nodes[$0]?.jobTable[job(1)]?.term }).count == 1)
     }
 
-    @Test func aFullRestartGoesOnWhereItWas() {
+    @Test func aJobContinuesAfterAllNodesRestart() {
         var world = world(3)
         world.run(until: 4)
         for id in [1, 2, 3] { world.kill(node(UInt64(id)), seenAfter: 100) }
@@ -245,7 +249,7 @@ import Testing
         for id in [3, 2, 1] { world.restart(node(UInt64(id))) }
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(world.trouble == [])
+        #expect(world.violations == [])
         #expect(world.runs.values.reduce(0, +) <= 24 + 6)
     }
 
@@ -259,11 +263,11 @@ import Testing
         InterleavingTests.submit(&world, at: node(1))
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(header(world)?.reign.fingerprint == engine)
+        #expect(header(world)?.termState.fingerprint == engine)
         #expect(header(world)?.term.node != node(1))
     }
 
-    @Test func aCoordinatorWithoutRoomHandsOverAndNobodyWithRoomWaits() {
+    @Test func aFullCoordinatorHandsOverAndAFullClusterWaits() {
         var world = world(3, testPlan(24) { _ in 3 })
         func room(_ ids: [UInt64], _ hasRoom: Bool, _ world: inout TestWorld) {
             for other in world.alive.sorted() {
@@ -279,12 +283,12 @@ import Testing
         #expect(coordinators(world) != [node(1)])
         room([1, 2, 3], false, &world)
         world.run(until: 9)
-        #expect(header(world)?.reign.phase == .waitingForRoom)
+        #expect(header(world)?.termState.phase == .waitingForRoom)
         #expect(isOver(world) == false)
         room([1, 2, 3], true, &world)
         world.run(until: 60) { !InterleavingTests.isOver($0) }
         #expect(InterleavingTests.isOver(world), "\(world.summary)")
-        #expect(world.trouble == [])
+        #expect(world.violations == [])
     }
 
     @Test func withoutAnyNodeOfItsEngineForAMinuteAJobBeginsANewRunUnderAnother() {
@@ -299,29 +303,29 @@ import Testing
         for id in [node(1), node(2)] { world.restart(id) }
         world.run(until: 60)
         #expect(header(world)?.state.run == RunID(1))
-        #expect(header(world)?.reign.phase == .waitingForEngine)
+        #expect(header(world)?.termState.phase == .waitingForEngine)
         world.run(until: 120) { !isOver($0) }
         #expect(header(world)?.state.run == RunID(2))
-        #expect(header(world)?.reign.fingerprint == digest(78))
-        guard case .complete? = header(world)?.state.manifest else {
+        #expect(header(world)?.termState.fingerprint == digest(78))
+        guard case .complete? = header(world)?.state.outcome else {
             Issue.record("\(world.summary)")
             return
         }
     }
 
-    @Test func aloneTheOutputsGoToTheFirstPeer() {
+    @Test func aSingleNodeReplicatesOutputsToTheFirstPeerThatJoins() {
         var world = TestWorld(seed: 5, nodes: 2, plan: testPlan(4))
         world.alive.remove(node(2))
-        world.see(node(2), standing: .dead, at: node(1))
+        world.see(node(2), status: .dead, at: node(1))
         InterleavingTests.submit(&world, at: node(1))
         world.run(until: 20)
         #expect(world.acknowledged[job(1)] == 1)
-        #expect(header(world)?.outputHolders == [node(1)])
+        #expect(header(world)?.outputReplicas == [node(1)])
         world.restart(node(2))
         world.run(until: 45)
-        #expect(header(world)?.outputHolders == [node(1), node(2)])
-        #expect(world.nodes[node(2)]?.book[job(1)]?.outputHolders == [node(1), node(2)])
-        #expect(world.trouble == [])
+        #expect(header(world)?.outputReplicas == [node(1), node(2)])
+        #expect(world.nodes[node(2)]?.jobTable[job(1)]?.outputReplicas == [node(1), node(2)])
+        #expect(world.violations == [])
     }
 
     @Test func aRetriedSubmitIsTheSameJob() {

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Cluster
 
-/// Nothing waits for ever: each test is something that the simulator once found waiting.
+/// Tests that jobs and tasks never wait for ever. Each test reproduces a hang that the simulator found.
 @Suite struct WaitingTests {
     let plan = testPlan(4)
 
@@ -14,7 +14,7 @@ import Testing
         return worker
     }
 
-    @Test func aResultWhoseBlobIsLostIsToldNoMore() {
+    @Test func aResultWhoseBlobIsLostIsNoLongerReported() {
         var worker = worker(0..<2)
         _ = worker.finished(result(0), of: job(1), now: at(1))
         let before = worker.heartbeat(of: job(1), start: 1, holdSequence: 1, now: at(1))
@@ -22,7 +22,7 @@ import Testing
         worker.lostBlob(TaskID(0), of: job(1), plan: plan.digest)
         let after = worker.heartbeat(of: job(1), start: 1, holdSequence: 2, now: at(2))
         #expect(after?.unconfirmed == [])
-        #expect(after?.owned == set(1..<2))
+        #expect(after?.claimedTasks == set(1..<2))
     }
 
     @Test func aTaskThatHangsIsStoppedAndCountsAsFailed() {
@@ -39,8 +39,8 @@ import Testing
             ])
     }
 
-    /// 120 s of which the process itself slept 100 say nothing about the task.
-    @Test func aStallIsNoHanging() {
+    /// The 100 s in which the whole process was stalled do not count towards the task's timeout of 120 s.
+    @Test func aStalledProcessDoesNotTimeOutItsTasks() {
         var worker = worker(0..<1)
         worker.stalled(.seconds(100))
         #expect(!worker.advance(now: at(125)).contains { if case .stop = $0 { true } else { false } })
@@ -56,9 +56,9 @@ import Testing
         #expect(next == [.start(job(1), TaskID(1), plan: plan.digest, isolated: false)])
     }
 
-    /// The coordinator is silent for half a minute: the user hears so.
-    @Test func aRequestIsAnsweredWhoeverIsSilent() {
-        var (machine, dice) = (NodeJobs(view: view(2), slots: 1), TestGenerator(1))
+    /// The user's request is refused after the coordinator has been silent for 30 s.
+    @Test func aRequestIsAnsweredEvenIfTheCoordinatorIsSilent() {
+        var (machine, generator) = (NodeJobs(view: view(2), slots: 1), TestGenerator(1))
         let term = Term(counter: 1, node: node(2), start: 1)
         let header = JobHeader(id: job(1), title: "t", request: digest(1), term: term)
         _ = machine.received(
@@ -67,12 +67,12 @@ import Testing
         func isAnswer(_ action: JobAction) -> Bool {
             if case .answered(job(1), number: 7, .refused) = action { true } else { false }
         }
-        #expect(!machine.advance(now: at(30.9), using: &dice).contains(where: isAnswer))
-        #expect(machine.advance(now: at(32), using: &dice).contains(where: isAnswer))
-        #expect(!machine.advance(now: at(40), using: &dice).contains(where: isAnswer))
+        #expect(!machine.advance(now: at(30.9), using: &generator).contains(where: isAnswer))
+        #expect(machine.advance(now: at(32), using: &generator).contains(where: isAnswer))
+        #expect(!machine.advance(now: at(40), using: &generator).contains(where: isAnswer))
     }
 
-    /// The scenes may lie on a node that is away: every node can say so until the plan is made.
+    /// The scenes may be on a node that is offline. Every node can show that reason until the plan is made.
     @Test func aPlanThatIsTriedAgainSaysWhy() throws {
         var machine = NodeJobs(view: view(1), slots: 1)
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
@@ -82,33 +82,33 @@ import Testing
             machine.planWaits(job(1), run: .first, reason: "no such scene", now: at(second))
         }
         #expect(wait(1).contains { if case .rumour = $0 { true } else { false } })
-        #expect(machine.book[job(1)]?.reason == "no such scene")
+        #expect(machine.jobTable[job(1)]?.reason == "no such scene")
         #expect(wait(3) == [])
         _ = machine.planned(job(1), run: .first, plan, now: at(4))
-        #expect(machine.book[job(1)]?.reason == "")
+        #expect(machine.jobTable[job(1)]?.reason == "")
         #expect(wait(5) == [])
     }
 
     @Test func aHeaderThatTheFullDiskDidNotTakeIsWrittenAgain() throws {
-        var (machine, dice) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
+        var (machine, generator) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         let header = try #require(machine.coordinators[job(1)]?.header)
         #expect(machine.persistFailed(header, reason: "the disk is full", now: at(0.1)) == [])
         #expect(machine.nextDeadline == at(1.1))
-        #expect(machine.advance(now: at(1.1), using: &dice) == [.persist(header, contentFrom: nil)])
+        #expect(machine.advance(now: at(1.1), using: &generator) == [.persist(header, contentFrom: nil)])
         let acknowledged = JobAction.acknowledged(job(1), request: digest(1), copies: 1)
         #expect(machine.persisted(header, plan: nil, now: at(1.2)).contains(acknowledged))
     }
 
     /// A coordinator that restarts on a full disk ends nothing under its new term before the disk has it.
     @Test func aCancelWaitsForTheTermOnDisk() throws {
-        var (machine, dice) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
-        let old = Reign(term: Term(counter: 1, node: node(1), start: 9))
-        let state = RunState(run: .first, manifest: .running, author: old.term)
-        let known = JobHeader(id: job(1), title: "t", request: digest(1), reign: old, state: state)
+        var (machine, generator) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
+        let old = TermState(term: Term(counter: 1, node: node(1), start: 9))
+        let state = RunState(run: .first, outcome: .running, author: old.term)
+        let known = JobHeader(id: job(1), title: "t", request: digest(1), termState: old, state: state)
         _ = machine.restore(
             known, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
-        for tenth in 1...20 { _ = machine.advance(now: at(Double(tenth) / 10), using: &dice) }
+        for tenth in 1...20 { _ = machine.advance(now: at(Double(tenth) / 10), using: &generator) }
         let mine = try #require(machine.coordinators[job(1)]?.header)
         #expect(mine.term.counter == 2)
         #expect(machine.persistFailed(mine, reason: "the disk is full", now: at(2.1)) == [])
@@ -116,57 +116,58 @@ import Testing
         #expect(machine.coordinators[job(1)]?.isStored == false)
         _ = machine.persisted(mine, plan: nil, now: at(3))
         let answer = JobAction.answered(job(1), number: 7, .accepted)
-        #expect(machine.advance(now: at(3.2), using: &dice).contains(answer))
-        #expect(machine.book[job(1)]?.state.manifest == .cancelled)
+        #expect(machine.advance(now: at(3.2), using: &generator).contains(answer))
+        #expect(machine.jobTable[job(1)]?.state.outcome == .cancelled)
     }
 
     /// Both disks with the plan are gone: the last node takes over, looks for a quarter of an hour, and says
     /// why the run failed.
     @Test func aRunWithoutItsPlanFailsInTheEnd() throws {
-        var (machine, dice) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
-        var reign = Reign(term: Term(counter: 1, node: node(8), start: 1))
-        (reign.keepers, reign.plan, reign.fingerprint) = ([node(9)], plan.digest, engine)
-        let state = RunState(run: .first, manifest: .running, author: reign.term)
-        let known = JobHeader(id: job(1), title: "t", request: digest(1), reign: reign, state: state)
+        var (machine, generator) = (NodeJobs(view: view(1), slots: 1), TestGenerator(1))
+        var reign = TermState(term: Term(counter: 1, node: node(8), start: 1))
+        (reign.recordReplicas, reign.plan, reign.fingerprint) = ([node(9)], plan.digest, engine)
+        let state = RunState(run: .first, outcome: .running, author: reign.term)
+        let known = JobHeader(id: job(1), title: "t", request: digest(1), termState: reign, state: state)
         _ = machine.restore(
             known, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(-3))
-        for second in [-3.0, 0] { _ = machine.advance(now: at(second), using: &dice) }
+        for second in [-3.0, 0] { _ = machine.advance(now: at(second), using: &generator) }
         let mine = try #require(machine.coordinators[job(1)]?.header)
         #expect(mine.term.counter == 2)
         let stored = machine.persisted(mine, plan: nil, now: at(1))
         #expect(stored.contains { if case .fetchPlan(job(1), plan.digest, _) = $0 { true } else { false } })
-        for second in 2...899 { _ = machine.advance(now: at(Double(second)), using: &dice) }
-        #expect(machine.book[job(1)]?.reign.phase == .waitingForPlan)
-        #expect(machine.book[job(1)]?.isLive == true)
-        for second in 900...902 { _ = machine.advance(now: at(Double(second)), using: &dice) }
-        let ended = try #require(machine.book[job(1)])
+        for second in 2...899 { _ = machine.advance(now: at(Double(second)), using: &generator) }
+        #expect(machine.jobTable[job(1)]?.termState.phase == .waitingForPlan)
+        #expect(machine.jobTable[job(1)]?.isLive == true)
+        for second in 900...902 { _ = machine.advance(now: at(Double(second)), using: &generator) }
+        let ended = try #require(machine.jobTable[job(1)])
         #expect(!ended.isLive)
-        #expect(ended.state.manifest == .partial(done: 0, outputs: nil))
-        #expect(ended.note == "no live node has the plan; start one that kept the job and resume it")
+        #expect(ended.state.outcome == .partial(done: 0, outputs: nil))
+        #expect(ended.note == "no live node has the plan; start a node that stored it, then resume the job")
     }
 
-    /// The disk answers a coordinator that has stepped down and never had the plan: it keeps no whole record.
+    /// The write completes after a coordinator without the plan has stepped down, so its record is
+    /// incomplete.
     @Test func aHeaderWithoutItsPlanIsNoRecord() throws {
-        var (machine, dice) = (NodeJobs(view: view(2), slots: 1), TestGenerator(1))
-        var reign = Reign(term: Term(counter: 1, node: node(8), start: 1))
-        (reign.keepers, reign.plan, reign.fingerprint) = ([node(1)], plan.digest, engine)
-        let state = RunState(run: .first, manifest: .running, author: reign.term)
-        let known = JobHeader(id: job(1), title: "t", request: digest(1), reign: reign, state: state)
+        var (machine, generator) = (NodeJobs(view: view(2), slots: 1), TestGenerator(1))
+        var reign = TermState(term: Term(counter: 1, node: node(8), start: 1))
+        (reign.recordReplicas, reign.plan, reign.fingerprint) = ([node(1)], plan.digest, engine)
+        let state = RunState(run: .first, outcome: .running, author: reign.term)
+        let known = JobHeader(id: job(1), title: "t", request: digest(1), termState: reign, state: state)
         _ = machine.received(
             .headers([AgedHeader(header: known, finishedFor: .zero)]), from: node(2), now: at(0))
-        for second in 0...5 { _ = machine.advance(now: at(Double(second)), using: &dice) }
+        for second in 0...5 { _ = machine.advance(now: at(Double(second)), using: &generator) }
         let mine = try #require(machine.coordinators[job(1)]?.header)
         var higher = known
-        higher.reign = Reign(term: Term(counter: 9, node: node(2), start: 1))
-        (higher.reign.plan, higher.reign.fingerprint) = (plan.digest, engine)
+        higher.termState = TermState(term: Term(counter: 9, node: node(2), start: 1))
+        (higher.termState.plan, higher.termState.fingerprint) = (plan.digest, engine)
         _ = machine.received(
             .headers([AgedHeader(header: higher, finishedFor: .zero)]), from: node(2), now: at(6))
         #expect(machine.coordinators[job(1)] == nil)
         #expect(machine.persisted(mine, plan: nil, now: at(7)) == [])
-        #expect(machine.standing(job(1)) == .notKept(reason: "no record here"))
+        #expect(machine.replicaReport(job(1)) == .notKept(reason: "no record here"))
     }
 
-    /// A coordinator that lies grants a million million tasks of a plan that is not here yet.
+    /// A faulty coordinator grants 2^40 tasks of a plan that has not arrived yet.
     @Test func aGrantBeyondAnyPlanIsRefused() {
         var machine = NodeJobs(view: view(2), slots: 1)
         let term = Term(counter: 1, node: node(2), start: 1)
@@ -178,27 +179,27 @@ import Testing
         #expect(
             machine.received(message, from: node(2), now: at(1))
                 == [.drop(node(2), reason: "grants task 1099511627775, beyond any plan")])
-        #expect(machine.worker.owned(of: job(1)).isEmpty)
+        #expect(machine.worker.claimedTasks(of: job(1)).isEmpty)
     }
 
-    /// The only node with enough memory is gone: the task waits, by name, and not silently.
-    @Test func aTaskTooLargeForEveryLiveNodeWaitsByName() throws {
+    /// The only node with enough memory is gone, so the task waits, and the job says why.
+    @Test func aTaskTooLargeForEveryLiveNodeWaitsWithAReason() throws {
         let large = JobPlan(
             digest: digest(3), fingerprint: engine,
             tasks: [PlannedTask(key: digest(4), cost: 1, memory: 1 << 33)])
-        let own = Peer(id: node(1), start: 1, fingerprint: engine, memory: 1 << 30)
-        var machine = NodeJobs(view: PeerView(me: node(1), peers: [own]), slots: 1)
-        var dice = TestGenerator(1)
+        let smallNode = Peer(id: node(1), start: 1, fingerprint: engine, memory: 1 << 30)
+        var machine = NodeJobs(view: PeerView(me: node(1), peers: [smallNode]), slots: 1)
+        var generator = TestGenerator(1)
         _ = machine.submit(job(1), title: "t", request: digest(1), now: at(0))
         let header = try #require(machine.coordinators[job(1)]?.header)
         _ = machine.persisted(header, plan: nil, now: at(0.1))
         _ = machine.planned(job(1), run: .first, large, now: at(0.2))
-        _ = machine.advance(now: at(0.3), using: &dice)
+        _ = machine.advance(now: at(0.3), using: &generator)
         let coordinator = try #require(machine.coordinators[job(1)])
         #expect(coordinator.failures.waiting == set(0..<1))
         #expect(
             coordinator.header.reason.text.hasPrefix(
                 "waiting for a node with 8725 MB of memory; the largest has 1207 MB"))
-        #expect(machine.book[job(1)]?.reign.phase == .waitingForInput)
+        #expect(machine.jobTable[job(1)]?.termState.phase == .waitingForInput)
     }
 }

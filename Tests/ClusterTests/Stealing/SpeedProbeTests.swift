@@ -2,15 +2,17 @@ import Testing
 
 @testable import Cluster
 
+/// Tests how a coordinator measures each node's speed on a cheap task before it hands out the rest of a job.
 @Suite struct SpeedProbeTests {
     /// Costs 1, 2, 3, … : the lower quartile of 32 tasks begins at the ninth.
     let plan = testPlan(32) { Double($0 + 1) }
 
-    /// Half of the cost lies before the 23rd task, and no cheap one behind it: the other node gets what is
-    /// next of the cheap ones.
+    /// Node 2's half of the cost starts at the 23rd task and has no cheap task, so it gets one from node 1's
+    /// half.
     @Test func eachNodeIsTriedOnACheapTask() {
         var probes = SpeedProbe()
-        let offers = probes.deal(plan.all, of: plan, among: [(node(1), 1), (node(2), 1)], now: at(0))
+        let offers = probes.assignProbeTasks(
+            plan.all, of: plan, among: [(node(1), 1), (node(2), 1)], now: at(0))
         #expect(
             offers == [
                 Offers.Offer(node: node(1), tasks: set(8..<9)),
@@ -20,26 +22,28 @@ import Testing
         #expect(probes.nextDeadline == at(2))
     }
 
-    /// Where all cost the same, so that a node's own blocks serve its first task and the next.
+    /// With equal costs, a node is tested within its own range, so that its next tasks reuse the decoded
+    /// blocks.
     @Test func theFirstTaskIsOneOfTheNodesOwnRange() {
         let even = testPlan(48) { _ in 2 }
         var probes = SpeedProbe()
-        let offers = probes.deal(even.all, of: even, among: [(node(1), 2), (node(2), 1)], now: at(0))
+        let offers = probes.assignProbeTasks(
+            even.all, of: even, among: [(node(1), 2), (node(2), 1)], now: at(0))
         #expect(offers.map(\.tasks) == [set(0..<2), set(24..<25)])
         let (first, second) = (probes.claim(by: node(1)), probes.claim(by: node(2)))
         #expect(first == set(2..<24))
         #expect(second == set(25..<48))
     }
 
-    @Test func aNodeThatComesGetsItsRange() {
+    @Test func aNodeThatAsksGetsItsReservedRange() {
         var probes = SpeedProbe()
-        _ = probes.deal(plan.all, of: plan, among: [(node(1), 1), (node(2), 1)], now: at(0))
+        _ = probes.assignProbeTasks(plan.all, of: plan, among: [(node(1), 1), (node(2), 1)], now: at(0))
         let first = probes.claim(by: node(1))
         #expect(first.first == TaskID(0))
         #expect(first.intersection(set(8..<10)).isEmpty)
         let second = probes.claim(by: node(1))
         #expect(second.isEmpty)
-        // The rest goes to everyone when the other does not come.
+        // The other node's range is released if that node does not ask in time.
         let early = probes.expired(now: at(1.9))
         let late = probes.expired(now: at(2))
         #expect(early.isEmpty)
@@ -47,19 +51,19 @@ import Testing
         #expect(probes.keptTasks.isEmpty)
     }
 
-    /// Node 3 does not come for its range; node 2 is as fast as node 1, but its disk is full by then.
-    @Test func whatNobodyCameForGoesToNodesWithRoom() {
+    /// Node 3 does not ask for its range. Node 2 is as fast as node 1, but its disk is full by then.
+    @Test func unclaimedRangesGoToNodesWithDiskSpace() {
         let term = Term(counter: 1, node: node(1), start: 1)
         var header = JobHeader(id: job(1), title: "", request: digest(1), term: term)
-        header.reign.fingerprint = engine
-        let record = KeptRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
+        header.termState.fingerprint = engine
+        let record = ReplicatedRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
         let plan = testPlan(64)
         var scheduler = Scheduler(of: plan, Speeds(), fault: nil)
         scheduler.begin(done: TaskSet(), fault: nil)
         _ = scheduler.offer(record, view(3), now: at(0))
         for number in 1...2 as ClosedRange<UInt64> {
-            let beat = Heartbeat(start: 1, sequence: 1, owned: TaskSet(), secondsPerCost: 1)
-            _ = scheduler.heard(beat, from: node(number), now: at(1))
+            let beat = Heartbeat(start: 1, sequence: 1, claimedTasks: TaskSet(), secondsPerCost: 1)
+            _ = scheduler.handleHeartbeat(beat, from: node(number), now: at(1))
         }
         let dealt = scheduler.advance(record, view(3, noRoom: [2]), now: at(3))
         let takers = dealt.map { if case .send(_, let taker) = $0 { taker } else { node(0) } }
@@ -68,13 +72,14 @@ import Testing
 
     @Test func aSmallJobIsDealtAtOnce() {
         var probes = SpeedProbe()
-        let offers = probes.deal(plan.all, of: plan, among: [(node(1), 2), (node(2), 1)], now: at(0))
+        let offers = probes.assignProbeTasks(
+            plan.all, of: plan, among: [(node(1), 2), (node(2), 1)], now: at(0))
         #expect(offers.isEmpty)
         #expect(probes.nextDeadline == nil)
     }
 
     @Test func slownessIsMeasuredAgainstTheMedian() {
-        var speed = UsualSpeed()
+        var speed = MedianSpeed()
         let unknown = speed.isSlow(10, now: at(0))
         #expect(!unknown)
         for number in 1...4 as ClosedRange<UInt64> { speed.note(node(number), 1) }

@@ -2,15 +2,16 @@ import Testing
 
 @testable import Cluster
 
+/// Tests `TaskSet`, the set of task ranges that nodes exchange for work stealing.
 @Suite struct TaskSetTests {
     @Test func behavesLikeASetOfIntegers() {
-        var dice = TestGenerator(3)
+        var generator = TestGenerator(3)
         func random() -> (TaskSet, Set<Int>) {
             var (ranges, model) = (TaskSet(), Set<Int>())
-            for _ in 0..<Int(dice.next() % 6) {
-                let lower = Int(dice.next() % 30)
-                let upper = lower + Int(dice.next() % 8)
-                if dice.happens(0.7) {
+            for _ in 0..<Int(generator.next() % 6) {
+                let lower = Int(generator.next() % 30)
+                let upper = lower + Int(generator.next() % 8)
+                if generator.happens(0.7) {
                     ranges.insert(TaskRange(lower, upper))
                     model.formUnion(lower..<upper)
                 } else {
@@ -48,6 +49,7 @@ import Testing
     }
 }
 
+/// Tests how a plan is split into ranges of equal cost.
 @Suite struct SplittingTests {
     @Test func theTailIsHalfOfTheCostNotOfTheTasks() {
         let plan = testPlan(8) { $0 < 6 ? 1 : 3 }
@@ -66,12 +68,12 @@ import Testing
             Offers.split(costly.all, of: costly, among: [node(1), node(2)]).map(\.tasks) == [
                 set(0..<3), set(3..<12),
             ])
-        // Not more than a range for four cheap tasks, and at least one.
+        // Each range has at least four cheap tasks, but there is always one range.
         let (nine, two) = (testPlan(9) { _ in 0.04 }, testPlan(2) { _ in 0.04 })
         let five = (1...5).map { node($0) }
         #expect(Offers.split(nine.all, of: nine, among: five).count == 2)
         #expect(Offers.split(two.all, of: two, among: five).map(\.tasks) == [set(0..<2)])
-        // Costly ones go to all nodes.
+        // Costly tasks go to all nodes.
         let deep = testPlan(5) { _ in 4 }
         #expect(Offers.split(deep.all, of: deep, among: five).map(\.tasks.count) == [1, 1, 1, 1, 1])
         #expect(
@@ -81,12 +83,12 @@ import Testing
     }
 
     @Test func offersCoverEverythingOnce() {
-        var dice = TestGenerator(9)
+        var generator = TestGenerator(9)
         for _ in 0..<300 {
-            let count = 1 + Int(dice.next() % 200)
-            let costs = (0..<count).map { _ in Double(1 + dice.next() % 100) }
+            let count = 1 + Int(generator.next() % 200)
+            let costs = (0..<count).map { _ in Double(1 + generator.next() % 100) }
             let plan = testPlan(count) { costs[$0] }
-            let nodes = (1...(1 + dice.next() % 20)).map { node($0) }
+            let nodes = (1...(1 + generator.next() % 20)).map { node($0) }
             let offers = Offers.split(plan.all, of: plan, among: nodes)
             #expect(offers.reduce(TaskSet()) { $0.union($1.tasks) } == plan.all)
             #expect(offers.reduce(0) { $0 + $1.tasks.count } == count)
@@ -105,21 +107,22 @@ import Testing
     }
 }
 
+/// Tests how an idle node (the thief) asks for work.
 @Suite struct ThiefTests {
     let target = Thief.Target(job: job(1), coordinator: node(1), workers: [node(2), node(3)])
     let orphan = Thief.Target(job: job(1), coordinator: nil, workers: [node(3)])
 
     @Test func anIdleNodeAsksTheCoordinatorAndThenTheVictim() {
-        var (thief, dice) = (Thief(), TestGenerator(1))
+        var (thief, generator) = (Thief(), TestGenerator(1))
         #expect(
-            thief.ranDry([target], now: at(0), using: &dice)
+            thief.becameIdle([target], now: at(0), using: &generator)
                 == [.ask(job(1), node(1), request: 1, asVictim: false)])
         #expect(thief.nextDeadline == at(1))
-        #expect(thief.ranDry([target], now: at(0.5), using: &dice) == [])
+        #expect(thief.becameIdle([target], now: at(0.5), using: &generator) == [])
         #expect(
             thief.pointed(at: node(2), request: 1, now: at(0.6))
                 == [.ask(job(1), node(2), request: 2, asVictim: true)])
-        // Doubled: the question is another one by now.
+        // The duplicate is ignored, because a newer request is pending.
         #expect(thief.pointed(at: node(3), request: 1, now: at(0.7)) == [])
         #expect(thief.granted(2, now: at(0.8)) == true)
         #expect(thief.granted(2, now: at(0.8)) == false)
@@ -127,21 +130,21 @@ import Testing
     }
 
     @Test func aGrantOverTwoSecondsAfterItsRequestIsVoid() {
-        var (thief, dice) = (Thief(), TestGenerator(1))
-        _ = thief.ranDry([target], now: at(0), using: &dice)
-        _ = thief.ranDry([target], now: at(1), using: &dice)
+        var (thief, generator) = (Thief(), TestGenerator(1))
+        _ = thief.becameIdle([target], now: at(0), using: &generator)
+        _ = thief.becameIdle([target], now: at(1), using: &generator)
         #expect(thief.granted(1, now: at(2)) == true)
         #expect(thief.granted(2, now: at(3.1)) == false)
         #expect(thief.granted(99, now: at(3.1)) == false)
     }
 
     @Test func aRefusedThiefRests() {
-        var (thief, dice) = (Thief(), TestGenerator(1))
-        _ = thief.ranDry([target], now: at(0), using: &dice)
+        var (thief, generator) = (Thief(), TestGenerator(1))
+        _ = thief.becameIdle([target], now: at(0), using: &generator)
         thief.refused(1, byVictim: false, now: at(0.1))
         #expect(thief.nextDeadline == at(0.6))
-        #expect(thief.ranDry([target], now: at(0.5), using: &dice) == [])
-        #expect(thief.ranDry([target], now: at(0.6), using: &dice).count == 1)
+        #expect(thief.becameIdle([target], now: at(0.5), using: &generator) == [])
+        #expect(thief.becameIdle([target], now: at(0.6), using: &generator).count == 1)
         thief.refused(1, byVictim: true, now: at(0.7))
         #expect(thief.nextDeadline == at(1.6))
         thief.refused(2, byVictim: true, now: at(0.7))
@@ -149,14 +152,14 @@ import Testing
     }
 
     @Test func withoutACoordinatorARandomWorkerIsAsked() {
-        var (thief, dice) = (Thief(), TestGenerator(1))
+        var (thief, generator) = (Thief(), TestGenerator(1))
         #expect(
-            thief.ranDry([orphan], now: at(0), using: &dice)
+            thief.becameIdle([orphan], now: at(0), using: &generator)
                 == [.ask(job(1), node(3), request: 1, asVictim: true)])
         var other = Thief()
-        _ = other.ranDry([target], now: at(0), using: &dice)
+        _ = other.becameIdle([target], now: at(0), using: &generator)
         // The coordinator did not answer within a second.
-        let second = other.ranDry([target], now: at(1), using: &dice)
+        let second = other.becameIdle([target], now: at(1), using: &generator)
         guard case .ask(_, let worker, request: 2, asVictim: true)? = second.first else {
             Issue.record("\(second)")
             return
@@ -165,18 +168,19 @@ import Testing
     }
 
     @Test func jobsTakeTurns() {
-        var (thief, dice) = (Thief(), TestGenerator(1))
+        var (thief, generator) = (Thief(), TestGenerator(1))
         let two = [target, Thief.Target(job: job(2), coordinator: node(2), workers: [])]
-        _ = thief.ranDry(two, now: at(0), using: &dice)
+        _ = thief.becameIdle(two, now: at(0), using: &generator)
         thief.refused(1, byVictim: false, now: at(0))
         #expect(
-            thief.ranDry(two, now: at(1), using: &dice)
+            thief.becameIdle(two, now: at(1), using: &generator)
                 == [.ask(job(2), node(2), request: 2, asVictim: false)])
-        #expect(thief.ranDry([], now: at(3), using: &dice) == [])
+        #expect(thief.becameIdle([], now: at(3), using: &generator) == [])
         #expect(thief.nextDeadline == nil)
     }
 }
 
+/// Tests which tasks a busy node (the victim) gives to a thief.
 @Suite struct VictimTests {
     let plan = testPlan(10)
     let lan = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e8)
@@ -197,37 +201,37 @@ import Testing
         #expect(
             Victim.give(ask, to: node(2), from: load(set(3..<4), running: 1), of: plan, over: lan)
                 == set(3..<4))
-        // What runs counts, and cannot move.
+        // Running tasks count towards the load, but cannot move.
         #expect(
             Victim.give(ask, to: node(2), from: load(set(1..<3), running: 2), of: plan, over: lan)
                 == set(1..<3))
     }
 
-    /// A task of 8 s at each end of six of 1 s, all of as many bytes. Who has to fetch them gets a costly
-    /// one, and who has them takes cheap ones off those that would have to.
-    @Test func bytesMoveForWhatComputesLongest() {
+    /// Six tasks of 1 s lie between two of 8 s, all with equally large inputs. A thief that must fetch the
+    /// inputs gets a costly task. A thief that has them takes cheap tasks from nodes that do not.
+    @Test func inputsAreTransferredForTheLongestTasks() {
         let tasks = (0..<8).map { PlannedTask(key: digest(1), cost: $0 % 7 == 0 ? 8 : 1, inputBytes: 1000) }
         let plan = JobPlan(
             digest: digest(2), fingerprint: engine, tasks: tasks,
             inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
         var near = ask
         near.holdsInputs = true
-        #expect(plan.weights == [set(1..<7), set(0..<1, 7..<8)])
+        #expect(plan.groupsByCostPerByte == [set(1..<7), set(0..<1, 7..<8)])
         #expect(Victim.give(ask, to: node(2), from: load(set(0..<7)), of: plan, over: lan) == set(0..<1))
-        // Not costly enough: the tail of the others with it.
+        // The costly task is not enough, so the last cheap ones are added.
         #expect(
             Victim.give(ask, to: node(2), from: load(set(0..<7), running: 6), of: plan, over: lan)
                 == set(0..<1, 5..<7))
-        // Both have them: the tail, as ever.
+        // If both nodes have the inputs, the thief gets the tail as usual.
         #expect(Victim.give(near, to: node(2), from: load(plan.all), of: plan, over: lan) == set(4..<8))
         let queue = load(set(1..<8), of: 3)
         #expect(Victim.give(near, to: node(2), from: queue, of: plan, over: lan) == set(1..<7))
         #expect(Victim.give(ask, to: node(2), from: queue, of: plan, over: lan) == set(7..<8))
     }
 
-    /// A task with a third of the bytes is like a whole one when it computes about a third: the range stays
-    /// in one piece.
-    @Test func tasksThatComputeAlikeForTheirBytesKeepTheCurve() {
+    /// A task with a third of the bytes and about a third of the cost ranks like a full one, so the range
+    /// stays contiguous.
+    @Test func tasksWithSimilarCostPerByteStayInOrder() {
         let tasks = (0..<8).map { number in
             PlannedTask(
                 key: digest(1), cost: number % 2 == 0 ? 1 : 0.4, inputBytes: number % 2 == 0 ? 3000 : 1000)
@@ -235,7 +239,7 @@ import Testing
         let plan = JobPlan(
             digest: digest(2), fingerprint: engine, tasks: tasks,
             inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
-        #expect(plan.weights == [plan.all])
+        #expect(plan.groupsByCostPerByte == [plan.all])
         #expect(plan.heaviest(of: set(2..<8), cost: 2) == plan.tail(of: set(2..<8), cost: 2))
     }
 
@@ -278,6 +282,7 @@ import Testing
     }
 }
 
+/// Tests how a worker orders, runs and reports the tasks that it is granted.
 @Suite struct WorkerTests {
     let plan = testPlan(8) { [1, 5, 2, 1, 1, 1, 1, 1][$0] }
 
@@ -287,22 +292,22 @@ import Testing
 
     func start(_ n: Int) -> Worker.Action { .start(job(1), TaskID(n), plan: plan.digest, isolated: false) }
 
-    @Test func dearTasksOfARangeComeFirst() {
+    @Test func costlyTasksOfARangeComeFirst() {
         var worker = Worker(of: node(1), slots: 2, memory: .max)
         #expect(
             worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
                 == [start(1), start(2), .beat(job(1))])
         #expect(worker.finished(result(1), of: job(1), now: at(5)).actions == [start(0)])
         // Until the coordinator confirms it, the result is still listed.
-        #expect(worker.owned(of: job(1)) == set(0..<4))
+        #expect(worker.claimedTasks(of: job(1)) == set(0..<4))
         let reply = HeartbeatReply(sequence: 1, over: set(1..<2), elsewhere: TaskSet(), wantsHoldings: false)
         #expect(worker.replied(reply, of: job(1), now: at(5)) == [])
-        #expect(worker.owned(of: job(1)) == set(0..<1, 2..<4))
+        #expect(worker.claimedTasks(of: job(1)) == set(0..<1, 2..<4))
     }
 
-    /// Costs 5 and 4 are alike, and so are 2 and 1.5: of those the first comes first, for its neighbours'
-    /// blocks are at hand.
-    @Test func tasksOfAboutOneCostRunAlongTheCurve() {
+    /// Costs 5 and 4 count as equal, as do 2 and 1.5. Such tasks run in plan order, to reuse their
+    /// neighbours' blocks.
+    @Test func tasksOfSimilarCostRunInPlanOrder() {
         let plan = testPlan(5) { [1.5, 2, 4, 5, 1][$0] }
         var worker = Worker(of: node(1), slots: 1, memory: .max)
         let grant = Grant(plan: plan.digest, request: nil, tasks: plan.all, areCopies: false)
@@ -323,9 +328,9 @@ import Testing
                 == [start(1), start(2), start(3), .beat(job(1))])
     }
 
-    /// The link is full with inputs from here: what is computed here need not go over it, so as many as
-    /// possible; one slot stays for costly ones, which must not come last.
-    @Test func whoHasTheInputsAndAFullLinkTakesCheapOnes() {
+    /// A provider whose link is saturated runs as many tasks as possible itself, to save transfers. One slot
+    /// still runs costly tasks, which must not come last.
+    @Test func aProviderWithASaturatedLinkRunsCheapTasks() {
         let tasks = [1, 5, 2, 1, 1, 1, 1, 1.0].map { PlannedTask(key: digest(1), cost: $0) }
         let plan = JobPlan(
             digest: digest(2), fingerprint: engine, tasks: tasks,
@@ -348,19 +353,19 @@ import Testing
         let again = worker.granted(
             grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0.1))
         #expect(again == [.beat(job(1))])
-        #expect(worker.owned(of: job(1)) == set(0..<4))
+        #expect(worker.claimedTasks(of: job(1)) == set(0..<4))
     }
 
-    @Test func whatIsHeldAlreadyIsToldAndNotComputed() {
+    @Test func aCachedResultIsReportedAndNotRecomputed() {
         var worker = Worker(of: node(1), slots: 1, memory: .max)
-        var held = Holdings(plan: plan.digest)
+        var held = StoredBlobs(plan: plan.digest)
         held.add(result(1))
         let actions = worker.granted(
             grant(set(1..<3)), of: job(1), run: .first, plan: plan, held: held, now: at(0))
         #expect(actions == [start(2), .beat(job(1))])
         let beat = worker.heartbeat(of: job(1), start: 1, holdSequence: 1, now: at(0))
         #expect(beat?.unconfirmed == [result(1)])
-        #expect(beat?.owned == set(1..<3))
+        #expect(beat?.claimedTasks == set(1..<3))
     }
 
     @Test func nothingStartsBeforeThePlanIsKnown() {
@@ -368,7 +373,7 @@ import Testing
         #expect(
             worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: nil, held: nil, now: at(0))
                 == [.fetchPlan(job(1), plan.digest), .beat(job(1))])
-        #expect(!worker.isDry)
+        #expect(!worker.needsWork)
         #expect(worker.planKnown(plan, now: at(1)) == [start(1)])
     }
 
@@ -377,10 +382,10 @@ import Testing
         _ = worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         let reply = HeartbeatReply(sequence: 1, over: set(1..<2), elsewhere: set(2..<3), wantsHoldings: false)
         #expect(worker.replied(reply, of: job(1), now: at(1)) == [.stop(job(1), TaskID(1)), start(0)])
-        #expect(worker.owned(of: job(1)) == set(0..<1, 3..<4))
-        // The stopped task may finish all the same: a fact is a fact.
+        #expect(worker.claimedTasks(of: job(1)) == set(0..<1, 3..<4))
+        // The stopped task may still finish, and its result is then reported.
         #expect(worker.finished(result(1), of: job(1), now: at(1)).took == nil)
-        #expect(worker.owned(of: job(1)) == set(0..<2, 3..<4))
+        #expect(worker.claimedTasks(of: job(1)) == set(0..<2, 3..<4))
     }
 
     /// A copy that was taken back before it started, and comes again as a task like any other, starts
@@ -413,11 +418,11 @@ import Testing
         #expect(actions == [.beat(job(1))])
         #expect(worker.asked(ask, of: job(1), by: node(2), over: link, now: at(1)).given == TaskSet())
         let beat = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(1))
-        #expect(beat?.gave == [Transfer(request: 7, thief: node(2), tasks: given)])
-        #expect(worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(3.1))?.gave == [])
+        #expect(beat?.recentTransfers == [Transfer(request: 7, thief: node(2), tasks: given)])
+        #expect(worker.heartbeat(of: job(1), start: 1, holdSequence: 0, now: at(3.1))?.recentTransfers == [])
     }
 
-    @Test func memoryAdmitsTasksAndADearOneRunsAlone() {
+    @Test func memoryAdmitsTasksAndALargeOneRunsAlone() {
         let tasks = (0..<3).map {
             PlannedTask(key: digest(1), cost: Double(3 - $0), memory: $0 == 0 ? 60 : 50)
         }
@@ -433,11 +438,11 @@ import Testing
         var worker = Worker(of: node(1), slots: 1, memory: .max)
         _ = worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         #expect(worker.resized(slots: 1, memory: .max, hasRoom: false, now: at(1)) == [.beat(job(1))])
-        #expect(worker.owned(of: job(1)) == set(1..<2))
+        #expect(worker.claimedTasks(of: job(1)) == set(1..<2))
         #expect(
             worker.granted(grant(set(4..<5)), of: job(1), run: .first, plan: plan, held: nil, now: at(1))
                 == [])
-        #expect(!worker.isDry)
+        #expect(!worker.needsWork)
     }
 
     @Test func aLaterRunReplacesTheShareAndAnEarlierOneIsNotObeyed() {
@@ -456,6 +461,6 @@ import Testing
         _ = worker.granted(grant(set(0..<2)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
         let copy = grant(set(6..<7), request: 1, copies: true)
         #expect(worker.granted(copy, of: job(1), run: .first, plan: plan, held: nil, now: at(1)) == [])
-        #expect(worker.owned(of: job(1)) == set(0..<2))
+        #expect(worker.claimedTasks(of: job(1)) == set(0..<2))
     }
 }

@@ -2,6 +2,8 @@ import Testing
 
 @testable import Cluster
 
+/// Tests that scheduling and work stealing weigh the cost of fetching inputs from their provider, the node
+/// that stores them.
 @Suite struct WorkCostTests {
     private let nodes = (1...8).map { node($0) }
     private let ask = AskForWork(request: 1, start: 1, idleSlots: 1)
@@ -10,10 +12,10 @@ import Testing
     private func plan(
         _ count: Int, cost: Double, bytes: Int, readers: [NodeID] = [], provider: (Int) -> UInt64 = { _ in 1 }
     ) -> JobPlan {
-        let groups = Set((0..<count).map(provider)).sorted().map { own in
+        let groups = Set((0..<count).map(provider)).sorted().map { number in
             InputGroup(
-                provider: node(own), readers: readers,
-                bytes: (0..<count).map { provider($0) == own ? bytes : 0 })
+                provider: node(number), readers: readers,
+                bytes: (0..<count).map { provider($0) == number ? bytes : 0 })
         }
         let task = PlannedTask(key: digest(1), cost: cost, inputBytes: bytes)
         return JobPlan(
@@ -27,13 +29,13 @@ import Testing
         return Victim.give(ask, to: node(2), from: load, of: plan, over: link)
     }
 
-    @Test func tasksThatCostMoreToServeThanToRunStayWithTheOwner() {
+    @Test func tasksThatCostMoreToServeThanToRunStayWithTheProvider() {
         let plan = plan(64, cost: 0.1, bytes: 60_000_000)
         #expect(Offers.split(plan.all, of: plan, among: nodes) == [.init(node: node(1), tasks: plan.all)])
         #expect(stolen(from: plan, over: fastLink).isEmpty)
     }
 
-    @Test func theOwnersLinkLimitsWhatOthersGet() {
+    @Test func theProvidersLinkLimitsWhatOthersGet() {
         // The link carries the inputs of one task in the time in which the provider runs two.
         let plan = plan(64, cost: 1, bytes: 200_000_000)
         let offers = Offers.split(plan.all, of: plan, among: nodes)
@@ -61,26 +63,44 @@ import Testing
     }
 
     @Test func offersCoverEveryTaskOnce() {
-        var dice = TestGenerator(88)
+        var generator = TestGenerator(88)
         for _ in 0..<200 {
-            let providers = (0...dice.next() % 150).map { _ in 1 + dice.next() % 10 }
+            let providers = (0...generator.next() % 150).map { _ in 1 + generator.next() % 10 }
             let plan = plan(
-                providers.count, cost: Double(1 + dice.next() % 100) / 50, bytes: 1 << Int(dice.next() % 30)
+                providers.count, cost: Double(1 + generator.next() % 100) / 50,
+                bytes: 1 << Int(generator.next() % 30)
             ) { providers[$0] }
             let offers = Offers.split(plan.all, of: plan, among: nodes) { Int($0.short % 4) }
             #expect(offers.flatMap(\.tasks.tasks).sorted() == plan.all.tasks)
         }
     }
 
-    @Test func anIdleOwnerCopiesATaskWhoseInputsArriveSlowly() {
+    @Test(arguments: [(0.5, false), (8.0, true)])
+    func aTaskQueuedBehindASlowLinkReturnsToItsScenes(seconds: Double, returns: Bool) {
+        let plan = plan(2, cost: 1, bytes: 200_000_000)
+        var ask = ask
+        ask.secondsPerCost = 2
+        var claims = Claims(open: plan.all, count: 2)
+        let running = [RunningTask(task: TaskID(0), progress: 1, isCopy: false)]
+        _ = claims.handleHeartbeat(
+            Heartbeat(start: 1, sequence: 1, claimedTasks: plan.all, running: running), from: node(2),
+            of: plan,
+            now: at(0))
+        let view = PeerView(me: node(1), peers: nodes.map { Peer(id: $0, start: 1, fingerprint: engine) })
+        let victim = BestVictim(for: node(1), ask, claims, plan, CostModel(), view, now: at(seconds))
+        #expect(victim?.isPromising == returns)
+    }
+
+    @Test func anIdleProviderCopiesATaskWhoseInputsArriveSlowly() {
         let plan = plan(1, cost: 1, bytes: 200_000_000)
         var claims = Claims(open: plan.all, count: 1)
         let running = [RunningTask(task: TaskID(0), progress: 1, isCopy: false)]
-        _ = claims.heard(
-            Heartbeat(start: 1, sequence: 1, owned: plan.all, running: running), from: node(2), of: plan,
+        _ = claims.handleHeartbeat(
+            Heartbeat(start: 1, sequence: 1, claimedTasks: plan.all, running: running), from: node(2),
+            of: plan,
             now: at(0))
         func copy(for thief: UInt64, after seconds: Double) -> TaskID? {
-            Copies().localCopy(
+            TaskCopies().localCopy(
                 for: node(thief), secondsPerCost: 1, claims, plan, CostModel(), allowed: plan.all,
                 now: at(seconds))
         }
