@@ -2,17 +2,19 @@ import Testing
 
 @testable import Cluster
 
+/// Tests the timeout after which a suspected node is declared dead, and how confirmations shorten it.
 @Suite struct SuspicionsTests {
     let a = NodeID(short: 1), b = NodeID(short: 2), c = NodeID(short: 3), d = NodeID(short: 4),
         x = NodeID(short: 9)
-    let life = Version(epoch: 1, incarnation: 0)
+    let version = Version(epoch: 1, incarnation: 0)
 
     private func at(_ seconds: Double) -> Instant { .zero + .seconds(seconds) }
 
-    @Test func inAClusterOfTwoTheFloorDecides() {
+    @Test func aClusterOfTwoUsesTheMinimumTimeout() {
         var suspicions = Suspicions(Configuration())
         suspicions.liveMembers(1)
-        #expect(suspicions.suspect(x, life, by: Suspecters(a), age: .zero, refused: false, at: .zero) == true)
+        #expect(
+            suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero) == true)
         #expect(suspicions.nextDeadline == at(5))
         #expect(suspicions.expired(at(4.9)).map(\.0) == [])
         #expect(suspicions.expired(at(5)).map(\.0) == [x])
@@ -22,14 +24,18 @@ import Testing
     @Test func eachConfirmationShortensTheTimeByItsLogarithm() {
         var suspicions = Suspicions(Configuration())
         suspicions.liveMembers(10)
-        #expect(suspicions.suspect(x, life, by: Suspecters(a), age: .zero, refused: false, at: .zero) == true)
+        #expect(
+            suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero) == true)
         #expect(suspicions.nextDeadline == at(20))
-        #expect(suspicions.suspect(x, life, by: Suspecters(b), age: .zero, refused: false, at: at(1)) == true)
+        #expect(
+            suspicions.suspect(x, version, by: Suspecters(b), age: .zero, refused: false, at: at(1)) == true)
         #expect(suspicions.nextDeadline == at(12.5))
         #expect(
-            suspicions.suspect(x, life, by: Suspecters(b), age: .zero, refused: false, at: at(2)) == false)
-        #expect(suspicions.suspect(x, life, by: Suspecters(c), age: .zero, refused: false, at: at(2)) == true)
-        #expect(suspicions.suspect(x, life, by: Suspecters(d), age: .zero, refused: false, at: at(3)) == true)
+            suspicions.suspect(x, version, by: Suspecters(b), age: .zero, refused: false, at: at(2)) == false)
+        #expect(
+            suspicions.suspect(x, version, by: Suspecters(c), age: .zero, refused: false, at: at(2)) == true)
+        #expect(
+            suspicions.suspect(x, version, by: Suspecters(d), age: .zero, refused: false, at: at(3)) == true)
         #expect(suspicions.nextDeadline == at(5))
     }
 
@@ -37,29 +43,29 @@ import Testing
         var suspicions = Suspicions(Configuration())
         suspicions.liveMembers(5)
         #expect(suspicions.needed == 2)
-        _ = suspicions.suspect(x, life, by: Suspecters(a), age: .zero, refused: false, at: .zero)
+        _ = suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero)
         suspicions.liveMembers(2)
         #expect(suspicions.needed == 0)
         #expect(suspicions.nextDeadline == at(5))
     }
 
-    @Test func aHearerCountsFromTheFirstDoubt() {
+    @Test func theTimeoutCountsFromTheFirstSuspicion() {
         var suspicions = Suspicions(Configuration())
-        _ = suspicions.suspect(x, life, by: Suspecters(a), age: .seconds(3), refused: false, at: at(10))
+        _ = suspicions.suspect(x, version, by: Suspecters(a), age: .seconds(3), refused: false, at: at(10))
         #expect(suspicions.nextDeadline == at(12))
     }
 
     @Test func aRefusalShortensAndAFrameLengthensAgain() {
         var suspicions = Suspicions(Configuration())
-        _ = suspicions.suspect(x, life, by: Suspecters(a), age: .zero, refused: true, at: .zero)
+        _ = suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: true, at: .zero)
         #expect(suspicions.nextDeadline == at(1))
         suspicions.heard(x)
         #expect(suspicions.nextDeadline == at(5))
     }
 
-    @Test func ourStallsAreGivenBackUpToTenSeconds() {
+    @Test func localStallsExtendTheTimeoutByUpToTenSeconds() {
         var suspicions = Suspicions(Configuration())
-        _ = suspicions.suspect(x, life, by: Suspecters(a), age: .zero, refused: false, at: .zero)
+        _ = suspicions.suspect(x, version, by: Suspecters(a), age: .zero, refused: false, at: .zero)
         suspicions.stalled(.seconds(7))
         #expect(suspicions.nextDeadline == at(12))
         suspicions.stalled(.seconds(7))

@@ -1,12 +1,12 @@
-// A handful of nodes' job machines with a network that delays, loses and doubles, and shells that do what
-// they are asked. Not the simulator: no membership protocol (views change some seconds after the fact), no
-// speeds, no bytes.
+// A small in-memory cluster for testing the job state machines, on a network that delays, drops and
+// duplicates messages. Unlike the simulator, it has no membership protocol (nodes learn of changes after a
+// delay), no speeds and no bytes.
 
 import Testing
 
 @testable import Cluster
 
-/// splitmix64, so that a seed is a whole story.
+/// A SplitMix64 generator, so that the seed determines the whole run.
 struct TestGenerator: RandomNumberGenerator {
     var state: UInt64
     init(_ seed: UInt64) { state = scrambled(seed) }
@@ -24,6 +24,7 @@ func digest(_ n: UInt64) -> Digest { Digest(scrambled(n), n, 0, 0) }
 func job(_ n: UInt64) -> JobID { JobID(high: 0, low: n) }
 func at(_ seconds: Double) -> Instant { .zero + .seconds(seconds) }
 
+/// The fingerprint of the rendering engine that test nodes have by default.
 let engine = digest(77)
 
 func testPlan(_ count: Int, cost: (Int) -> Double = { _ in 1 }) -> JobPlan {
@@ -53,14 +54,14 @@ struct TestWorld {
 
     var generator: TestGenerator
     var loss = 0.0
-    var doubling = 0.0
+    var duplication = 0.0
     var longestDelay = 0.02
     var secondsPerTask = 0.5
     /// The engine of nodes that restart from now on.
     var engineNow = engine
     var plans: [Digest: JobPlan] = [:]
-    /// Why nothing can be planned.
-    var planTrouble: String?
+    /// The error with which planning fails, if any.
+    var planningError: String?
     var planned: JobPlan
     var now = Instant.zero
     var nodes: [NodeID: NodeJobs] = [:]
@@ -72,12 +73,12 @@ struct TestWorld {
     var runs: [TaskID: Int] = [:]
     var acknowledged: [JobID: Int] = [:]
     var answers: [UInt64: UserAnswer] = [:]
-    var trouble: [String] = []
+    var violations: [String] = []
     var damaged: Set<TaskID> = []
     var failing: [TaskID: FailureKind] = [:]
     var queue: [(at: Instant, order: Int, event: Event)] = []
     var order = 0
-    var facts: [TaskID: Digest] = [:]
+    var recordedDigests: [TaskID: Digest] = [:]
     var states: [NodeID: RunState] = [:]
 
     init(seed: UInt64, nodes count: Int, plan: JobPlan, slots: Int = 1) {
@@ -130,17 +131,21 @@ struct TestWorld {
         for action in actions { perform(action, id) }
         check(id)
         if let next = nodes[id]?.nextDeadline {
-            if next <= now { trouble.append("\(now.nanoseconds): \(id) has a deadline that does not move") }
+            if next <= now {
+                violations.append("\(now.nanoseconds): \(id) has a deadline that does not move")
+            }
             push(.wake(id), after: max(.milliseconds(1), next - now))
         }
     }
 
-    mutating func run(until end: Double, while goesOn: (TestWorld) -> Bool = { _ in true }) {
+    mutating func run(until end: Double, while shouldContinue: (TestWorld) -> Bool = { _ in true }) {
         var steps = 0
-        while let entry = queue.last, entry.at <= .zero + .seconds(end), trouble.isEmpty, goesOn(self) {
+        while let entry = queue.last, entry.at <= .zero + .seconds(end), violations.isEmpty,
+            shouldContinue(self)
+        {
             queue.removeLast()
             steps += 1
-            if steps > 300_000 { trouble.append("a storm: \(steps) events until \(entry.at)") }
+            if steps > 300_000 { violations.append("a storm: \(steps) events until \(entry.at)") }
             now = entry.at
             switch entry.event {
             case .message(let message, let from, let to, let start):
@@ -169,20 +174,20 @@ struct TestWorld {
     mutating func kill(_ id: NodeID, seenAfter delay: Double) {
         alive.remove(id)
         nodes[id] = nil
-        // What it had not written yet it forgets; one process's view only rises.
+        // Unwritten state is lost, so a job's state is monotonic only within one process.
         states[id] = nil
         starts[id, default: 0] += 1
         let start = starts[id]
         later(delay) { world in
             guard world.starts[id] == start, !world.alive.contains(id) else { return }
-            for other in world.alive.sorted() { world.see(id, standing: .dead, at: other) }
+            for other in world.alive.sorted() { world.see(id, status: .dead, at: other) }
         }
     }
 
-    mutating func see(_ id: NodeID, standing: Standing, at other: NodeID) {
-        known[other]?[id]?.standing = standing
+    mutating func see(_ id: NodeID, status: MemberStatus, at other: NodeID) {
+        known[other]?[id]?.status = status
         known[other]?[id]?.start = starts[id] ?? 0
-        if standing == .alive { known[other]?[id]?.fingerprint = nodes[id]?.view.own.fingerprint }
+        if status == .alive { known[other]?[id]?.fingerprint = nodes[id]?.view.localPeer.fingerprint }
         let view = view(other)
         at(other) { $0.viewChanged(view, now: $1) }
     }
@@ -198,23 +203,25 @@ struct TestWorld {
         at(id) { machine, now in
             var actions: [JobAction] = []
             for (_, header) in disk.headers.sorted(by: { $0.key < $1.key }) {
-                let plan = header.reign.plan.flatMap { disk.plans.contains($0) ? plans[$0] : nil }
+                let plan = header.termState.plan.flatMap { disk.plans.contains($0) ? plans[$0] : nil }
                 let blobs = (disk.blobs[header.id] ?? [:]).map { TaskResult(task: $0.key, digest: $0.value) }
                 actions += machine.restore(
                     header, plan: plan, done: disk.done[header.id] ?? [], blobs: blobs,
-                    hasOutputs: header.state.manifest.outputs.map(disk.outputs.contains) ?? false,
+                    hasOutputs: header.state.outcome.outputs.map(disk.outputs.contains) ?? false,
                     finishedFor: .zero, now: now)
             }
             return actions
         }
-        for other in alive.sorted() where other != id { see(id, standing: .alive, at: other) }
-        compareBooks()
+        for other in alive.sorted() where other != id { see(id, status: .alive, at: other) }
+        compareJobTables()
     }
 
-    /// What the 10 s exchange does, for all pairs at once.
-    mutating func compareBooks() {
+    /// Synchronises the job tables of all pairs of nodes, as the protocol does every 10 s.
+    mutating func compareJobTables() {
         for id in alive.sorted() {
-            for other in alive.sorted() where other != id { at(id) { $0.compareBooks(with: other, now: $1) } }
+            for other in alive.sorted() where other != id {
+                at(id) { $0.compareJobTables(with: other, now: $1) }
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
-// What the shells of a `TestWorld` do with actions, and what is checked after every event.
+// Simulates the I/O of each node in a `TestWorld`: it performs the actions that the job state machines
+// return, and checks invariants after every event.
 
 @testable import Cluster
 
@@ -11,8 +12,8 @@ extension TestWorld {
             for other in alive.sorted() where other != id { deliver(.rumour(rumour, from: id, to: other)) }
         case .persist(let header, let source, _): persist(header, source, id)
         case .persistResults(let job, let plan, let results): record(results, job, plan, id)
-        case .plan(let job, let run, _, _) where planTrouble != nil:
-            let reason = planTrouble ?? ""
+        case .plan(let job, let run, _, _) where planningError != nil:
+            let reason = planningError ?? ""
             shell(id, 0.05) { $0.planFailed(job, run: run, reason: reason, now: $1) }
         case .plan(let job, let run, _, _):
             let plan = planned
@@ -24,8 +25,8 @@ extension TestWorld {
         case .discard(let job, _, let task): disks[id]?.blobs[job]?[task] = nil
         case .assemble(let job, let run, let assembly):
             assemble(job, run, assembly.plan, assembly.missing, id)
-        case .assemblePartition: trouble.append("the plans of this world have no partitions")
-        case .copyOutputs(let job, let outputs, let from):
+        case .assemblePartition: violations.append("the plans of this world have no partitions")
+        case .replicateOutputs(let job, let outputs, let from):
             guard disks[from]?.outputs.contains(outputs) == true, alive.contains(from) else { return }
             shell(id, 0.1) { $0.outputsStored(job, outputs: outputs, now: $1) }
             disks[id]?.outputs.insert(outputs)
@@ -36,8 +37,8 @@ extension TestWorld {
         case .answered(_, let number, let answer): answers[number] = answer
         case .changed(let header): changed(header, id)
         case .conflict(let job, let task, let a, let b):
-            trouble.append("conflict at \(id) in \(job): \(task) \(a) \(b)")
-        case .drop(let peer, let reason): trouble.append("\(id) drops \(peer): \(reason)")
+            violations.append("conflict at \(id) in \(job): \(task) \(a) \(b)")
+        case .drop(let peer, let reason): violations.append("\(id) drops \(peer): \(reason)")
         case .erase(let header): disks[id]?.headers[header.id] = header
         case .pin, .stop, .refused, .prepareSheet, .drained: break
         }
@@ -45,7 +46,7 @@ extension TestWorld {
 
     private mutating func deliver(_ event: Event) {
         if generator.happens(loss) { return }
-        let times = generator.happens(doubling) ? 2 : 1
+        let times = generator.happens(duplication) ? 2 : 1
         for _ in 0..<times {
             let delay = Double(generator.next() % 1000) / 1000 * longestDelay + 0.0005
             push(event, after: .seconds(delay))
@@ -59,15 +60,15 @@ extension TestWorld {
     }
 
     private mutating func persist(_ header: JobHeader, _ source: NodeID?, _ id: NodeID) {
-        if let source, let plan = header.reign.plan, disks[id]?.plans.contains(plan) != true {
+        if let source, let plan = header.termState.plan, disks[id]?.plans.contains(plan) != true {
             guard alive.contains(source), disks[source]?.plans.contains(plan) == true, !cut(source, id) else {
                 return shell(id, 0.2) { $0.persistFailed(header, reason: "no plan", now: $1) }
             }
             disks[id]?.plans.insert(plan)
         }
-        let hasPlan = header.reign.plan.map { disks[id]?.plans.contains($0) == true } ?? false
-        let plan = hasPlan ? header.reign.plan.flatMap { plans[$0] } : nil
-        // The disk has it when the answer comes, not before.
+        let hasPlan = header.termState.plan.map { disks[id]?.plans.contains($0) == true } ?? false
+        let plan = hasPlan ? header.termState.plan.flatMap { plans[$0] } : nil
+        // The header reaches the disk only when the write completes.
         let start = starts[id]
         later(0.002) { world in
             guard world.starts[id] == start, world.alive.contains(id) else { return }
@@ -80,10 +81,10 @@ extension TestWorld {
     private mutating func record(_ results: [TaskResult], _ job: JobID, _ plan: Digest, _ id: NodeID) {
         disks[id]?.done[job, default: []] += results
         for result in results {
-            if let fact = facts[result.task], fact != result.digest {
-                trouble.append("S6: two digests of \(result.task)")
+            if let fact = recordedDigests[result.task], fact != result.digest {
+                violations.append("S6: two digests of \(result.task)")
             }
-            facts[result.task] = result.digest
+            recordedDigests[result.task] = result.digest
         }
     }
 
@@ -122,20 +123,20 @@ extension TestWorld {
         let start = starts[id]
         later(0.03) { world in
             guard world.starts[id] == start, world.alive.contains(id) else { return }
-            let holder = from.first {
+            let provider = from.first {
                 world.alive.contains($0) && !world.cut($0, id)
                     && world.disks[$0]?.blobs[job]?[result.task] != nil
             }
-            guard let holder else {
+            guard let provider else {
                 return world.at(id) {
                     $0.pulled(job, plan: plan, result, from: from[0], .unreachable, now: $1)
                 }
             }
             guard world.damaged.remove(result.task) == nil else {
-                return world.at(id) { $0.pulled(job, plan: plan, result, from: holder, .mismatch, now: $1) }
+                return world.at(id) { $0.pulled(job, plan: plan, result, from: provider, .mismatch, now: $1) }
             }
             world.disks[id]?.blobs[job, default: [:]][result.task] = result.digest
-            world.at(id) { $0.pulled(job, plan: plan, result, from: holder, .held, now: $1) }
+            world.at(id) { $0.pulled(job, plan: plan, result, from: provider, .held, now: $1) }
         }
     }
 
@@ -145,7 +146,7 @@ extension TestWorld {
         let wanted = (plans[plan]?.all ?? TaskSet()).subtracting(missing)
         let blobs = disks[id]?.blobs[job] ?? [:]
         guard wanted.tasks.allSatisfy({ blobs[$0] != nil }) else {
-            trouble.append("\(id) assembles without \(wanted.tasks.filter { blobs[$0] == nil })")
+            violations.append("\(id) assembles without \(wanted.tasks.filter { blobs[$0] == nil })")
             return
         }
         let outputs = Self.outputs(wanted.tasks.compactMap { blobs[$0] })
@@ -164,53 +165,53 @@ extension TestWorld {
 
     private mutating func changed(_ header: JobHeader, _ id: NodeID) {
         if let old = states[id], header.state < old {
-            trouble.append("S7: \(id) falls from \(old) to \(header.state)")
+            violations.append("S7: \(id) falls from \(old) to \(header.state)")
         }
         states[id] = header.state
     }
 
-    /// What a failed expectation prints.
+    /// The state of all nodes, for the message of a failed expectation.
     var summary: String {
-        var lines = ["loss \(loss), doubling \(doubling), at \(now.nanoseconds / 1_000_000) ms"]
+        var lines = ["loss \(loss), doubling \(duplication), at \(now.nanoseconds / 1_000_000) ms"]
         for id in (known.keys.sorted()) {
-            guard let machine = nodes[id], let header = machine.book[job(1)] else {
+            guard let machine = nodes[id], let header = machine.jobTable[job(1)] else {
                 lines.append("\(id) \(alive.contains(id) ? "knows nothing" : "is down")")
                 continue
             }
             lines.append(
-                "\(id) \(header.state.run) \(header.state.manifest) \(header.reign.phase) \(header.term)")
+                "\(id) \(header.state.run) \(header.state.outcome) \(header.termState.phase) \(header.term)")
             if let c = machine.coordinators[job(1)] {
                 lines.append(
-                    "  coordinates: \(c.description), keepers \(c.record.keepers.ids)"
+                    "  coordinates: \(c.description), keepers \(c.record.recordReplicas.ids)"
                         + " copies \(c.diskCount) \(c.header.term)")
             }
-            if let watch = machine.watches[job(1)] { lines.append("  watches: \(watch.state)") }
+            if let watch = machine.takeoverMonitors[job(1)] { lines.append("  watches: \(watch.state)") }
             lines.append(
-                "  owns \(machine.worker.owned(of: job(1))) thief \(machine.thief.state)"
+                "  owns \(machine.worker.claimedTasks(of: job(1))) thief \(machine.thief.state)"
                     + " deadline \(machine.nextDeadline.map { "\($0.nanoseconds / 1_000_000)" } ?? "none")")
         }
         return lines.joined(separator: "\n")
     }
 
-    /// S4 at the node that just acted: each undone task is free, or claimed by a claim that lasts.
+    /// Checks invariant S4 at the node that just acted: each unfinished task is free or has a valid claim.
     mutating func check(_ id: NodeID) {
         guard let machine = nodes[id] else { return }
         for (job, coordinator) in machine.coordinators {
             guard coordinator.isGranting, let claims = coordinator.claims, let plan = coordinator.plan,
-                let done = coordinator.done, let holders = coordinator.holders
+                let done = coordinator.done, let holders = coordinator.blobLocations
             else { continue }
             let settled = done.done.intersection(holders.held).union(coordinator.failures.poison)
                 .union(coordinator.failures.waiting)
             let lost = plan.all.subtracting(settled).subtracting(claims.open)
-            if !lost.isEmpty { trouble.append("S4: \(id) lost \(lost) of \(job)") }
+            if !lost.isEmpty { violations.append("S4: \(id) lost \(lost) of \(job)") }
             for task in claims.open.subtracting(claims.free).tasks where claims.claimants(of: task).isEmpty {
-                trouble.append("S4: \(task) is neither free nor claimed")
+                violations.append("S4: \(task) is neither free nor claimed")
             }
             for task in claims.free.tasks where !claims.claimants(of: task).isEmpty {
-                trouble.append("S4: \(task) is free and claimed by \(claims.claimants(of: task))")
+                violations.append("S4: \(task) is free and claimed by \(claims.claimants(of: task))")
             }
             if let due = claims.nextDeadline, now - due > .seconds(1) {
-                trouble.append("S4: a claim outlived its time by \((now - due).seconds) s")
+                violations.append("S4: a claim outlived its time by \((now - due).seconds) s")
             }
         }
     }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import DataShare
 
-/// Addresses are libpq's; what is wrong with a connection is said in words that help.
+/// Tests PostgreSQL connection strings, the messages for connection errors, and running statements.
 @Suite(.tags(.sockets)) struct ConnectionTests {
     @Test(arguments: [
         "postgresql://ann@db.example.org:5433/team?sslmode=require", "postgres://a,b/team",
@@ -31,26 +31,26 @@ import Testing
     @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func saysWhatIsWrong() throws {
         let database = try PostgresServer.shared.get().database()
-        func complaint(_ text: String) -> String {
+        func errorMessage(_ text: String) -> String {
             do {
                 _ = try PostgresSession(PostgresAddress(text), name: "tests")
                 return "connected"
             } catch { return "\(error)" }
         }
         let place = "host=127.0.0.1 port=\(database.port)"
-        #expect(complaint("\(place) user=postgres dbname=\(database.name)") == "connected")
-        #expect(complaint("\(place) user=postgres dbname=nowhere").contains("create it with createdb"))
-        #expect(complaint("\(place) user=nobody dbname=\(database.name)").contains("createuser"))
+        #expect(errorMessage("\(place) user=postgres dbname=\(database.name)") == "connected")
+        #expect(errorMessage("\(place) user=postgres dbname=nowhere").contains("create it with createdb"))
+        #expect(errorMessage("\(place) user=nobody dbname=\(database.name)").contains("createuser"))
         try FreePort.held { port in
-            let silent = complaint("host=127.0.0.1 port=\(port) user=x")
+            let silent = errorMessage("host=127.0.0.1 port=\(port) user=x")
             #expect(silent.contains("start the server, or check host and port"))
         }
-        #expect(complaint("\(place) user=postgres sslmode=require").contains("enable TLS on the server"))
+        #expect(errorMessage("\(place) user=postgres sslmode=require").contains("enable TLS on the server"))
         try database.session().run(script: "CREATE ROLE secretive LOGIN PASSWORD 'right'")
         let secretive = "\(place) user=secretive dbname=\(database.name)"
-        #expect(complaint("\(secretive) password=right") == "connected")
-        #expect(complaint("\(secretive) password=wrong").contains("check user and password"))
-        #expect(complaint("\(secretive) passfile=/dev/null").contains(".pgpass"))
+        #expect(errorMessage("\(secretive) password=right") == "connected")
+        #expect(errorMessage("\(secretive) password=wrong").contains("check user and password"))
+        #expect(errorMessage("\(secretive) passfile=/dev/null").contains(".pgpass"))
     }
 
     @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))

@@ -4,18 +4,19 @@ import Testing
 
 @testable import DataShare
 
+/// Tests that the database links to a mosaic's copy in object storage once that exists.
 @Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
-struct CopyNamesTests {
+struct CopyURLUpdaterTests {
     private let queue = RequestQueue(node: "1", name: "vm1")
 
-    /// The answer to row 7 of `overlays`, which names files on a node.
+    /// Creates a database in which row 7 of `overlays` has a result that links to files on a node.
     private func answered() throws -> PostgresSession {
         let session = try PostgresServer.shared.get().database().migrated()
-        try session.run(script: FirstSystem.table)
+        try session.run(script: LegacyOverlays.table)
         try queue.renew(session)
-        try FirstSystem.ask(7, session)
-        try queue.takeOverlays(from: "earthdaily", session)
-        let request = try #require(try queue.claim(beside: [], session).first)
+        try LegacyOverlays.ask(7, session)
+        try queue.enqueueOverlayRequests(from: "earthdaily", session)
+        let request = try #require(try queue.claim(excluding: [], session).first)
         let node = "http://vm1/artifacts/1"
         let mosaic = MosaicRow(
             index: "ndvi", title: "NDVI", footprint: "{}",
@@ -23,11 +24,11 @@ struct CopyNamesTests {
             outputs: #"{"ndvi.tif": "\#(node)/ndvi.tif", "ndvi.3857.png": "\#(node)/ndvi.3857.png"}"#,
             statistics: nil)
         try queue.finish(
-            request, .answered([mosaic], lack: nil, overlay: node + "/ndvi.3857.png"), session)
+            request, .answered([mosaic], partialReason: nil, overlay: node + "/ndvi.3857.png"), session)
         return session
     }
 
-    private func named(_ session: PostgresSession) throws -> [String?] {
+    private func storedURLs(_ session: PostgresSession) throws -> [String?] {
         let row = try session.run(
             """
             SELECT outputs->>'ndvi.tif' AS file, stac->'assets'->'ndvi'->>'href' AS href,
@@ -39,25 +40,25 @@ struct CopyNamesTests {
 
     @Test func aCopyThatBrowsersCanOpenIsNamedEverywhere() throws {
         let session = try answered()
-        let row = try #require(try CopyNames.rows(withoutCopyAt: "https://maps/", session).first)
+        let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
         #expect(row.overlay == 7)
         let copy = StoredCopy(address: "s3://b/1/2", url: "https://maps/1/2")
-        try CopyNames.name(copy, in: row, session)
+        try CopyURLUpdater.record(copy, in: row, session)
         #expect(
-            try named(session) == [
+            try storedURLs(session) == [
                 "https://maps/1/2/ndvi.tif", "http://vm1/artifacts/1/ndvi.tif", "s3://b/1/2/ndvi.tif",
                 "https://maps/1/2/ndvi.3857.png",
             ])
-        #expect(try CopyNames.rows(withoutCopyAt: "https://maps/", session) == [])
+        #expect(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session) == [])
     }
 
-    /// Browsers cannot open it, so that the first system's rows keep the node's address.
+    /// Browsers cannot open a private copy, so the legacy table keeps the node's URL.
     @Test func aPrivateCopyIsNamedInMosaicAlone() throws {
         let session = try answered()
-        let row = try #require(try CopyNames.rows(withoutCopyAt: "s3://b/", session).first)
-        try CopyNames.name(StoredCopy(address: "s3://b/1/2", url: nil), in: row, session)
+        let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "s3://b/", session).first)
+        try CopyURLUpdater.record(StoredCopy(address: "s3://b/1/2", url: nil), in: row, session)
         #expect(
-            try named(session) == [
+            try storedURLs(session) == [
                 "s3://b/1/2/ndvi.tif", "http://vm1/artifacts/1/ndvi.tif", "s3://b/1/2/ndvi.tif",
                 "http://vm1/artifacts/1/ndvi.3857.png",
             ])
@@ -66,8 +67,9 @@ struct CopyNamesTests {
     @Test func whatSomebodyElseWroteStays() throws {
         let session = try answered()
         try session.run("UPDATE overlays SET file_path = 'https://own/picture.png'")
-        let row = try #require(try CopyNames.rows(withoutCopyAt: "https://maps/", session).first)
-        try CopyNames.name(StoredCopy(address: "s3://b/1/2", url: "https://maps/1/2"), in: row, session)
-        #expect(try named(session).last == "https://own/picture.png")
+        let row = try #require(try CopyURLUpdater.rows(withoutCopyAt: "https://maps/", session).first)
+        try CopyURLUpdater.record(
+            StoredCopy(address: "s3://b/1/2", url: "https://maps/1/2"), in: row, session)
+        #expect(try storedURLs(session).last == "https://own/picture.png")
     }
 }

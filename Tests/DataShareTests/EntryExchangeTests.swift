@@ -6,20 +6,20 @@ import Testing
 
 @testable import DataShare
 
-/// The entries of a cluster, without one.
-private final class Cluster: EntryDesk {
+/// An in-memory entry store for these tests, which cover synchronising map entries through the database.
+private final class Cluster: EntryStore {
     private struct State {
-        var shelf = EntryIndex()
+        var index = EntryIndex()
         var files: [String: [UInt8]] = [:]
     }
 
     private let state = Mutex(State())
 
-    func mark() async throws -> UInt64 { state.withLock { $0.shelf.sum } }
+    func checksum() async throws -> UInt64 { state.withLock { $0.index.checksum } }
 
     func versions() async throws -> [SharedVersion] {
         state.withLock { state in
-            state.shelf.versions.values.flatMap { $0 }.map { version in
+            state.index.versions.values.flatMap { $0 }.map { version in
                 var record = version.record
                 if record.entry?.isShared == false { record.entry = nil }
                 return Self.version(record)
@@ -27,46 +27,47 @@ private final class Cluster: EntryDesk {
         }
     }
 
-    func keep(_ versions: [SharedVersion]) async throws {
+    func store(_ versions: [SharedVersion]) async throws {
         state.withLock { state in
             for version in versions {
-                state.shelf.add(EntryIndex.Version(name: version.name, record: version.record))
+                state.index.add(EntryIndex.Version(name: version.name, record: version.record))
             }
         }
     }
 
-    func take(_ record: EntryRecord, over former: String?) async throws -> String {
+    func importEdit(_ record: EntryRecord, over former: String?) async throws -> String {
         write(record, over: former.map { [$0] } ?? [])
     }
 
-    func lacking(_ digests: [String]) async throws -> [String] {
+    func missingFiles(_ digests: [String]) async throws -> [String] {
         state.withLock { state in digests.filter { state.files[$0] == nil } }
     }
 
     func file(_ digest: String) async throws -> [UInt8]? { state.withLock { $0.files[digest] } }
 
-    func keepFile(_ bytes: [UInt8]) async throws { state.withLock { $0.files[Self.name(bytes)] = bytes } }
+    func storeFile(_ bytes: [UInt8]) async throws { state.withLock { $0.files[Self.name(bytes)] = bytes } }
 
     /// Writes a version, as a user of this cluster does.
     @discardableResult
     func write(_ record: EntryRecord, over former: [String] = []) -> String {
         state.withLock { state in
             var record = record
-            record.follows = state.shelf.follows(of: record.id, named: former)
+            record.follows = state.index.follows(of: record.id, named: former)
             let version = Self.version(record)
-            state.shelf.add(EntryIndex.Version(name: version.name, record: record))
+            state.index.add(EntryIndex.Version(name: version.name, record: record))
             return version.name
         }
     }
 
     /// What is shown, the latest first.
     func names(_ id: UUID) -> [String] {
-        state.withLock { $0.shelf.shown(id).compactMap { $0.record.entry?.name } }
+        state.withLock { $0.index.visibleVersions(id).compactMap { $0.record.entry?.name } }
     }
 
     var entries: [String] {
         state.withLock { state in
-            state.shelf.versions.keys.compactMap { state.shelf.shown($0).first?.record.entry?.name }.sorted()
+            state.index.versions.keys.compactMap { state.index.visibleVersions($0).first?.record.entry?.name }
+                .sorted()
         }
     }
 
@@ -101,13 +102,13 @@ struct EntryExchangeTests {
             }
             for thread in threads {
                 thread.start()
-                while thread.standing != .connected { try await Task.sleep(for: .milliseconds(10)) }
+                while thread.connectionState != .connected { try await Task.sleep(for: .milliseconds(10)) }
             }
         }
 
-        /// All look, twice: the first one sees what the last one wrote.
+        /// Synchronises all clusters twice, so that the first sees what the last wrote.
         func exchange() async {
-            for _ in 0..<2 { for exchange in exchanges { await exchange.look() } }
+            for _ in 0..<2 { for exchange in exchanges { await exchange.synchronize() } }
         }
 
         func end() { for thread in threads { thread.stop() } }
@@ -124,9 +125,9 @@ struct EntryExchangeTests {
         let (here, there) = (Cluster(), Cluster())
         let share = try await Share(here, there)
         defer { share.end() }
-        let (id, own) = (UUID(), UUID())
+        let (id, privateID) = (UUID(), UUID())
         let first = here.write(record(id, "Landslide", at: 1))
-        here.write(record(own, "Mine", at: 1, isShared: false))
+        here.write(record(privateID, "Mine", at: 1, isShared: false))
         await share.exchange()
         #expect(there.entries == ["Landslide"])
         let rows = try share.session.run("SELECT name, geometry->'coordinates'->>0 AS x, creator FROM entry")
@@ -141,7 +142,7 @@ struct EntryExchangeTests {
         #expect(try share.session.run("SELECT count(*) AS n FROM entry_version")[0]["n"] == "2")
     }
 
-    @Test func whoSharesNoMoreKeepsTheEntry() async throws {
+    @Test func anUnsharedEntryStaysInItsCluster() async throws {
         let (here, there) = (Cluster(), Cluster())
         let share = try await Share(here, there)
         defer { share.end() }
@@ -168,7 +169,7 @@ struct EntryExchangeTests {
         #expect(cluster.entries == ["Hut"])
         let error = try session.run("SELECT error FROM entry WHERE name = 'Nowhere'")[0]["error"]
         #expect(error?.contains("latitude") == true)
-        #expect(try ShareStatus(session).problems.contains { $0.hasPrefix("1 rows of entry") })
+        #expect(try ShareStatus(session).problems.contains { $0.hasPrefix("1 rows of the entry table") })
 
         try session.run("UPDATE entry SET name = 'Old hut' WHERE name = 'Hut'")
         try session.run(
@@ -188,7 +189,7 @@ struct EntryExchangeTests {
         let share = try await Share(here, there)
         defer { share.end() }
         let photo = (0..<5000).map { UInt8(truncatingIfNeeded: $0) }
-        try await here.keepFile(photo)
+        try await here.storeFile(photo)
         var record = record(UUID(), "With a photo", at: 1)
         let file = Entry.File(digest: Cluster.name(photo), size: photo.count, type: "image/jpeg", name: "a")
         record.entry?.photos = [Entry.Photo(file: file, width: 3, height: 2)]

@@ -5,13 +5,14 @@ import Testing
 
 @testable import DataShare
 
-/// Real nodes, a real database and a catalogue over sample scenes: from a row to a picture in a browser.
+/// Tests the data share end to end, from an inserted row to a downloadable image, with a real node, a real
+/// database and a catalogue of sample scenes.
 @Suite(
     .tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason),
     .enabled(if: Command.isBuilt, "the arbutus executable does not lie beside the tests"),
     .timeLimit(.minutes(5)))
 struct NodeTests {
-    @Test func rowsBecomePictures() async throws {
+    @Test func rowsBecomeImages() async throws {
         let folder = FileManager.default.temporaryDirectory.path + "/share-\(UUID().uuidString.prefix(8))"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
@@ -26,7 +27,7 @@ struct NodeTests {
 
         let database = try PostgresServer.shared.get().database()
         let session = try database.session()
-        try session.run(script: FirstSystem.table)
+        try session.run(script: LegacyOverlays.table)
         let web = try FreePort.take()
         let node = try Command(
             [
@@ -57,15 +58,15 @@ struct NodeTests {
         let corners = "[\(box.west),\(box.south)],[\(box.east),\(box.south)],[\(box.east),\(box.north)]"
         let polygon = "{\"type\":\"Polygon\",\"coordinates\":[[\(corners),[\(box.west),\(box.south)]]]}"
         try ask(scene, clip: polygon)
-        // It lies beside the folder that the node shares.
+        // This file is outside the folder that the node shares.
         let secret = folder + "/secret.tif"
         try Data("mine".utf8).write(to: URL(filePath: secret))
         try ask(secret)
-        try FirstSystem.ask(1, session, corners: [box.south, box.east, box.north, box.west])
+        try LegacyOverlays.ask(1, session, corners: [box.south, box.east, box.north, box.west])
         try await database.waitForEnd(of: 4)
         let ends = try session.run("SELECT state, error FROM mosaic_request ORDER BY created")
         #expect(ends.map { $0["state"] } == ["complete", "complete", "failed", "complete"], "\(ends)")
-        #expect(ends[2]["error"]?.contains("\(secret) is not below scene_roots") == true)
+        #expect(ends[2]["error"]?.contains("\(secret) is not below the scene_roots") == true)
         #expect(try session.run("SELECT count(*) AS rows FROM mosaic")[0]["rows"] == "3")
 
         try ask(
@@ -84,14 +85,14 @@ struct NodeTests {
 
     typealias Box = (west: Double, south: Double, east: Double, north: Double)
 
-    /// A number for the field of the request.
+    /// Checks the zonal statistics of the requested field.
     private func checkTable(of job: String?, at web: Int) async throws {
         let job = try #require(job).replacing("-", with: "")
         let table = try await Self.bytes("http://127.0.0.1:\(web)/artifacts/\(job)/ndvi.csv")
         #expect(String(decoding: table, as: UTF8.self).contains("\nplot,"))
     }
 
-    /// The picture ends where the corners of its row are.
+    /// Checks that the image's extent matches the corners in its row.
     private func check(_ picture: String, fills box: Box) async throws {
         let png = try await Self.bytes(picture)
         let world = String(
@@ -160,7 +161,7 @@ private final class Command {
         process.arguments = words
         process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
         (process.standardInput, process.standardOutput) = (input, output)
-        try process.runHearingSignals()
+        try process.runWithSignalsUnblocked()
     }
 
     deinit { if process.isRunning { kill(process.processIdentifier, SIGKILL) } }

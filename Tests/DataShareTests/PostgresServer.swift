@@ -5,8 +5,7 @@ import Testing
 
 @testable import DataShare
 
-/// A PostgreSQL server of the tests' own, with its folder and port. It ends with the process that began it,
-/// however that dies.
+/// A temporary PostgreSQL server for tests. It stops when the test process exits, even after a crash.
 final class PostgresServer: Sendable {
     static let shared = Result { try PostgresServer() }
 
@@ -22,13 +21,13 @@ final class PostgresServer: Sendable {
 
     let folder: String
     let port: Int
-    private let guardian = Mutex<Guardian?>(nil)
+    private let supervisor = Mutex<ServerSupervisor?>(nil)
     private let databases = Mutex(0)
 
     init() throws {
         folder = FileManager.default.temporaryDirectory.path + "/pg-\(UUID().uuidString.prefix(8))"
         port = try FreePort.take()
-        try Guardian.makeFolder(folder)
+        try ServerSupervisor.makeFolder(folder)
         try start()
     }
 
@@ -44,16 +43,16 @@ final class PostgresServer: Sendable {
                 -c max_connections=100 >>log 2>&1 &
             """
         let programs = try #require(Self.programs)
-        let begun = try Guardian(script, [programs, "\(port)"], in: folder, signal: "INT")
-        guardian.withLock { $0 = begun }
+        let begun = try ServerSupervisor(script, [programs, "\(port)"], in: folder, signal: "INT")
+        supervisor.withLock { $0 = begun }
         try waitForAnswer(from: address())
     }
 
     /// Ends it as an operator does; its data stay.
-    func stop() { guardian.withLock { $0?.end(keepingFolder: true) } }
+    func stop() { supervisor.withLock { $0?.end(keepingFolder: true) } }
 
     /// Ends it for good.
-    func end() { guardian.withLock { $0?.end() } }
+    func end() { supervisor.withLock { $0?.end() } }
 
     private func address(_ database: String = "postgres") throws -> PostgresAddress {
         try PostgresAddress("host=127.0.0.1 port=\(port) user=postgres dbname=\(database)")
@@ -104,11 +103,11 @@ func waitForAnswer(from address: PostgresAddress) throws {
     }
 }
 
-/// A shell that begins a server, which may not be root's, and ends it when it is told to or when nobody is
-/// left to tell it. Used by one thread at a time.
-final class Guardian: @unchecked Sendable {
+/// A shell that starts a server as a non-root user, and stops it on command or when the test process exits.
+/// It is not thread-safe.
+final class ServerSupervisor: @unchecked Sendable {
     private let process: Process
-    private let words = Pipe()
+    private let commands = Pipe()
 
     /// - Parameters:
     ///   - script: begins the server in the background, as its last command.
@@ -129,15 +128,15 @@ final class Guardian: @unchecked Sendable {
         process.executableURL = URL(filePath: "/usr/bin/env")
         process.arguments = drop + ["sh", "-c", whole, "sh"] + arguments
         process.currentDirectoryURL = URL(filePath: folder)
-        process.standardInput = words
+        process.standardInput = commands
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
-        try process.runHearingSignals()
+        try process.runWithSignalsUnblocked()
     }
 
     /// Ends the server.
     func end(keepingFolder isKept: Bool = false) {
-        words.fileHandleForWriting.write(Data((isKept ? "stop\n" : "end\n").utf8))
+        commands.fileHandleForWriting.write(Data((isKept ? "stop\n" : "end\n").utf8))
         process.waitUntilExit()
     }
 
@@ -153,9 +152,9 @@ final class Guardian: @unchecked Sendable {
 }
 
 extension Process {
-    /// Runs it so that signals reach it. Threads of a pool hold them back, and a child does as its thread: a
-    /// shell waits for ever for the end of its own then.
-    func runHearingSignals() throws {
+    /// Starts the process with signals unblocked. A child inherits the blocked signals of a pool thread, and
+    /// a shell would then wait for ever for its children.
+    func runWithSignalsUnblocked() throws {
         var (none, former) = (sigset_t(), sigset_t())
         sigemptyset(&none)
         pthread_sigmask(SIG_SETMASK, &none, &former)
@@ -165,7 +164,7 @@ extension Process {
 }
 
 extension FreePort {
-    /// Calls `body` with a port where nobody answers, nor can begin to.
+    /// Calls `body` with a reserved port on which nothing listens.
     static func held<T>(_ body: (Int) throws -> T) throws -> T {
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
         defer { close(descriptor) }

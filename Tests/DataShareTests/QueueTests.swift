@@ -1,10 +1,12 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
 @testable import DataShare
 
+/// Tests how nodes claim, take over and finish the requests in the database's queue.
 @Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct QueueTests
 {
     private let one = RequestQueue(node: "1", name: "vm1")
@@ -15,7 +17,7 @@ import Testing
             .uuid("id")
     }
 
-    /// As if the node had been silent for longer than its lease.
+    /// Expires a node's lease, as if the node had stopped renewing it.
     private func expire(_ node: String, _ session: PostgresSession) throws {
         try session.run("UPDATE share_node SET until = now() - interval '1 second' WHERE node = $1", [node])
     }
@@ -25,13 +27,13 @@ import Testing
         try one.renew(session)
         try two.renew(session)
         let id = try ask(session)
-        let first = try one.claim(beside: [], session)
+        let first = try one.claim(excluding: [], session)
         #expect(first.map(\.id) == [id])
         #expect(first.map(\.job) == [id])
-        #expect(try one.claim(beside: [id], session) == [])
-        #expect(try two.claim(beside: [], session) == [])
+        #expect(try one.claim(excluding: [id], session) == [])
+        #expect(try two.claim(excluding: [], session) == [])
         // After a restart the node finds what it had.
-        #expect(try one.claim(beside: [], session) == first)
+        #expect(try one.claim(excluding: [], session) == first)
     }
 
     @Test func anotherNodeTakesOverAndAnswersOnce() throws {
@@ -39,12 +41,12 @@ import Testing
         try one.renew(session)
         try two.renew(session)
         _ = try ask(session)
-        let first = try one.claim(beside: [], session)
+        let first = try one.claim(excluding: [], session)
         try expire("1", session)
-        let second = try two.claim(beside: [], session)
+        let second = try two.claim(excluding: [], session)
         #expect(second == first)
         #expect(try !one.finish(first[0], .failed("too late"), session))
-        #expect(try two.finish(second[0], .answered([], lack: nil, overlay: nil), session))
+        #expect(try two.finish(second[0], .answered([], partialReason: nil, overlay: nil), session))
         #expect(try !two.finish(second[0], .failed("again"), session))
         let row = try session.run("SELECT state, error FROM mosaic_request")[0]
         #expect(row["state"] == "complete")
@@ -61,7 +63,7 @@ import Testing
                     let queue = RequestQueue(node: "\(number)", name: "")
                     let session = try database.session()
                     try queue.renew(session)
-                    return try queue.claim(beside: [], session).map(\.id)
+                    return try queue.claim(excluding: [], session).map(\.id)
                 }
             }
             return try await group.reduce(into: []) { $0 += $1 }
@@ -72,19 +74,19 @@ import Testing
 
     // MARK: overlays
 
-    @Test func aRowOfTheFirstSystemBecomesOneRequest() throws {
+    @Test func aLegacyRowBecomesOneRequest() throws {
         let session = try PostgresServer.shared.get().database().migrated()
-        try one.takeOverlays(from: "earthdaily", session)
-        try session.run(script: FirstSystem.table)
+        try one.enqueueOverlayRequests(from: "earthdaily", session)
+        try session.run(script: LegacyOverlays.table)
         try one.renew(session)
-        try FirstSystem.ask(7, session)
-        // These ask for nothing.
+        try LegacyOverlays.ask(7, session)
+        // These rows request no image.
         try session.run("INSERT INTO overlays (creator, overlay_id, is_earth_daily) VALUES ('bob', 8, false)")
         try session.run(
             "INSERT INTO overlays (creator, overlay_id, is_earth_daily, file_path) VALUES ('b', 9, true, 'x')"
         )
-        for _ in 0..<2 { try one.takeOverlays(from: "earthdaily", session) }
-        let claimed = try one.claim(beside: [], session)
+        for _ in 0..<2 { try one.enqueueOverlayRequests(from: "earthdaily", session) }
+        let claimed = try one.claim(excluding: [], session)
         #expect(claimed.map(\.overlay) == [7])
         let rules = RequestRules(catalogues: ["earthdaily"], largestArea: 5000)
         let request = try rules.request(claimed[0].text)
@@ -93,28 +95,28 @@ import Testing
         #expect(request.resolution == 10)
         #expect(request.overlay)
 
-        try one.finish(claimed[0], .answered([], lack: nil, overlay: "http://vm1/a.png"), session)
+        try one.finish(claimed[0], .answered([], partialReason: nil, overlay: "http://vm1/a.png"), session)
         let row = try session.run("SELECT * FROM overlays WHERE overlay_id = 7")[0]
         #expect(row["file_path"] == "http://vm1/a.png")
         #expect(row.texts.count == 14)
-        // Who deletes the answer asks again, and gets another job.
+        // Deleting the result repeats the request, with a new job.
         try session.run("UPDATE overlays SET file_path = NULL WHERE overlay_id = 7")
-        try one.takeOverlays(from: "earthdaily", session)
-        let again = try one.claim(beside: [], session)
+        try one.enqueueOverlayRequests(from: "earthdaily", session)
+        let again = try one.claim(excluding: [], session)
         #expect(again.map(\.id) == claimed.map(\.id))
         #expect(again.map(\.job) != claimed.map(\.job))
     }
 
     @Test func aRowThatCannotBeAnsweredIsNotTriedForEver() throws {
         let session = try PostgresServer.shared.get().database().migrated()
-        try session.run(script: FirstSystem.table)
+        try session.run(script: LegacyOverlays.table)
         try one.renew(session)
-        try FirstSystem.ask(1, session)
-        try FirstSystem.ask(2, session, corners: [48, nil, 49, 7])
+        try LegacyOverlays.ask(1, session)
+        try LegacyOverlays.ask(2, session, corners: [48, nil, 49, 7])
         var tries = 0
         for _ in 0..<10 {
-            try one.takeOverlays(from: "earthdaily", session)
-            for request in try one.claim(beside: [], session) {
+            try one.enqueueOverlayRequests(from: "earthdaily", session)
+            for request in try one.claim(excluding: [], session) {
                 #expect(request.overlay == 1)
                 try one.finish(request, .failed("no scene"), session)
                 tries += 1
@@ -126,9 +128,9 @@ import Testing
         #expect(rows.map { $0["state"] } == ["failed", "failed"])
         #expect(rows[0]["error"] == "no scene")
         #expect(rows[1]["error"]?.contains("fill in ul_lat") == true)
-        // Corrected, it is a new question.
+        // A corrected row becomes a new request.
         try session.run("UPDATE overlays SET ul_lng = 6 WHERE overlay_id = 2")
-        try one.takeOverlays(from: "earthdaily", session)
-        #expect(try one.claim(beside: [], session).map(\.overlay) == [2])
+        try one.enqueueOverlayRequests(from: "earthdaily", session)
+        #expect(try one.claim(excluding: [], session).map(\.overlay) == [2])
     }
 }

@@ -1,22 +1,23 @@
+import Basics
 import Cluster
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import DataShare
 
-/// Who may insert a row is not the operator of the nodes.
+/// Tests the restrictions on requests from the database, whose authors are less trusted than operators.
 @Suite struct RequestRulesTests {
-    private func taken(_ text: String) throws -> MosaicRequest {
+    private func validated(_ text: String) throws -> MosaicRequest {
         try RequestRules(catalogues: ["earth-search"], largestArea: 100_000).request(text)
     }
 
     private func refusal(_ text: String) -> String {
-        do { return "taken: \(try taken(text))" } catch { return "\(error)" }
+        do { return "taken: \(try validated(text))" } catch { return "\(error)" }
     }
 
     @Test func takesScenesOfTheNodes() throws {
-        let request = try taken(#"{"indices": ["ndvi"], "scenes": ["/data/a.SAFE"]}"#)
+        let request = try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a.SAFE"]}"#)
         #expect(request.scenes == ["/data/a.SAFE"])
     }
 
@@ -59,8 +60,8 @@ import Testing
     }
 
     /// GDAL would ask a server what a `crs` of this kind means.
-    @Test func ofAClipOnlyItsCornersAreTaken() throws {
-        let request = try taken(
+    @Test func aClipKeepsOnlyItsVertices() throws {
+        let request = try validated(
             #"""
             {"indices": ["ndvi"], "scenes": ["/data/a"], "clip":
                 {"type": "FeatureCollection",
@@ -73,7 +74,7 @@ import Testing
         #expect(request.clipPath == nil)
     }
 
-    @Test func ofFieldsTheirNamesAndCornersAreTaken() throws {
+    @Test func fieldsKeepOnlyNamesAndVertices() throws {
         let fields = #"""
             {"type": "FeatureCollection",
              "crs": {"type": "link", "properties": {"href": "http://127.0.0.1/"}},
@@ -81,12 +82,13 @@ import Testing
                 {"type": "Polygon", "coordinates": [[[1, 1], [2, 1], [2, 2], [1, 1]]]}},
                 {"type": "Feature", "properties": {"name": "B"}, "geometry": null}]}
             """#
-        let request = try taken(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(fields)}"#)
+        let request = try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(fields)}"#)
         let text = try #require(request.fields)
         #expect(!text.contains("crs") && text.contains(#""name":"A""#) && text.contains(#""name":"B""#))
         #expect(text.contains("[[[[1,1],[2,1],[2,2],[1,1]]]]"))
         let quoted = String(decoding: try JSONEncoder().encode(fields), as: UTF8.self)
-        #expect(try taken(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(quoted)}"#) == request)
+        #expect(
+            try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(quoted)}"#) == request)
     }
 
     @Test func aDegreeAtTheEquatorIsLarge() {

@@ -4,6 +4,7 @@ import Testing
 
 @testable import DataShare
 
+/// Tests the migration of the data share's schema, and the privileges of its database roles.
 @Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct SchemaTests
 {
     @Test func manyNodesMakeTheTablesOnce() async throws {
@@ -24,11 +25,11 @@ import Testing
         #expect(error?.description.contains("upgrade Arbutus on this machine") == true)
     }
 
-    /// The files that operators run, in their order.
-    @Test func rolesMayWhatTheyAreFor() throws {
+    /// Runs the SQL setup scripts in the order in which operators do.
+    @Test func rolesHaveTheirIntendedPrivileges() throws {
         let database = try PostgresServer.shared.get().database()
         let administrator = try database.session()
-        try administrator.run(script: FirstSystem.table)
+        try administrator.run(script: LegacyOverlays.table)
         func run(_ name: String) throws {
             let path =
                 URL(filePath: #filePath).deletingLastPathComponent().path
@@ -67,19 +68,19 @@ import Testing
 
         let queue = RequestQueue(node: "a", name: "vm1")
         try queue.renew(node)
-        try FirstSystem.ask(1, administrator)
-        try queue.takeOverlays(from: "earthdaily", node)
-        let asked = try queue.claim(beside: [], node)
+        try LegacyOverlays.ask(1, administrator)
+        try queue.enqueueOverlayRequests(from: "earthdaily", node)
+        let asked = try queue.claim(excluding: [], node)
         #expect(asked.count == 2)
         for request in asked {
-            try queue.finish(request, .answered([], lack: nil, overlay: "http://x"), node)
+            try queue.finish(request, .answered([], partialReason: nil, overlay: "http://x"), node)
         }
         #expect(try administrator.run("SELECT file_path FROM overlays")[0]["file_path"] == "http://x")
     }
 }
 
-/// The table that the first system's clients use.
-enum FirstSystem {
+/// The table `overlays`, which clients of the predecessor system use.
+enum LegacyOverlays {
     static let table = """
         CREATE TABLE overlays (created timestamp, creator varchar(25) NOT NULL, data_description varchar(100),
             data_name varchar(25), file_path varchar(255), lr_lat numeric, lr_lng numeric,

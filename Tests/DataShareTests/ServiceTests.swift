@@ -1,16 +1,17 @@
 import Cluster
 import Foundation
 import Logging
-import Mosaic
+import Requests
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import DataShare
-@testable import NodeRuntime
+@testable import NodeState
 
-/// A node that makes mosaics when the test says so.
-private final class StandIn: JobService {
+/// A fake job service whose jobs finish on command. These tests use it to check how `ShareService` processes
+/// the requests in a real database.
+private final class FakeJobService: JobService {
     /// Jobs, and whether they have ended.
     private let known = Mutex<[JobID: Bool]>([:])
     private let waits = Mutex<[JobID]>([])
@@ -27,11 +28,11 @@ private final class StandIn: JobService {
     func job(_ id: JobID) async -> JobView? {
         known.withLock { $0[id] }.map { hasEnded in
             let term = Term(counter: 1, node: NodeID(short: 1), start: 1)
-            let manifest = hasEnded ? Manifest.complete(outputs: Digest(1, 2, 3, 4)) : .running
+            let manifest = hasEnded ? RunOutcome.complete(outputs: Digest(1, 2, 3, 4)) : .running
             return JobView(
                 JobHeader(
-                    id: id, title: "ndvi", request: Digest(5, 6, 7, 8), reign: Reign(term: term),
-                    state: RunState(run: .first, manifest: manifest, author: term)))
+                    id: id, title: "ndvi", request: Digest(5, 6, 7, 8), termState: TermState(term: term),
+                    state: RunState(run: .first, outcome: manifest, author: term)))
         }
     }
 
@@ -65,12 +66,13 @@ private final class StandIn: JobService {
 
 @Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
 struct ServiceTests {
-    private func service(_ address: PostgresAddress, _ desk: StandIn, node: String = "1") -> Task<Void, Never>
-    {
+    private func service(_ address: PostgresAddress, _ desk: FakeJobService, node: String = "1") -> Task<
+        Void, Never
+    > {
         let rules = RequestRules(catalogues: ["earthdaily"], largestArea: 1e6)
         let options = ShareService.Options(
             address: address, node: node, name: "vm\(node)", rules: rules, overlayCatalogue: "earthdaily")
-        let service = ShareService(options, desk: desk, logger: Logger(label: "share"))
+        let service = ShareService(options, jobService: desk, logger: Logger(label: "share"))
         return Task { await service.run() }
     }
 
@@ -103,7 +105,7 @@ struct ServiceTests {
 
     @Test func anInsertStartsAMosaicAndTheAnswerIsHeard() async throws {
         let database = try PostgresServer.shared.get().database()
-        let (session, desk) = (try database.migrated(), StandIn())
+        let (session, desk) = (try database.migrated(), FakeJobService())
         let service = service(database.address, desk)
         defer { service.cancel() }
         try session.run("LISTEN mosaic")
@@ -129,10 +131,10 @@ struct ServiceTests {
         #expect(row["mean"] == "0.5")
     }
 
-    /// One of them is told, and the others are found beside it.
+    /// Only one insert notifies; follow-up polls find the others.
     @Test func insertsAtOnceAreAllServed() async throws {
         let database = try PostgresServer.shared.get().database()
-        let (session, desk) = (try database.migrated(), StandIn())
+        let (session, desk) = (try database.migrated(), FakeJobService())
         let service = service(database.address, desk)
         defer { service.cancel() }
         let ids = try await withThrowingTaskGroup(of: UUID.self) { group in
@@ -146,7 +148,7 @@ struct ServiceTests {
 
     @Test func aRequestThatIsNotAllowedSaysWhy() async throws {
         let database = try PostgresServer.shared.get().database()
-        let (session, desk) = (try database.migrated(), StandIn())
+        let (session, desk) = (try database.migrated(), FakeJobService())
         let service = service(database.address, desk)
         defer { service.cancel() }
         try ask(session, #"{"indices": ["nd vi"], "scenes": ["/data/a"]}"#)
@@ -158,11 +160,11 @@ struct ServiceTests {
     /// A node that was killed says nothing: its lease ends. The next one finds the job under the same id.
     @Test func anotherNodeAnswersForADeadOne() async throws {
         let database = try PostgresServer.shared.get().database()
-        let (session, desk) = (try database.migrated(), StandIn())
+        let (session, desk) = (try database.migrated(), FakeJobService())
         let dead = RequestQueue(node: "0", name: "vm0")
         try dead.renew(session)
         let id = try ask(session)
-        #expect(try dead.claim(beside: [], session).map(\.id) == [id])
+        #expect(try dead.claim(excluding: [], session).map(\.id) == [id])
         let service = service(database.address, desk)
         defer { service.cancel() }
         desk.finishAll()
@@ -175,7 +177,7 @@ struct ServiceTests {
 
     @Test func aNodeThatLeavesGivesItsRequestsAway() async throws {
         let database = try PostgresServer.shared.get().database()
-        let (session, desk) = (try database.migrated(), StandIn())
+        let (session, desk) = (try database.migrated(), FakeJobService())
         let first = service(database.address, desk)
         let id = try ask(session)
         try await eventually { desk.served == [JobID(id)] }
@@ -186,11 +188,11 @@ struct ServiceTests {
         try await eventually { desk.served == [JobID(id), JobID(id)] }
     }
 
-    /// Jobs go on while the database is away, and their answers wait for it.
+    /// Jobs continue during a database outage, and their results are written afterwards.
     @Test func answersSurviveAServerThatIsAway() async throws {
         let server = try PostgresServer()
         defer { server.end() }
-        let (database, desk) = (try server.database(), StandIn())
+        let (database, desk) = (try server.database(), FakeJobService())
         var session = try database.migrated()
         let service = service(database.address, desk)
         defer { service.cancel() }
@@ -207,11 +209,11 @@ struct ServiceTests {
         try await eventually { desk.served.count == 6 }
     }
 
-    /// In transaction mode nobody hears what is told; the tables are looked at all the same.
+    /// In transaction mode no notifications arrive, but polling still finds the requests.
     @Test(.enabled(if: PgBouncer.isInstalled, "pgbouncer is not installed (scripts/setup --test)"))
     func worksThroughPgBouncer() async throws {
         let database = try PostgresServer.shared.get().database()
-        let (session, desk) = (try database.migrated(), StandIn())
+        let (session, desk) = (try database.migrated(), FakeJobService())
         let bouncer = try PgBouncer(to: database.port)
         defer { bouncer.end() }
         let address = try PostgresAddress(
@@ -230,12 +232,12 @@ struct ServiceTests {
 private struct PgBouncer {
     static let isInstalled = FileManager.default.isExecutableFile(atPath: "/usr/sbin/pgbouncer")
     let port: Int
-    private let guardian: Guardian
+    private let supervisor: ServerSupervisor
 
     init(to server: Int) throws {
         port = try FreePort.take()
         let folder = FileManager.default.temporaryDirectory.path + "/bouncer-\(UUID().uuidString.prefix(8))"
-        try Guardian.makeFolder(folder)
+        try ServerSupervisor.makeFolder(folder)
         let settings = """
             [databases]
             * = host=127.0.0.1 port=\(server)
@@ -248,10 +250,10 @@ private struct PgBouncer {
             """
         // `any` takes whoever comes, and needs the name under which the server is asked.
         let named = settings.replacingOccurrences(of: "port=\(server)", with: "port=\(server) user=postgres")
-        guardian = try Guardian(
+        supervisor = try ServerSupervisor(
             "printf '%s' \"$1\" >settings; /usr/sbin/pgbouncer settings >log 2>&1 &", [named], in: folder,
             signal: "TERM")
     }
 
-    func end() { guardian.end() }
+    func end() { supervisor.end() }
 }

@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// Processes as batch systems start and end them.
+/// Tests `run --together` and guest nodes as real processes, started and killed as a batch scheduler would.
 @Suite(.tags(.system), .enabled(if: Program.isBuilt, Program.reason), .serialized, .timeLimit(.minutes(5)))
 final class BatchTests {
     private let folder = NSTemporaryDirectory() + "arbutus-batch-" + UUID().uuidString
@@ -17,11 +17,11 @@ final class BatchTests {
         try? FileManager.default.removeItem(atPath: folder)
     }
 
-    /// Starts the program in the folder; stdout and stderr go to files of its number.
-    private func start(_ words: [String]) throws -> Process {
+    /// Starts the program in the test's folder, with stdout and stderr redirected to numbered files.
+    private func start(_ arguments: [String]) throws -> Process {
         let process = Process()
         process.executableURL = URL(filePath: Program.path)
-        (process.arguments, process.currentDirectoryURL) = (words, URL(filePath: folder))
+        (process.arguments, process.currentDirectoryURL) = (arguments, URL(filePath: folder))
         process.environment = [
             "TMPDIR": folder, "HOME": folder, "SLURM_CPUS_PER_TASK": "1", "ARBUTUS_HOLD": folder + "/hold",
         ]
@@ -41,8 +41,8 @@ final class BatchTests {
         return String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
     }
 
-    private func wait(until isSo: () -> Bool) async throws {
-        while !isSo() { try await Task.sleep(for: .milliseconds(10)) }
+    private func wait(until condition: () -> Bool) async throws {
+        while !condition() { try await Task.sleep(for: .milliseconds(10)) }
     }
 
     private func codes(_ some: [Process]) async throws -> [Int32] {
@@ -50,9 +50,9 @@ final class BatchTests {
         return some.map(\.terminationStatus)
     }
 
-    private func together(_ words: [String], count: Int = 1) throws -> [Process] {
+    private func together(_ arguments: [String], count: Int = 1) throws -> [Process] {
         let meeting = ["--out", "mosaic", "--together", "meeting", "--listen", "127.0.0.1", "--json"]
-        return try (0..<count).map { _ in try start(["run"] + words + meeting) }
+        return try (0..<count).map { _ in try start(["run"] + arguments + meeting) }
     }
 
     private var storedTasks: Int {
@@ -60,14 +60,14 @@ final class BatchTests {
         return paths.count { $0.contains(/tasks\/..\/[0-9a-f]/) }
     }
 
-    /// The summary, which one of them prints.
+    /// Parses the summary, which exactly one of the processes prints.
     private func summary(_ some: [Process]) throws -> [String: Any] {
         let all = Data(some.map { text("out", of: $0) }.joined().utf8)
         return try #require(JSONSerialization.jsonObject(with: all) as? [String: Any])
     }
 
-    private func expectBytesOfOneRun(_ words: [String], code: Int32 = 0) async throws {
-        let alone = try start(["run"] + words + ["--out", "alone", "--json"])
+    private func expectBytesOfOneRun(_ arguments: [String], code: Int32 = 0) async throws {
+        let alone = try start(["run"] + arguments + ["--out", "alone", "--json"])
         #expect(try await codes([alone]) == [code])
         for name in try #require(summary([alone])["files"] as? [String]) where name != "provenance.json" {
             #expect(
@@ -79,7 +79,7 @@ final class BatchTests {
 
     @Test(.tags(.nightly)) func aJobOutlivesATimeLimitAndItsFirstProcess() async throws {
         _ = try NoiseScene.write(folder + "/noise", columns: 3000, rows: 2000)
-        // Indices without a common band, which `run` alone renders one after the other.
+        // These indices share no band, so a plain `run` renders them one after the other.
         let request = ["noise", "--expression", "a=red*2", "--expression", "b=nir*2"]
         // Each process renders one task, and then waits.
         try Data("1".utf8).write(to: URL(filePath: folder + "/hold"))
@@ -104,7 +104,7 @@ final class BatchTests {
         #expect(try await codes(late) == [0] && summary(late)["bytesWritten"] as? Int == 0)
     }
 
-    @Test func allEndWithTheCodeOfTheJob() async throws {
+    @Test func allProcessesExitWithTheJobsCode() async throws {
         let failed = try together(["noise", "--index", "ndvi"], count: 2)
         #expect(try await codes(failed) == [1, 1])
         #expect(failed.allSatisfy { text("err", of: $0).contains("noise") })
@@ -120,8 +120,8 @@ final class BatchTests {
         let (port, web) = (try FreePort.take(), "127.0.0.1:\(try FreePort.take())")
         let host = try start(["node", "--data", "host", "--listen", "127.0.0.1:\(port)", "--web", web])
         try await wait { text("err", of: host).contains("HTTP API") }
-        let words = ["node", "--guest", "--seed", "127.0.0.1:\(port)"]
-        let (told, idle) = (try start(words), try start(words + ["--leave-when-idle", "1s"]))
+        let arguments = ["node", "--guest", "--seed", "127.0.0.1:\(port)"]
+        let (told, idle) = (try start(arguments), try start(arguments + ["--leave-when-idle", "1s"]))
         try await wait { text("err", of: told).contains("node joined") }
         told.terminate()
         try await Task.sleep(for: .milliseconds(5))

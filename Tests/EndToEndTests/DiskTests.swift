@@ -3,52 +3,52 @@ import Fuzzing
 import TestSupport
 import Testing
 
-/// Disks that fail under a node: full, or with a journal that was torn.
+/// Tests that node processes survive a corrupted journal and a full disk.
 @Suite(.tags(.system), .enabled(if: Program.isBuilt, Program.reason), .serialized)
 struct DiskTests {
     enum Damage: CaseIterable { case cutInHalf, zeroedPages, noise, empty }
 
-    @Test(.timeLimit(.minutes(5))) func aTornJournalIsSetAsideAndTheNodeComesBack() async throws {
+    @Test(.timeLimit(.minutes(5))) func aNodeRecoversFromACorruptJournal() async throws {
         let cluster = try LocalCluster(2)
         try await cluster.startAll()
         let job = try await cluster.submit(3, to: cluster.nodes[0])
         try await cluster.expectSuccess(3, job, within: 120)
         let node = cluster.nodes[0]
         for damage in Damage.allCases {
-            // To a service this is no order to stop.
+            // A node that runs as a service ignores SIGHUP.
             node.signal(SIGHUP)
             try await cluster.eventually("the node ignores SIGHUP", within: 60) {
                 node.log.split(separator: "is listening").last?.contains("ignoring SIGHUP") == true
             }
-            // An end in order puts all of the journal into the one file that is torn then.
+            // A clean shutdown merges the write-ahead log into the one file that the test then corrupts.
             #expect(try await node.terminate() == 0)
-            try tear(node.folder + "/journal.sqlite", damage)
-            let said = node.log.count
+            try corrupt(node.folder + "/journal.sqlite", damage)
+            let logLength = node.log.count
             try cluster.start(node)
             try await cluster.eventually("the node knows the job again", within: 60) {
                 await cluster.job(job, at: node)?.status == "successful"
             }
-            let log = node.log.dropFirst(said)
+            let log = node.log.dropFirst(logLength)
             #expect(log.contains(damage == .empty ? "is listening" : "is damaged"), "\(damage): \(log)")
         }
     }
 
-    private func tear(_ path: String, _ damage: Damage) throws {
+    private func corrupt(_ path: String, _ damage: Damage) throws {
         var bytes = try Data(contentsOf: URL(filePath: path))
         switch damage {
         case .cutInHalf: bytes = bytes.prefix(max(1000, bytes.count / 2 - 77))
         case .zeroedPages: bytes.replaceSubrange(0..<min(4096, bytes.count), with: Data(count: 4096))
         case .noise:
-            var chance = Fuzzer(seed: 1)
+            var generator = Fuzzer(seed: 1)
             for index in stride(from: 60, to: bytes.count, by: 13) {
-                bytes[index] = UInt8.random(in: 0...255, using: &chance)
+                bytes[index] = UInt8.random(in: 0...255, using: &generator)
             }
         case .empty: bytes = Data()
         }
         try bytes.write(to: URL(filePath: path))
     }
 
-    /// A node on a disk of 24 MB, with jobs that need more: the others do the work, and it stays a member.
+    /// One node has a disk of 24 MB, too small for the jobs. The others do the work, and it stays a member.
     @Test(
         .tags(.nightly), .enabled(if: geteuid() == 0, "mounting a small disk needs root"),
         .timeLimit(.minutes(5)))
@@ -69,13 +69,13 @@ struct DiskTests {
 
     private func work(_ cluster: LocalCluster) async throws {
         try await cluster.startAll()
-        for (number, taker) in [(4, 2), (5, 0)] {
-            let job = try await cluster.submit(number, to: cluster.nodes[taker])
+        for (number, receiver) in [(4, 2), (5, 0)] {
+            let job = try await cluster.submit(number, to: cluster.nodes[receiver])
             try await cluster.expectSuccess(number, job, within: 180, from: cluster.nodes[0])
         }
         #expect(cluster.nodes[2].isRunning, "\(cluster.nodes[2].log.suffix(3000))")
         try await cluster.eventually("the node with the full disk is still a member", within: 30) {
-            await cluster.standings(at: cluster.nodes[0]).values.filter { $0 == "alive" }.count == 2
+            await cluster.memberStates(at: cluster.nodes[0]).values.filter { $0 == "alive" }.count == 2
         }
     }
 }

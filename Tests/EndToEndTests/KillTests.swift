@@ -3,7 +3,7 @@ import Fuzzing
 import TestSupport
 import Testing
 
-/// Nodes as processes that are killed, stopped and started again.
+/// Tests that jobs complete while node processes are killed, suspended and restarted.
 @Suite(.tags(.system), .enabled(if: Program.isBuilt, Program.reason), .serialized)
 struct KillTests {
     @Test(.timeLimit(.minutes(5))) func aJobSurvivesItsCoordinatorAndTheNodeKnowsItWhenItComesBack()
@@ -33,12 +33,12 @@ struct KillTests {
         for node in cluster.nodes { #expect(try await node.terminate() == 0, "\(node.name)") }
     }
 
-    /// Each sheet has a coordinator of its own, and the whole another one.
+    /// Each sheet (a part of a large mosaic) has its own coordinator, as does the parent job.
     @Test(.tags(.nightly), .timeLimit(.minutes(8))) func aMosaicInSheetsSurvivesTwoNodesAndHasNoSeam()
         async throws
     {
         let cluster = try LocalCluster(5)
-        // Of 48 tasks, five nodes may never render all.
+        // Five nodes with nine tasks each cannot finish all 48 tasks.
         try cluster.hold(after: 9)
         try await cluster.startAll()
         let job = try await cluster.submit(3, to: cluster.nodes[0], sheets: 1024)
@@ -63,7 +63,7 @@ struct KillTests {
         #expect(await cluster.jobs(at: witness) == [])
     }
 
-    /// Any role at any moment: a kill each five seconds, jobs one after the other.
+    /// Kills a random node every five seconds while jobs run one after the other.
     @Test(.tags(.nightly), .timeLimit(.minutes(600))) func noAcknowledgedJobIsLostToRandomKills() async throws
     {
         let cluster = try LocalCluster(Program.killNodes)
@@ -72,42 +72,42 @@ struct KillTests {
         let seed = Fuzzer.seed(otherwise: .random(in: 0...UInt64.max))
         print("random kills: ARBUTUS_FUZZ_SEED=\(seed)")
         let killer = Task {
-            var chance = Fuzzer(seed: seed)
+            var generator = Fuzzer(seed: seed)
             while ContinuousClock.now < end {
-                try await Task.sleep(for: .milliseconds(Int.random(in: 4500...5500, using: &chance)))
-                guard let victim = cluster.nodes.filter(\.isRunning).randomElement(using: &chance) else {
+                try await Task.sleep(for: .milliseconds(Int.random(in: 4500...5500, using: &generator)))
+                guard let victim = cluster.nodes.filter(\.isRunning).randomElement(using: &generator) else {
                     continue
                 }
                 victim.kill()
-                try await Task.sleep(for: .milliseconds(Int.random(in: 100...3000, using: &chance)))
+                try await Task.sleep(for: .milliseconds(Int.random(in: 100...3000, using: &generator)))
                 try cluster.start(victim)
             }
         }
-        var chance = Fuzzer(seed: ~seed)
+        var generator = Fuzzer(seed: ~seed)
         var number = 10
         var finished = 0
         while ContinuousClock.now < end || finished == 0 {
             number += 1
-            guard let job = try await submit(number, in: cluster, &chance) else { continue }
+            guard let job = try await submit(number, in: cluster, &generator) else { continue }
             try await cluster.expectSuccess(number, job, within: 180)
             finished += 1
         }
         try await killer.value
     }
 
-    /// Hands a job in somewhere; nil when that node was killed before it answered.
-    private func submit(_ number: Int, in cluster: LocalCluster, _ chance: inout Fuzzer) async throws
+    /// Submits a job to a random node, and returns nil if that node was killed before it answered.
+    private func submit(_ number: Int, in cluster: LocalCluster, _ generator: inout Fuzzer) async throws
         -> String?
     {
-        guard let node = cluster.nodes.filter(\.isRunning).randomElement(using: &chance),
+        guard let node = cluster.nodes.filter(\.isRunning).randomElement(using: &generator),
             await node.ask("/healthz", within: 2) != nil
         else { return nil }
         return try await cluster.offer(number, to: node)
     }
 
-    /// A worker that is stopped past every claim and goes on: its range was given away, nothing is done twice
-    /// in the output.
-    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aStoppedNodeGoesOnLater() async throws {
+    /// A worker is suspended until others have taken over its tasks. Its late results must not change the
+    /// output.
+    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aSuspendedNodeRejoins() async throws {
         let cluster = try LocalCluster(3)
         try cluster.hold(after: 1)
         try await cluster.startAll()
@@ -124,7 +124,7 @@ struct KillTests {
         try await cluster.expectSuccess(2, job, within: 120)
         try await cluster.eventually("all see all again", within: 60) {
             for node in cluster.nodes {
-                let alive = await cluster.standings(at: node).values.filter { $0 == "alive" }
+                let alive = await cluster.memberStates(at: node).values.filter { $0 == "alive" }
                 if alive.count != 2 { return false }
             }
             return true

@@ -1,38 +1,39 @@
 import Foundation
 import Testing
 
-/// Some nodes on this machine, a scene, and what a test asks of them.
+/// A test cluster of node processes on this machine, with a synthetic scene and methods to submit and check
+/// jobs.
 final class LocalCluster: Sendable {
     let folder: String
     let nodes: [NodeProcess]
     private let keyFile: String
     private let scene: String
 
-    /// Nodes on loopback; none is started.
+    /// Creates nodes on loopback without starting them.
     ///
-    /// - Parameter folders: where single nodes keep their data instead, by index.
+    /// - Parameter folders: overrides the data folders of individual nodes, by index.
     convenience init(_ count: Int, folders: [Int: String] = [:]) throws {
         try self.init { folder in
             try (0..<count).map { try NodeProcess("n\($0)", folder: folders[$0] ?? folder) }
         }
     }
 
-    /// A node in each namespace of `network`; none is started.
+    /// Creates one node in each namespace of `network` without starting them.
     ///
     /// - Parameters:
-    ///   - owner: the one node that has the scene, which the others read from it; nil: all have it.
-    ///   - edge: pixels of a side of the scene; nil: the usual size.
-    convenience init(on network: TestNetwork, owner: Int? = nil, edge: Int? = nil) throws {
+    ///   - provider: the only node that has the scene and serves it to the others. If nil, all have it.
+    ///   - edge: the scene's side length in pixels, or nil for the default size.
+    convenience init(on network: TestNetwork, provider: Int? = nil, edge: Int? = nil) throws {
         try self.init(columns: edge ?? 4096, rows: edge ?? 3072) { folder in
             let scenes = folder + "/scenes"
-            // What is mounted behind `ip netns exec`, nobody else sees.
+            // A mount under `ip netns exec` is private, so it hides the scenes from this node alone.
             let hiding = ["sh", "-c", #"mount -t tmpfs none "$0" && exec "$@""#, scenes]
             let showing = ["env", "ARBUTUS_WORK_SCENE_ROOTS=" + scenes]
             return try network.names.indices.map { index in
-                let words = owner.map { $0 == index ? showing : hiding } ?? []
+                let wrapper = provider.map { $0 == index ? showing : hiding } ?? []
                 return try NodeProcess(
                     "n\(index)", folder: folder, host: TestNetwork.address(index), ports: (7480, 8480),
-                    prefix: network.prefix(index) + words)
+                    prefix: network.prefix(index) + wrapper)
             }
         }
     }
@@ -59,7 +60,7 @@ final class LocalCluster: Sendable {
         try node.start(keyFile: keyFile, seeds: seeds, hold: folder + "/hold")
     }
 
-    /// Each node renders so many tasks since its start, and no more until `release`.
+    /// Makes each node pause until `release` once it has rendered this many tasks.
     func hold(after tasks: Int) throws {
         try Data("\(tasks)".utf8).write(to: URL(filePath: folder + "/hold"), options: .atomic)
     }
@@ -71,19 +72,20 @@ final class LocalCluster: Sendable {
         for node in nodes { try start(node) }
         for node in nodes {
             try await eventually("\(node.name) sees the others", within: 60) {
-                await self.standings(at: node).values.filter { $0 == "alive" }.count == self.nodes.count - 1
+                await self.memberStates(at: node).values.filter { $0 == "alive" }.count == self.nodes.count
+                    - 1
             }
         }
     }
 
-    /// Asks again until it is so.
+    /// Polls until the condition holds, and fails the test with the nodes' logs on timeout.
     func eventually(
         _ what: String, within seconds: Double, location: SourceLocation = #_sourceLocation,
-        _ isSo: () async throws -> Bool
+        _ condition: () async throws -> Bool
     ) async throws {
         let end = ContinuousClock.now + .seconds(seconds)
         while ContinuousClock.now < end {
-            if try await isSo() { return }
+            if try await condition() { return }
             try await Task.sleep(for: .milliseconds(100))
         }
         let logs = nodes.map { "--- \($0.name)\n\($0.log.suffix(3000))" }.joined(separator: "\n")
@@ -91,7 +93,7 @@ final class LocalCluster: Sendable {
         throw CancellationError()
     }
 
-    // MARK: What nodes tell
+    // MARK: API responses
 
     struct Members: Decodable {
         struct Member: Decodable {
@@ -102,7 +104,7 @@ final class LocalCluster: Sendable {
         let members: [Member]
     }
 
-    /// The job as the HTTP API tells it.
+    /// A job as the HTTP API reports it.
     struct Job: Decodable {
         struct Cause: Decodable {
             let code: String
@@ -119,8 +121,8 @@ final class LocalCluster: Sendable {
         let holders: [String]
     }
 
-    /// Id → state, as this node sees the others; empty when it does not answer.
-    func standings(at node: NodeProcess) async -> [String: String] {
+    /// Returns the other members' states by id as this node sees them, or nothing if it does not answer.
+    func memberStates(at node: NodeProcess) async -> [String: String] {
         guard let members = await members(at: node) else { return [:] }
         let others = members.members.filter { $0.node != members.node }
         return Dictionary(others.map { ($0.node, $0.state) }) { first, _ in first }
@@ -153,20 +155,20 @@ final class LocalCluster: Sendable {
 
     // MARK: Jobs
 
-    /// Words of a request that no other number makes: results are found by content, so each job needs its
-    /// own.
+    /// Returns the arguments of a request that is unique to `number`, so that no job reuses another's cached
+    /// results.
     private func request(_ number: Int) -> [String] {
         [scene, "--expression", "x=(nir-red)/(nir+red+\(number))", "--range", "-1,1"]
     }
 
-    /// Hands a job in at `node`, which must take it.
+    /// Submits a job to `node`, which must accept it.
     ///
-    /// - Parameter sheets: cuts its mosaic.
+    /// - Parameter sheets: splits the mosaic into sheets of this side length.
     func submit(_ number: Int, to node: NodeProcess, sheets: Int? = nil) async throws -> String {
         try #require(await offer(number, to: node, sheets: sheets), "\(node.name) did not answer")
     }
 
-    /// Hands a job in at `node`; nil when it was not acknowledged, which a killed node's jobs need not be.
+    /// Submits a job to `node`, and returns nil if it is not acknowledged, as when the node is killed.
     func offer(_ number: Int, to node: NodeProcess, sheets: Int? = nil) async throws -> String? {
         let cut = sheets.map { ["--sheets", "\($0)"] } ?? []
         let text = try Program.run(["submit"] + request(number) + cut + ["--print-request"])
@@ -205,8 +207,8 @@ final class LocalCluster: Sendable {
         #expect(pixels[0].count == 4096 * 3072 * 4 && pixels[0] == pixels[1])
     }
 
-    /// Waits until a running node calls the job successful, and compares what another one hands out with what
-    /// `arbutus run` makes.
+    /// Waits until a node reports the job as successful, and compares its outputs with those of `arbutus
+    /// run`.
     ///
     /// - Parameter only: the node that is asked; nil: any.
     func expectSuccess(

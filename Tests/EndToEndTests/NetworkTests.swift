@@ -2,13 +2,12 @@ import Foundation
 import TestSupport
 import Testing
 
-/// Real nodes on a network that loses packets or falls apart.
+/// Tests node processes on a virtual network with packet loss, partitions and limited bandwidth.
 @Suite(
     .tags(.system), .enabled(if: Program.isBuilt, Program.reason),
     .enabled(if: TestNetwork.isPossible, Comment(rawValue: TestNetwork.reason)), .serialized)
 struct NetworkTests {
-    /// Gossip loses a fifth of its datagrams; of the streams' packets a twentieth, for TCP itself crawls
-    /// beyond.
+    /// Drops 20 % of the gossip datagrams but only 5 % of TCP packets, because TCP crawls at higher loss.
     @Test(.timeLimit(.minutes(5))) func aJobEndsThoughPacketsAreLost() async throws {
         let network = try TestNetwork(3)
         let cluster = try LocalCluster(on: network)
@@ -22,17 +21,17 @@ struct NetworkTests {
         try await cluster.expectSuccess(6, job, within: 180)
     }
 
-    /// Every fifth packet of all kinds: what one link does not bring to its end, the next one does.
-    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func copiesGoOnThoughAFifthIsLost() async throws {
+    /// Drops 20 % of all packets. A transfer whose connection breaks resumes on the next one.
+    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func transfersResumeUnderHeavyPacketLoss() async throws {
         let network = try TestNetwork(3)
-        let cluster = try LocalCluster(on: network, owner: 0, edge: 600)
+        let cluster = try LocalCluster(on: network, provider: 0, edge: 600)
         try await cluster.startAll()
         for index in 0..<3 { try network.drop(at: index, ["iifname eth0 numgen random mod 100 < 20"]) }
         let job = try await cluster.submit(10, to: cluster.nodes[1])
         try await cluster.expectSuccess(10, job, within: 180)
     }
 
-    /// Node 2 hears nobody while all hear it; it is suspected and comes back when it hears again.
+    /// Node 2 can send but not receive. It is suspected, and rejoins once the network heals.
     @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aOneWayCutStopsNoJob() async throws {
         let network = try TestNetwork(3)
         let cluster = try LocalCluster(on: network)
@@ -41,10 +40,10 @@ struct NetworkTests {
         try network.drop(at: 2, ["ip saddr 10.77.0.0/24"])
         try await cluster.expectSuccess(7, job, within: 180, from: cluster.nodes[0])
         try network.heal(at: 2)
-        try await allSeeAll(cluster)
+        try await waitForFullMembership(cluster)
     }
 
-    /// Two and two; both sides know the job, one result comes out, and all see all after it heals.
+    /// Splits four nodes into two pairs that both know the job. After healing they agree on one result.
     @Test(.tags(.nightly), .timeLimit(.minutes(6))) func aPartitionInTheMiddleOfAJobMerges() async throws {
         let network = try TestNetwork(4)
         let cluster = try LocalCluster(on: network)
@@ -64,13 +63,13 @@ struct NetworkTests {
         try cluster.release()
         try await cluster.eventually("each side has given the other up", within: 120) {
             for node in cluster.nodes {
-                let dead = await cluster.standings(at: node).values.filter { $0 == "dead" }
+                let dead = await cluster.memberStates(at: node).values.filter { $0 == "dead" }
                 if dead.count != 2 { return false }
             }
             return true
         }
         for index in 0..<4 { try network.heal(at: index) }
-        try await allSeeAll(cluster)
+        try await waitForFullMembership(cluster)
         try await cluster.expectSuccess(8, job, within: 180)
         try await cluster.eventually("every node calls the job successful", within: 60) {
             for node in cluster.nodes {
@@ -80,34 +79,34 @@ struct NetworkTests {
         }
     }
 
-    /// The owner of the scene sends what it can and says so; the others do not, and the job ends.
-    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aFullWayOutIsTold() async throws {
+    /// Only the node that serves the scene reports a saturated uplink, and the job still completes.
+    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aSaturatedUplinkIsReported() async throws {
         let network = try TestNetwork(3)
-        let cluster = try LocalCluster(on: network, owner: 0)
+        let cluster = try LocalCluster(on: network, provider: 0)
         try network.limit(at: 0, megabits: 20)
         try await cluster.startAll()
         let job = try await cluster.submit(9, to: cluster.nodes[1])
         try await cluster.eventually("node 0 finds its way out full", within: 120) {
-            await isWayOut(full: true, of: cluster.nodes[0])
+            await isUplink(full: true, of: cluster.nodes[0])
         }
         try await cluster.expectSuccess(9, job, within: 180, from: cluster.nodes[0])
         try await cluster.eventually("it is free again", within: 30) {
-            await isWayOut(full: false, of: cluster.nodes[0])
+            await isUplink(full: false, of: cluster.nodes[0])
         }
         let said = cluster.nodes.map { $0.log.contains("uplink saturated") }
         #expect(said == [true, false, false])
     }
 
-    private func isWayOut(full: Bool, of node: NodeProcess) async -> Bool {
+    private func isUplink(full: Bool, of node: NodeProcess) async -> Bool {
         guard let answer = await node.ask("/metrics", within: 5) else { return false }
         return String(decoding: answer.body, as: UTF8.self).contains(
             "\narbutus_uplink_full \(full ? 1 : 0)\n")
     }
 
-    private func allSeeAll(_ cluster: LocalCluster) async throws {
+    private func waitForFullMembership(_ cluster: LocalCluster) async throws {
         try await cluster.eventually("all see all again", within: 90) {
             for node in cluster.nodes {
-                let alive = await cluster.standings(at: node).values.filter { $0 == "alive" }
+                let alive = await cluster.memberStates(at: node).values.filter { $0 == "alive" }
                 if alive.count != cluster.nodes.count - 1 { return false }
             }
             return true

@@ -3,15 +3,15 @@ import FoundationNetworking
 import Synchronization
 import TestSupport
 
-/// One `arbutus node` in a process of its own, with a folder, a log and ports that stay through its restarts.
+/// Runs one `arbutus node` as a child process. Its data folder, log and ports stay the same across restarts.
 final class NodeProcess: @unchecked Sendable {
     let name: String
-    /// Journal, key, store, outputs.
+    /// The data folder, which holds the journal, key, cache and outputs.
     let folder: String
-    /// Of the cluster, TCP and UDP; and of the HTTP API.
+    /// The TCP and UDP port for cluster traffic.
     let port: Int
     let webPort: Int
-    /// Words in front of the program: `ip netns exec …`.
+    /// A command that wraps the program, such as `ip netns exec …`.
     private let prefix: [String]
     private let host: String
     private let logPath: String
@@ -29,22 +29,22 @@ final class NodeProcess: @unchecked Sendable {
 
     deinit { kill() }
 
-    /// Where other nodes find it.
+    /// The address at which other nodes reach this one.
     var address: String { "\(host):\(port)" }
 
-    /// Its HTTP API, for commands on this machine.
+    /// The URL of the node's HTTP API.
     var web: String { "http://127.0.0.1:\(webPort)" }
 
     var isRunning: Bool { process.withLock { $0?.isRunning ?? false } }
 
-    /// What it wrote so far, over all its starts.
+    /// The node's log, including that of earlier starts.
     var log: String {
         FileManager.default.contents(atPath: logPath).map { String(decoding: $0, as: UTF8.self) } ?? ""
     }
 
-    /// Starts it; the log goes on where it was.
+    /// Starts the process, appending to its log.
     func start(keyFile: String, seeds: [String], slots: Int = 1, hold: String? = nil) throws {
-        let words =
+        let arguments =
             prefix + [
                 Program.path, "node", "--name", name, "--data", folder, "--listen", address, "--advertise",
                 address, "--web", "127.0.0.1:\(webPort)", "--key-file", keyFile,
@@ -56,8 +56,8 @@ final class NodeProcess: @unchecked Sendable {
         let log = try FileHandle(forUpdating: URL(filePath: logPath))
         try log.seekToEnd()
         let started = Process()
-        started.executableURL = URL(filePath: prefix.isEmpty ? words[0] : "/usr/bin/env")
-        started.arguments = prefix.isEmpty ? Array(words.dropFirst()) : words
+        started.executableURL = URL(filePath: prefix.isEmpty ? arguments[0] : "/usr/bin/env")
+        started.arguments = prefix.isEmpty ? Array(arguments.dropFirst()) : arguments
         started.environment = ProcessInfo.processInfo.environment
         started.environment?["ARBUTUS_HOLD"] = hold
         started.standardOutput = log
@@ -73,7 +73,7 @@ final class NodeProcess: @unchecked Sendable {
         }
     }
 
-    /// kill −9, and waits until it is gone.
+    /// Sends SIGKILL and waits for the process to exit.
     func kill() {
         signal(SIGKILL)
         process.withLock { running in
@@ -82,7 +82,7 @@ final class NodeProcess: @unchecked Sendable {
         }
     }
 
-    /// SIGTERM; its exit code, or nil when it has not ended within `seconds` (it is killed then).
+    /// Sends SIGTERM and returns the exit code. After `seconds`, kills the process and returns nil.
     func terminate(within seconds: Double = 20) async throws -> Int32? {
         signal(SIGTERM)
         let end = ContinuousClock.now + .seconds(seconds)
@@ -94,7 +94,7 @@ final class NodeProcess: @unchecked Sendable {
         return process.withLock { $0?.terminationStatus }
     }
 
-    /// Asks its HTTP API; nil when nobody answers.
+    /// Sends a request to the node's HTTP API, and returns nil if there is no response.
     func ask(
         _ path: String, method: String = "GET", body: Data? = nil, within seconds: Double = 20
     ) async -> (status: Int, body: Data)? {
@@ -111,19 +111,21 @@ final class NodeProcess: @unchecked Sendable {
         }
     }
 
-    /// The same from within the node's network namespace, where this process is not.
+    /// Sends the request with curl from inside the node's network namespace.
     private func askInside(
         _ url: URL, _ method: String, _ body: Data?, _ seconds: Double
     ) -> (status: Int, body: Data)? {
         let (sent, received) = ("\(folder)/../\(name).sent", "\(folder)/../\(name).received")
         do {
-            var words = ["--silent", "--max-time", "\(seconds)", "--request", method, "--output", received]
-            words += ["--write-out", "%{http_code}", url.absoluteString]
+            var arguments = [
+                "--silent", "--max-time", "\(seconds)", "--request", method, "--output", received,
+            ]
+            arguments += ["--write-out", "%{http_code}", url.absoluteString]
             if let body {
                 try body.write(to: URL(filePath: sent))
-                words += ["--data-binary", "@" + sent]
+                arguments += ["--data-binary", "@" + sent]
             }
-            let status = try Program.run(prefix + ["curl"] + words, executable: "/usr/bin/env")
+            let status = try Program.run(prefix + ["curl"] + arguments, executable: "/usr/bin/env")
             return (Int(status) ?? 0, try Data(contentsOf: URL(filePath: received)))
         } catch {
             return nil

@@ -1,9 +1,9 @@
 import CGDAL
+import Files
 import Foundation
 import Fuzzing
-import Raster
 
-/// A folder with B04 and B08 of noise, at 10 m in UTM zone 33.
+/// Writes a test scene: a folder with the bands B04 and B08 as random noise, at 10 m in UTM zone 33.
 enum NoiseScene {
     struct Unwritable: Error { let path: String }
 
@@ -21,9 +21,9 @@ enum NoiseScene {
             defer { GDALClose(file) }
             var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]
             GDALSetGeoTransform(file, &transform)
-            let system = OSRNewSpatialReference(nil)
-            defer { OSRDestroySpatialReference(system) }
-            guard OSRImportFromEPSG(system, 32633) == OGRERR_NONE, GDALSetSpatialRef(file, system) == CE_None
+            let crs = OSRNewSpatialReference(nil)
+            defer { OSRDestroySpatialReference(crs) }
+            guard OSRImportFromEPSG(crs, 32633) == OGRERR_NONE, GDALSetSpatialRef(file, crs) == CE_None
             else { throw Unwritable(path: path) }
             for row in 0..<rows {
                 let start = Int.random(in: 0..<columns, using: &generator)

@@ -1,7 +1,7 @@
 import Foundation
 
-/// Network namespaces of this test alone, one a node, joined by a bridge in one more; rules of nftables make
-/// them lossy or cut them.
+/// A virtual network for one test. Each node gets a Linux network namespace, and a bridge joins them. Rules
+/// in nftables simulate packet loss and partitions.
 final class TestNetwork: Sendable {
     static let isPossible: Bool =
         geteuid() == 0
@@ -39,10 +39,10 @@ final class TestNetwork: Sendable {
 
     static func address(_ index: Int) -> String { "10.77.0.\(index + 1)" }
 
-    /// Words in front of a program that runs in the namespace of node `index`.
+    /// Returns the command prefix that runs a program in the namespace of node `index`.
     func prefix(_ index: Int) -> [String] { ["/usr/sbin/ip", "netns", "exec", names[index]] }
 
-    /// What node `index` does not get: rules of nftables behind `ip saddr …` or alone.
+    /// Drops the packets to node `index` that match any of these nftables expressions.
     func drop(at index: Int, _ matches: [String]) throws {
         let rules = matches.map { "add rule inet test in \($0) drop" }
         try nft(
@@ -51,10 +51,10 @@ final class TestNetwork: Sendable {
                 + ["add chain inet test in { type filter hook input priority 0; }"] + rules)
     }
 
-    /// Nobody's packets are dropped at node `index` any more.
+    /// Stops dropping packets at node `index`.
     func heal(at index: Int) throws { try drop(at: index, []) }
 
-    /// Node `index` sends no more than so many megabits a second, of all kinds.
+    /// Limits all outgoing traffic of node `index` to this many megabits per second.
     func limit(at index: Int, megabits: Int) throws {
         try ip(
             "netns", "exec", names[index], "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate",
@@ -73,7 +73,7 @@ final class TestNetwork: Sendable {
         let name = "arbtry\(UInt16.random(in: 0 ... .max))"
         do {
             try Program.run(["netns", "add", name], executable: "/usr/sbin/ip")
-            // In a chroot they can be made and not entered.
+            // In a chroot, namespaces can be created but not entered.
             let isOpen = Result { try Program.run(["-n", name, "link"], executable: "/usr/sbin/ip") }
             try Program.run(["netns", "del", name], executable: "/usr/sbin/ip")
             _ = try isOpen.get()

@@ -1,37 +1,41 @@
 import Testing
 
-@testable import Engine
+@testable import Platform
 
+/// Tests how a process reads its CPU and memory allocation from the variables of Slurm, MPI and PBS.
 @Suite struct AllocationTests {
-    /// Processes on the machine, cores, and MiB.
-    private func given(_ text: String) -> [Int?] {
+    /// Parses `NAME=VALUE` pairs, and returns the processes on the machine, the cores and the memory in MiB.
+    private func parsedLimits(_ text: String) -> [Int?] {
         let pairs = text.split(separator: " ").map { $0.split(separator: "=").map(String.init) }
         let allocation = Allocation(Dictionary(uniqueKeysWithValues: pairs.map { ($0[0], $0[1]) }))
         return [allocation.processes, allocation.cores, allocation.memory.map { $0 >> 20 }]
     }
 
-    @Test func slurmGivesByTaskOrByMachine() {
-        #expect(given("SLURM_CPUS_PER_TASK=3 SLURM_CPUS_ON_NODE=12 SLURM_MEM_PER_CPU=500") == [1, 3, 1500])
+    @Test func slurmAllocatesPerTaskOrPerMachine() {
+        #expect(
+            parsedLimits("SLURM_CPUS_PER_TASK=3 SLURM_CPUS_ON_NODE=12 SLURM_MEM_PER_CPU=500") == [1, 3, 1500])
         let step = "SLURM_STEP_TASKS_PER_NODE=4(x2),2 SLURM_CPUS_ON_NODE=8 SLURM_MEM_PER_NODE=8000"
-        #expect(given(step + " SLURM_NODEID=1") == [4, 2, 2000])
-        #expect(given(step + " SLURM_NODEID=2") == [2, 4, 4000])
+        #expect(parsedLimits(step + " SLURM_NODEID=1") == [4, 2, 2000])
+        #expect(parsedLimits(step + " SLURM_NODEID=2") == [2, 4, 4000])
     }
 
     @Test func ranksWithinOneTaskDivideIt() {
         let task = "SLURM_CPUS_PER_TASK=2 SLURM_MEM_PER_CPU=1000 SLURM_CPUS_ON_NODE="
-        #expect(given(task + "2 OMPI_COMM_WORLD_LOCAL_SIZE=2") == [2, 1, 1000])
-        #expect(given(task + "2 MPI_LOCALNRANKS=4") == [4, 1, 500])
-        #expect(given(task + "8 OMPI_COMM_WORLD_LOCAL_SIZE=4") == [4, 2, 2000])
+        #expect(parsedLimits(task + "2 OMPI_COMM_WORLD_LOCAL_SIZE=2") == [2, 1, 1000])
+        #expect(parsedLimits(task + "2 MPI_LOCALNRANKS=4") == [4, 1, 500])
+        #expect(parsedLimits(task + "8 OMPI_COMM_WORLD_LOCAL_SIZE=4") == [4, 2, 2000])
     }
 
     @Test func mpirunAndPBS() {
-        #expect(given("OMPI_COMM_WORLD_LOCAL_SIZE=4") == [4, nil, nil])
-        #expect(given("MPI_LOCALNRANKS=4 SLURM_STEP_TASKS_PER_NODE=1 SLURM_CPUS_ON_NODE=8") == [4, 2, nil])
-        #expect(given("PBS_JOBID=7.server NCPUS=6") == [1, 6, nil])
+        #expect(parsedLimits("OMPI_COMM_WORLD_LOCAL_SIZE=4") == [4, nil, nil])
+        #expect(
+            parsedLimits("MPI_LOCALNRANKS=4 SLURM_STEP_TASKS_PER_NODE=1 SLURM_CPUS_ON_NODE=8") == [4, 2, nil])
+        #expect(parsedLimits("PBS_JOBID=7.server NCPUS=6") == [1, 6, nil])
     }
 
-    @Test func whatSaysNothingIsNoLimit() {
-        #expect(given("NCPUS=6 SLURM_MEM_PER_NODE=0 SLURM_CPUS_PER_TASK=many") == [1, nil, nil])
-        #expect(given("SLURM_STEP_TASKS_PER_NODE=0 SLURM_MEM_PER_CPU=99999999999999") == [1, nil, nil])
+    @Test func uninformativeVariablesSetNoLimit() {
+        #expect(parsedLimits("NCPUS=6 SLURM_MEM_PER_NODE=0 SLURM_CPUS_PER_TASK=many") == [1, nil, nil])
+        #expect(
+            parsedLimits("SLURM_STEP_TASKS_PER_NODE=0 SLURM_MEM_PER_CPU=99999999999999") == [1, nil, nil])
     }
 }

@@ -2,6 +2,7 @@ import Testing
 
 @testable import Engine
 
+/// Tests the diagnosis of what limited a job's speed, and whether more nodes would help.
 @Suite struct BottleneckTests {
     private func conclusion(slots: Int = 4, _ change: (inout JobUsage) -> Void) -> Bottleneck {
         var usage = JobUsage(

@@ -1,19 +1,18 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Engine
-@testable import Raster
 
-/// A finished task stands for its sources as they were: files of the same name and size are other sources.
+/// Tests that cached task results are not reused after a source file changes, even if its name and size stay.
 @Suite struct ChangedSourcesTests {
     private func flat(_ value: Double) -> TinyBand { TinyBand(columns: 64, rows: 64) { _, _ in value } }
 
-    /// Within a second, too.
-    @Test func aRewrittenFileIsAnotherSource() throws {
-        let trial = try Trial().kept
-        trial.show("nir")
+    /// The change is detected even within the same second.
+    @Test func aRewrittenFileInvalidatesCachedTasks() throws {
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         for value in [1000.0, 2000, 3000, 4000] {
             trial.request.scenes = []
             try trial.scene("a", ["B08": flat(value)])
@@ -21,13 +20,13 @@ import Testing
         }
     }
 
-    /// What was read may be of the old file or of the new one: it is no result, and none is kept.
+    /// The pixels could come from either version of the file, so they are neither used nor cached.
     @Test func aFileThatChangesWhileItIsReadGivesNoPixels() throws {
-        let trial = try Trial().kept
-        trial.show("nir")
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         let path = try trial.scene("a", ["B08": flat(1000)]) + "/B08.tif"
         let outcome = try trial.run(stop: {
-            // Asked before each block, when the file is planned and may be open.
+            // The job calls this before each block, when the file is planned and may be open.
             #expect(throws: Never.self) { try flat(2000).write(path) }
             return false
         })
@@ -36,11 +35,11 @@ import Testing
         #expect(try trial.run().values()[0] == Float(2000) * 1e-4)
     }
 
-    /// A VRT holds no pixels: its own size and time say nothing of them, nor do those of one that it names.
+    /// The size and modification time of a VRT, nested or not, say nothing about the pixels it refers to.
     @Test(arguments: [nil, "inner.vrt", "inner.xml"])
     func aVRTChangesWithTheFilesThatItNames(inner: String?) throws {
-        let trial = try Trial().kept
-        trial.show("nir")
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         try flat(1000).write("\(trial.folder)/nir.tif")
         if let inner {
             try virtual("nir.tif").write(
@@ -60,8 +59,8 @@ import Testing
 
     /// ENVI's headers say how the samples beside them are to be read: here, which byte comes first.
     @Test func aHeaderBesideARasterIsAPartOfIt() throws {
-        let trial = try Trial().kept
-        trial.show("nir")
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         let path = "\(trial.folder)/nir.img"
         let samples = (0..<64 * 64).flatMap { _ -> [UInt8] in [232, 3] }
         try Data(samples).write(to: URL(filePath: path))
@@ -80,10 +79,10 @@ import Testing
         }
     }
 
-    /// What a zip holds keeps its dates, whatever is packed; here they are those of the same two seconds.
-    @Test func aZipPackedAnewIsAnotherSource() throws {
-        let trial = try Trial().kept
-        trial.show("nir")
+    /// Zip timestamps have a resolution of two seconds, so the old and new members have the same one here.
+    @Test func aRepackedZipInvalidatesCachedTasks() throws {
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         trial.request.scenes = ["/vsizip/\(trial.folder)/a.zip/nir.tif"]
         trial.request.bands = ["nir": 1]
         trial.request.offset = 0

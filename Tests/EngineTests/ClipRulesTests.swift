@@ -1,24 +1,26 @@
 import CGDAL
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
 
-/// How a clip decides the size of a mosaic, and what its figures speak of.
+/// Tests how a clip polygon determines the size of a mosaic and its pixel counts.
 @Suite struct ClipRulesTests {
     private func trial(_ columns: Int, _ rows: Int, _ change: (inout TinyBand) -> Void = { _ in }) throws
-        -> Trial
+        -> TrialJob
     {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": TinyBand(columns: columns, rows: rows) { _, _ in 2000 }.with(change)])
-        trial.show("nir")
+        trial.setFormula("nir")
         return trial
     }
 
-    /// Cuts the mosaic to polygons in the system of the scenes, as other programs write GeoJSON.
-    private func clip(_ trial: Trial, _ rings: [[(Double, Double)]], in crs: String = "EPSG::32633") throws {
+    /// Clips the mosaic to polygons, written as GeoJSON with a `crs` member as other programs do.
+    private func clip(_ trial: TrialJob, _ rings: [[(Double, Double)]], in crs: String = "EPSG::32633") throws
+    {
         let polygons = rings.map { "[[" + $0.map { "[\($0.0),\($0.1)]" }.joined(separator: ",") + "]]" }
         let text = """
             {"type": "FeatureCollection",
@@ -34,7 +36,7 @@ import Testing
         [(west, north), (east, north), (east, south), (west, south), (west, north)]
     }
 
-    /// Its edges lie on the pixels': no row more, however long an edge is, which is a curve in degrees.
+    /// A clip along pixel edges adds no row, even though a long straight edge is a curve in degrees.
     @Test(arguments: [10.0, 30, 600])
     func aClipOnTheGridHasItsSize(pixel: Double) throws {
         let trial = try trial(160, 160) { $0.pixel = pixel }
@@ -57,17 +59,17 @@ import Testing
     @Test func aClipWithoutAPixelsCentreSaysSo() throws {
         let trial = try trial(40, 40)
         try clip(trial, [box(600_101, 5_099_899, 600_104, 5_099_896)])
-        #expect(sentence { try trial.job() }.contains("contain no pixel centre"))
+        #expect(thrownMessage { try trial.job() }.contains("contain no pixel centre"))
         // Two such fields with a hundred pixels between them.
         try clip(
             trial, [box(600_101, 5_099_899, 600_104, 5_099_896), box(600_301, 5_099_699, 600_304, 5_099_696)])
-        #expect(sentence { try trial.job() }.contains("contain no pixel centre"))
+        #expect(thrownMessage { try trial.job() }.contains("contain no pixel centre"))
         trial.request.resolution = 2
         #expect(try trial.job().plan.grid.columns > 90)
     }
 
     /// A triangle is half of the box around it, and all of it is valid.
-    @Test func sharesSpeakOfTheInside() throws {
+    @Test func fractionsAreRelativeToTheClipArea() throws {
         let trial = try trial(600, 600)
         let (west, north) = (600_000.0, 5_100_000.0)
         try clip(trial, [[(west, north), (west + 5990, north), (west, north - 5990), (west, north)]])
@@ -80,7 +82,7 @@ import Testing
         #expect(statistics?["valid_percent"] == 100)
     }
 
-    /// What no scene covers inside the clip counts, also where no task is.
+    /// Pixels inside the clip that no scene covers are counted, even in grid cells without a task.
     @Test func whatNoSceneCoversInsideCounts() throws {
         let trial = try trial(8, 8)
         try trial.scene(

@@ -1,18 +1,17 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Engine
-@testable import Raster
 
-/// A resampled pixel is a mean of samples, and hidden ones are no part of it.
+/// Tests resampling at the edges of clouds: masked samples must not contribute to a resampled pixel.
 @Suite struct CloudEdgeTests {
     private let classes = TinyBand([4, 9, 4, 4]).with { $0.type = GDALByte }
 
     /// Scene b lies half a pixel off, its second sample is a cloud of 90 % reflectance.
     @Test func aCloudDoesNotReachThePixelsBesideIt() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         try trial.scene("a", ["B08": TinyBand([100, 0, 0, 0])])
         try trial.scene(
             "b",
@@ -20,7 +19,7 @@ import Testing
                 "B08": TinyBand([1000, 9000, 3000, 5000]).moved(x: 35, y: 0),
                 "SCL": classes.moved(x: 35, y: 0),
             ])
-        trial.show("nir")
+        trial.setFormula("nir")
         let outcome = try trial.run()
         // Pixel 5 lies between cloud and 3000: half its weight is valid, and that is enough.
         #expect(equal(Array(try outcome.values()[3...]), [0.1, .nan, 0.3, 0.4, 0.5], tolerance: 1e-6))
@@ -29,28 +28,28 @@ import Testing
         #expect(equal([try trial.run().values()[5]], [0.6], tolerance: 1e-6))
     }
 
-    /// Pixels of 20 m made of four of 10 m.
-    @Test func aMeanOfPixelsLeavesTheHiddenOnesOut() throws {
-        let trial = try Trial()
+    /// Each 20 m pixel is the mean of four 10 m pixels.
+    @Test func downsamplingIgnoresMaskedPixels() throws {
+        let trial = try TrialJob()
         let sky = TinyBand([4, 9, 9, 9], [4, 4, 9, 9]).with { $0.type = GDALByte }
         try trial.scene(
             "a", ["B08": TinyBand([1000, 9000, 8000, 8000], [2000, 3000, 8000, 8000]), "SCL": sky])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.resolution = 20
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.2, .nan], tolerance: 1e-6))
         #expect(try outcome.reasons() == [.valid, .masked])
     }
 
-    /// What only the mask buffer hides is no part of its neighbours, either.
+    /// Samples that only the mask buffer covers do not contribute to their neighbours either.
     @Test func aBufferedCloudDoesNotReachThePixelsBesideIt() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let haze = TinyBand(columns: 40, rows: 40) { x, _ in x < 10 ? 9000 : x < 14 ? 7000 : 2000 }
         let sky = TinyBand(columns: 20, rows: 20) { x, _ in x < 5 ? 9 : 4 }.with {
             ($0.pixel, $0.type) = (20, GDALByte)
         }
         try trial.scene("a", ["B08": haze, "SCL": sky])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.maskBuffer = 45
         for crs in [nil, "EPSG:32632"] {
             trial.request.crs = crs
@@ -59,10 +58,9 @@ import Testing
         }
     }
 
-    /// Of a band of 20 m more is lost beside clouds than of one of 10 m: an index that does not read it keeps
-    /// its pixels.
+    /// A 20 m band loses more pixels beside clouds than a 10 m band. Indices that do not read it keep theirs.
     @Test func anIndexIsTheSameWhateverElseTheJobMakes() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let sky = TinyBand(columns: 32, rows: 32) { x, y in (x * 7 + y * 13) % 11 < 3 ? 9 : 4 }
         try trial.scene(
             "a",
@@ -72,7 +70,7 @@ import Testing
                 "SCL": sky.with { ($0.pixel, $0.type) = (20, GDALByte) },
             ])
         trial.request.resolution = 15
-        trial.show("nir")
+        trial.setFormula("nir")
         let alone = try trial.run(into: "alone")
         trial.request.expressions.append(NamedExpression(name: "wet", formula: "swir16"))
         let both = try trial.run(into: "both")
@@ -80,9 +78,9 @@ import Testing
         #expect(both.summary.products[1].counts[.masked] > both.summary.products[0].counts[.masked])
     }
 
-    /// Where reflectance is 0 in both bands there is no index, and none is made of rounding.
+    /// The index is undefined where both reflectances are 0, and rounding errors must not give it a value.
     @Test func warpedDarknessHasNoIndex() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let dark = TinyBand(columns: 60, rows: 60) { _, _ in 1000 }
         try trial.scene("a", ["B08": dark, "B04": dark])
         trial.request.offset = -1000
@@ -92,20 +90,20 @@ import Testing
         #expect(counts[.valid] == 0 && counts[.undefined] > 3000)
     }
 
-    /// Bands may end with half a sample of the classification, which leaves it out.
+    /// The bands may extend half a classification pixel beyond the classification.
     @Test(arguments: [nil, "EPSG:32632"])
     func classesReachTheEdgeOfTheBands(crs: String?) throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let sky = TinyBand(columns: 20, rows: 20) { x, _ in x == 19 ? 9 : 4 }.with {
             ($0.pixel, $0.type) = (20, GDALByte)
         }
         try trial.scene("a", ["B08": TinyBand(columns: 41, rows: 41) { _, _ in 2000 }, "SCL": sky])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.crs = crs
         let counts = try trial.run().product.counts
         #expect(crs != nil || counts[.masked] == 3 * 41)
         #expect((3 * 35...3 * 45).contains(counts[.masked]))
-        // The classification's own lattice; of the last corner a quarter is there, too little for a value.
+        // On the classification's grid, only a quarter of the last pixel is covered: too little for a value.
         trial.request.resolution = 20
         trial.request.crs = nil
         let coarse = try trial.run().product.counts
@@ -114,17 +112,17 @@ import Testing
 
     /// A stack of bands has one sample type for all.
     @Test func classesMayHaveAnyIntegerType() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let wide = TinyBand([4, 9, 300, 4]).with { $0.type = GDT_UInt16 }
         try trial.scene("a", ["B08": TinyBand([1000, 2000, 3000, 4000]), "SCL": wide])
-        trial.show("nir")
+        trial.setFormula("nir")
         #expect(try trial.run().reasons() == [.valid, .masked, .masked, .valid])
     }
 
-    /// What a file's own mask leaves out is no data, whatever its samples say.
+    /// Pixels that a file's mask band excludes are nodata, whatever their values.
     @Test(arguments: [["TILED=YES", "COMPRESS=DEFLATE"], []])
     func aFilesOwnMaskCounts(options: [String]) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let band = TinyBand([1000, 2000, 3000, 4000]).with { $0.options = options }
         let path = try trial.scene("a", ["B08": band]) + "/B08.tif"
         let file = try #require(GDALOpen(path, GA_Update))
@@ -133,19 +131,19 @@ import Testing
         let mask = GDALGetMaskBand(GDALGetRasterBand(file, 1))
         #expect(GDALRasterIO(mask, GF_Write, 0, 0, 4, 1, &kept, 4, 1, GDALByte, 0, 0) == CE_None)
         GDALClose(file)
-        trial.show("nir")
+        trial.setFormula("nir")
         #expect(try trial.run().reasons() == [.valid, .nodata, .valid, .nodata])
     }
 
     /// Global rasters count their longitudes from 0 to 360, or past 180.
     @Test(arguments: [-3.0, 357])
-    func longitudesMayBeCountedAnotherTurn(west: Double) throws {
-        let trial = try Trial().kept
+    func longitudesMayBeOffsetBy360Degrees(west: Double) throws {
+        let trial = try TrialJob().unmasked
         let flat = TinyBand(columns: 20, rows: 20) { _, _ in 3000 }.with {
             ($0.crs, $0.left, $0.top, $0.pixel) = ("EPSG:4326", west, 50, 0.001)
         }
         try trial.scene("a", ["B08": flat])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.crs = "EPSG:32630"
         let counts = try trial.run().product.counts
         #expect(counts[.valid] > 300)

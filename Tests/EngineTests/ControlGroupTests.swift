@@ -1,8 +1,8 @@
-import Engine
 import Foundation
+import Platform
 import Testing
 
-/// Control groups as files in a folder, with what proc(5) says of them.
+/// Tests reading memory and CPU limits from Linux control groups, with a fake cgroup tree and proc(5) files.
 @Suite final class ControlGroupTests {
     private let folder = NSTemporaryDirectory() + "arbutus-groups-" + UUID().uuidString
 
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func theSmallestLimitOnTheWayUpCounts() throws {
+    @Test func theSmallestLimitOfAllAncestorsApplies() throws {
         try write([
             "a.slice/memory.max": "900000000", "a.slice/cpu.max": "50000 100000",
             "a.slice/b.service/memory.max": "max", "a.slice/b.service/memory.high": "2000000000",
@@ -54,7 +54,7 @@ import Testing
         #expect(groups.processors == 1.5)
     }
 
-    /// The mount shows the container's own group; its name is told as the host knows it, or not at all.
+    /// A container mounts only its own group, while /proc gives the host's name for it, or no usable name.
     @Test(arguments: ["/docker/c0ffee", "/docker/c0ffee/inner", "/../elsewhere"])
     func aContainerSeesItsOwnGroupAtTheTop(name: String) throws {
         try write(["memory.max": "512000000"])

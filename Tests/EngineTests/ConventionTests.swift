@@ -1,33 +1,37 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Projection
 
-/// One scene, written in the ways in which people write scenes. Its NDVI and EVI are the same in all of them.
+/// Tests that a scene gives the same NDVI and EVI under every common file layout and reflectance encoding.
 ///
-/// A new way is a line in `Way.all`. Those whose numbers neither file nor item explains are `open`: there a
-/// warning has to name what is missing.
+/// To cover another convention, add a line to `SceneConvention.all`. Where the metadata leave the encoding
+/// ambiguous, a warning must name what is missing.
 @Suite struct ConventionTests {
-    @Test(arguments: Way.all) func theSceneHasItsValuesHoweverItIsWritten(_ way: Way) throws {
-        let trial = try Trial()
-        trial.request.scenes = [try way.write("\(trial.folder)/in")]
+    @Test(arguments: SceneConvention.all) func theSceneHasItsValuesHoweverItIsWritten(
+        _ convention: SceneConvention
+    ) throws {
+        let trial = try TrialJob()
+        trial.request.scenes = [try convention.write("\(trial.folder)/in")]
         trial.request.indices = ["ndvi", "evi"]
         trial.request.mask = .none
         let plan = try trial.job().plan
-        if let missing = way.open {
+        if let missing = convention.warning {
             #expect(plan.scenes[0].warnings.contains { $0.contains(missing) })
             return
         }
         let outcome = try trial.run()
-        let land = Land.pixels
-        for (name, formula) in [("ndvi", Land.ndvi), ("evi", Land.evi)] {
+        let land = ReferenceScene.pixels
+        for (name, formula) in [("ndvi", ReferenceScene.ndvi), ("evi", ReferenceScene.evi)] {
             let values = try outcome.values(name)
             let wrong = zip(values, land).filter { value, pixel in
                 guard let pixel else { return !value.isNaN }
-                return !(abs(Double(value) - formula(pixel)) < way.tolerance)
+                return !(abs(Double(value) - formula(pixel)) < convention.tolerance)
             }
             #expect(
                 wrong.isEmpty,
@@ -35,9 +39,9 @@ import Testing
         }
     }
 
-    /// An archive took the added 1000 out of numbers without a sign: what was below zero came out at the top.
-    @Test func numbersBelowZeroAreNoBrightLand() throws {
-        let trial = try Trial().kept
+    /// An archive subtracted the offset of 1000 from unsigned integers, so negative values wrapped around.
+    @Test func wrappedNegativeValuesAreNotReadAsBright() throws {
+        let trial = try TrialJob().unmasked
         let item = #"""
             {"type": "Feature", "id": "S2A_33TWM_20230815_0_L2A", "collection": "sentinel-2-l2a",
              "properties": {"datetime": "2023-08-15T09:50:31Z", "earthsearch:boa_offset_applied": true},
@@ -52,11 +56,11 @@ import Testing
 }
 
 /// Reflectances of a small piece of land, the same at each run; a strip on the left has no data.
-private enum Land {
+private enum ReferenceScene {
     static let side = 40
     static let bands = ["blue", "red", "nir"]
 
-    /// By pixel, blue, red and near infrared; nil without data.
+    /// The blue, red and near infrared reflectance of each pixel, or nil for nodata.
     static let pixels: [[Double]?] = {
         var state: UInt64 = 7
         func next(_ low: Double, _ high: Double) -> Double {
@@ -76,24 +80,24 @@ private enum Land {
 }
 
 /// How reflectance is stored as numbers.
-struct Numbers: Sendable {
+struct ReflectanceEncoding: Sendable {
     var type = GDT_UInt16
     /// number = reflectance · factor + added
     var factor = 1e4
     var added = 0.0
-    /// What stands where there is no data.
+    /// The value of nodata pixels.
     var fill = 0.0
     var isFillNamed = true
     /// The file's own scale and offset.
     var tags: (scale: Double, offset: Double)?
 
-    static let plain = Numbers()
-    static let added = Numbers(added: 1000)
-    static let signed = Numbers(type: GDT_Int16, fill: -9999)
-    static let landsat = Numbers(factor: 1 / 2.75e-5, added: 0.2 / 2.75e-5)
-    static let reflectance = Numbers(type: GDT_Float32, factor: 1, fill: .nan)
+    static let plain = ReflectanceEncoding()
+    static let added = ReflectanceEncoding(added: 1000)
+    static let signed = ReflectanceEncoding(type: GDT_Int16, fill: -9999)
+    static let landsat = ReflectanceEncoding(factor: 1 / 2.75e-5, added: 0.2 / 2.75e-5)
+    static let reflectance = ReflectanceEncoding(type: GDT_Float32, factor: 1, fill: .nan)
 
-    func with(_ change: (inout Numbers) -> Void) -> Numbers {
+    func with(_ change: (inout ReflectanceEncoding) -> Void) -> ReflectanceEncoding {
         var copy = self
         change(&copy)
         return copy
@@ -102,7 +106,7 @@ struct Numbers: Sendable {
     /// Writes some of the land's bands into one file.
     func write(_ bands: [Int], named names: [String] = [], to path: String) throws {
         GDALRuntime.start()
-        let side = Int32(Land.side)
+        let side = Int32(ReferenceScene.side)
         try FileManager.default.createDirectory(
             atPath: URL(filePath: path).deletingLastPathComponent().path, withIntermediateDirectories: true)
         let driver = GDALGetDriverByName("GTiff")
@@ -120,7 +124,8 @@ struct Numbers: Sendable {
                 GDALSetRasterOffset(target, tags.offset)
             }
             if names.indices.contains(place) { GDALSetDescription(target, names[place]) }
-            var values = Land.pixels.map { pixel in pixel.map { $0[band] * factor + added } ?? fill }
+            var values = ReferenceScene.pixels.map { pixel in pixel.map { $0[band] * factor + added } ?? fill
+            }
             let done = GDALRasterIO(
                 target, GF_Write, 0, 0, side, side, &values, side, side, GDT_Float64, 0, 0)
             try #require(done == CE_None)
@@ -128,22 +133,23 @@ struct Numbers: Sendable {
     }
 }
 
-/// One way to write the land: where it lies, by what names, with which numbers.
-struct Way: CustomTestStringConvertible, Sendable {
+/// One convention for storing the test scene: its file layout, band names and encoding.
+struct SceneConvention: CustomTestStringConvertible, Sendable {
     var testDescription: String
-    /// The words that a warning must have where file and item leave the numbers open.
-    var open: String?
+    /// The text that a warning must contain if the metadata leave the encoding ambiguous.
+    var warning: String?
     /// How far values may be off, where numbers are rounded.
     var tolerance = 0.02
-    /// Writes it below a folder and gives the scene's address.
+    /// Writes the scene below a folder and returns its path.
     var write: @Sendable (_ folder: String) throws -> String
 
     /// A file for each band: `NAME.tif` in a folder, the names in the order blue, red, near infrared.
     static func folder(
-        _ words: String, _ folder: String, _ names: [String], _ numbers: Numbers, open: String? = nil,
+        _ words: String, _ folder: String, _ names: [String], _ numbers: ReflectanceEncoding,
+        warning: String? = nil,
         item: String? = nil, tolerance: Double = 0.02
-    ) -> Way {
-        Way(testDescription: words, open: open, tolerance: tolerance) { place in
+    ) -> SceneConvention {
+        SceneConvention(testDescription: words, warning: warning, tolerance: tolerance) { place in
             for (band, name) in names.enumerated() {
                 try numbers.write([band], to: "\(place)/\(folder)/\(name).tif")
             }
@@ -154,11 +160,12 @@ struct Way: CustomTestStringConvertible, Sendable {
 
     /// All bands in one file, with descriptions.
     static func stack(
-        _ words: String, _ name: String, _ bands: [String], _ numbers: Numbers, open: String? = nil
+        _ words: String, _ name: String, _ bands: [String], _ numbers: ReflectanceEncoding,
+        warning: String? = nil
     )
-        -> Way
+        -> SceneConvention
     {
-        Way(testDescription: words, open: open) { place in
+        SceneConvention(testDescription: words, warning: warning) { place in
             try numbers.write([0, 1, 2], named: bands, to: "\(place)/\(name).tif")
             return "\(place)/\(name).tif"
         }
@@ -166,7 +173,7 @@ struct Way: CustomTestStringConvertible, Sendable {
 
     /// An item on disk, with what it says of the product and of each band.
     private static func item(_ properties: String, bands: String = "") -> String {
-        let assets = Land.bands.map { #""\#($0)": {"href": "./\#($0).tif"\#(bands)}"# }.joined(
+        let assets = ReferenceScene.bands.map { #""\#($0)": {"href": "./\#($0).tif"\#(bands)}"# }.joined(
             separator: ", ")
         return #"{"type": "Feature", "id": "S2A_33TWM_20230815_0_L2A", "collection": "sentinel-2-l2a", "#
             + #""properties": {"datetime": "2023-08-15T09:50:31Z", \#(properties)}, "assets": {\#(assets)}}"#
@@ -179,43 +186,48 @@ struct Way: CustomTestStringConvertible, Sendable {
     private static let usgs = ["SR_B2", "SR_B4", "SR_B5"]
     private static let offsets = #", "raster:bands": [{"scale": 0.0001, "offset": -0.1}]"#
 
-    static let all: [Way] = plain + sentinel2 + items + others
+    static let all: [SceneConvention] = plain + sentinel2 + items + others
 
-    /// Nothing but the colours: the numbers have to speak for themselves.
-    private static let plain: [Way] = [
-        .folder("ten-thousandths", "a", Land.bands, .plain),
-        .folder("ten-thousandths with a sign", "a", Land.bands, .signed),
-        .folder("fill that no tag names", "a", Land.bands, .signed.with { $0.isFillNamed = false }),
-        .folder("numbers as floats", "a", Land.bands, .plain.with { $0.type = GDT_Float32 }),
-        .folder("reflectance", "a", Land.bands, .reflectance),
+    /// These scenes have only band names, so the encoding must be inferred from the values.
+    private static let plain: [SceneConvention] = [
+        .folder("ten-thousandths", "a", ReferenceScene.bands, .plain),
+        .folder("ten-thousandths with a sign", "a", ReferenceScene.bands, .signed),
+        .folder("fill that no tag names", "a", ReferenceScene.bands, .signed.with { $0.isFillNamed = false }),
+        .folder("numbers as floats", "a", ReferenceScene.bands, .plain.with { $0.type = GDT_Float32 }),
+        .folder("reflectance", "a", ReferenceScene.bands, .reflectance),
         .folder(
-            "reflectance in double precision", "a", Land.bands, .reflectance.with { $0.type = GDT_Float64 }),
-        .folder("reflectance, −9999 named", "a", Land.bands, .reflectance.with { $0.fill = -9999 }),
+            "reflectance in double precision", "a", ReferenceScene.bands,
+            .reflectance.with { $0.type = GDT_Float64 }),
+        .folder("reflectance, −9999 named", "a", ReferenceScene.bands, .reflectance.with { $0.fill = -9999 }),
         .folder(
-            "reflectance, −9999 not named", "a", Land.bands,
+            "reflectance, −9999 not named", "a", ReferenceScene.bands,
             .reflectance.with { ($0.fill, $0.isFillNamed) = (-9999, false) }),
         .folder(
-            "reflectance, 0 not named", "a", Land.bands,
+            "reflectance, 0 not named", "a", ReferenceScene.bands,
             .reflectance.with { ($0.fill, $0.isFillNamed) = (0, false) }),
         .stack(
-            "a stack of reflectance, 0 not named", "a", Land.bands,
+            "a stack of reflectance, 0 not named", "a", ReferenceScene.bands,
             .reflectance.with { ($0.fill, $0.isFillNamed) = (0, false) }),
-        .folder("per cent", "a", Land.bands, .reflectance.with { $0.factor = 100 }),
-        .stack("a stack in per cent", "a", Land.bands, .reflectance.with { $0.factor = 100 }),
+        .folder("per cent", "a", ReferenceScene.bands, .reflectance.with { $0.factor = 100 }),
+        .stack("a stack in per cent", "a", ReferenceScene.bands, .reflectance.with { $0.factor = 100 }),
         .folder(
-            "per cent with a sign", "a", Land.bands, .signed.with { $0.factor = 100 }, tolerance: 0.15),
+            "per cent with a sign", "a", ReferenceScene.bands, .signed.with { $0.factor = 100 },
+            tolerance: 0.15),
         .folder(
-            "scale and offset in the tags", "a", Land.bands, .added.with { $0.tags = (1e-4, -0.1) }),
+            "scale and offset in the tags", "a", ReferenceScene.bands,
+            .added.with { $0.tags = (1e-4, -0.1) }),
         .folder(
-            "an offset of numbers in the tags", "a", Land.bands, .added.with { $0.tags = (1e-4, -1000) }),
-        .folder("the divisor as scale", "a", Land.bands, .plain.with { $0.tags = (10_000, 0) }),
+            "an offset of numbers in the tags", "a", ReferenceScene.bands,
+            .added.with { $0.tags = (1e-4, -1000) }),
+        .folder("the divisor as scale", "a", ReferenceScene.bands, .plain.with { $0.tags = (10_000, 0) }),
         .folder(
-            "the scale left behind on reflectance", "a", Land.bands, .reflectance.with { $0.tags = (1e-4, 0) }
+            "the scale left behind on reflectance", "a", ReferenceScene.bands,
+            .reflectance.with { $0.tags = (1e-4, 0) }
         ),
-        .stack("Landsat's numbers by colour", "a", Land.bands, .landsat),
+        .stack("Landsat's numbers by colour", "a", ReferenceScene.bands, .landsat),
     ]
 
-    private static let sentinel2: [Way] = [
+    private static let sentinel2: [SceneConvention] = [
         .folder("a product's folder", product, esa, .added),
         .folder("a product's folder of before the offset", old, esa, .plain),
         .folder("a product's folder as floats", product, esa, .added.with { $0.type = GDT_Float32 }),
@@ -226,48 +238,49 @@ struct Way: CustomTestStringConvertible, Sendable {
         .stack(
             "an export as floats", "S2_SR_HARMONIZED", ["B2", "B4", "B8"],
             .plain.with { $0.type = GDT_Float64 }),
-        .folder("bands without a product's name", "s2", esa, .added, open: "offset=-1000"),
+        .folder("bands without a product's name", "s2", esa, .added, warning: "offset=-1000"),
         .folder(
             "Theia", "SENTINEL2A_20230815-095031-461_L2A_T33TWM_C_V3-1",
             ["B2", "B4", "B8"].map { "SENTINEL2A_20230815-095031-461_L2A_T33TWM_C_V3-1_FRE_\($0)" },
             .signed.with { $0.fill = -10_000 }),
     ]
 
-    private static let items: [Way] = [
+    private static let items: [SceneConvention] = [
         .folder(
-            "Earth Search, applied", "a", Land.bands, .plain,
+            "Earth Search, applied", "a", ReferenceScene.bands, .plain,
             item: item(#""earthsearch:boa_offset_applied": true"#, bands: offsets)),
         .folder(
-            "Earth Search, not applied", "a", Land.bands, .added,
+            "Earth Search, not applied", "a", ReferenceScene.bands, .added,
             item: item(#""earthsearch:boa_offset_applied": false"#, bands: offsets)),
         .folder(
-            "Earth Search, wrongly flagged", "a", Land.bands, .plain,
+            "Earth Search, wrongly flagged", "a", ReferenceScene.bands, .plain,
             item: item(#""earthsearch:boa_offset_applied": false"#, bands: offsets)),
         .folder(
-            "an old baseline with an offset", "a", Land.bands, .plain,
+            "an old baseline with an offset", "a", ReferenceScene.bands, .plain,
             item: item(#""processing:version": "02.13""#, bands: offsets)),
         .folder(
-            "the baseline alone", "a", Land.bands, .added, item: item(#""s2:processing_baseline": "05.09""#)),
+            "the baseline alone", "a", ReferenceScene.bands, .added,
+            item: item(#""s2:processing_baseline": "05.09""#)),
         .folder(
-            "Copernicus", "a", Land.bands, .added,
+            "Copernicus", "a", ReferenceScene.bands, .added,
             item: item(
                 #""processing:version": "05.11""#, bands: #", "raster:scale": 0.0001, "raster:offset": -0.1"#)
         ),
         .folder(
-            "the divisor in the item", "a", Land.bands, .added,
+            "the divisor in the item", "a", ReferenceScene.bands, .added,
             item: item(
                 #""processing:version": "05.11""#, bands: #", "raster:scale": 10000, "raster:offset": -1000"#)
         ),
     ]
 
-    private static let others: [Way] = [
-        Way(testDescription: "each band in a unit of its own") { place in
+    private static let others: [SceneConvention] = [
+        SceneConvention(testDescription: "each band in a unit of its own") { place in
             let ways = [
-                Numbers.plain.with { $0.tags = (1e-4, 0) },
-                Numbers(factor: 20_000, fill: 65_535, tags: (5e-5, 0)), .reflectance,
+                ReflectanceEncoding.plain.with { $0.tags = (1e-4, 0) },
+                ReflectanceEncoding(factor: 20_000, fill: 65_535, tags: (5e-5, 0)), .reflectance,
             ]
             for (band, numbers) in ways.enumerated() {
-                try numbers.write([band], to: "\(place)/a/\(Land.bands[band]).tif")
+                try numbers.write([band], to: "\(place)/a/\(ReferenceScene.bands[band]).tif")
             }
             return "\(place)/a"
         },
