@@ -1,21 +1,20 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Engine
-@testable import Raster
+@testable import Files
 
-/// Masks that the user brings in place of the scenes' own classifications.
-@Suite struct OwnMaskTests {
+/// Tests user-supplied mask files, which replace the scenes' cloud classifications.
+@Suite struct CustomMaskTests {
     /// Two scenes of four pixels, whose own classification says that all is clear.
-    private func trial() throws -> Trial {
-        let trial = try Trial()
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob()
         let clear = TinyBand([4, 4, 4, 4]).with { $0.type = GDALByte }
         for (name, value) in [("a", 1000.0), ("b", 2000)] {
             try trial.scene(name, ["B08": TinyBand([value, value, value, value]), "SCL": clear])
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         return trial
     }
 
@@ -50,7 +49,7 @@ import Testing
         #expect(try trial.run().values().map { !$0.isNaN } == clear)
     }
 
-    /// Digital Earth's mask: taken for per cent, it would hide nothing.
+    /// Digital Earth's mask would mask nothing if its classes were read as percentages.
     @Test func classesAreNotTakenForProbabilities() throws {
         let trial = try trial()
         func values(_ name: String, _ numbers: [Double], nodata: Double) throws -> [Bool] {
@@ -59,12 +58,14 @@ import Testing
             trial.request.maskFile = trial.folder + name
             return try trial.run().values().map(\.isFinite)
         }
-        #expect(sentence { try values("/s2cloudless.tif", [0, 1, 2, 1], nodata: 0) }.contains("`mask_kind`"))
+        #expect(
+            thrownMessage { try values("/s2cloudless.tif", [0, 1, 2, 1], nodata: 0) }.contains("`mask_kind`"))
         #expect(
             try values("/final_s2cloudless-mask.tif", [0, 1, 2, 1], nodata: 0) == [false, true, false, true])
-        // A clear day has too few numbers to tell by.
+        // A clear day has too few distinct values to identify the kind of mask.
         #expect(
-            sentence { try values("/b_s2cloudless.tif", [1, 1, 1, 1], nodata: 0) }.contains("`mask_kind`"))
+            thrownMessage { try values("/b_s2cloudless.tif", [1, 1, 1, 1], nodata: 0) }.contains(
+                "`mask_kind`"))
         #expect(try values("/x_Fmask4.tif", [0, 1, 1, 255], nodata: 255) == [true, true, true, false])
     }
 
@@ -77,9 +78,9 @@ import Testing
         #expect(try trial.run().values().map(\.isNaN) == [false, true, true, false])
     }
 
-    /// In degrees, while the scenes are in metres.
+    /// The mask is in degrees, while the scenes are in metres.
     @Test(arguments: [nil, 20.0]) func aMaskMayHaveAnyGrid(resolution: Double?) throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         try trial.scene("a", ["B08": TinyBand(columns: 64, rows: 64) { _, _ in 1000 }])
         let half = TinyBand(columns: 64, rows: 64) { x, _ in x < 32 ? 0 : 1 }.with { $0.type = GDALByte }
         try half.write(trial.folder + "/utm.tif")
@@ -91,7 +92,7 @@ import Testing
         defer { GDALWarpAppOptionsFree(options) }
         var sources: [GDALDatasetH?] = [source]
         GDALClose(GDALWarp(trial.folder + "/degrees.tif", nil, 1, &sources, options, nil))
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.resolution = resolution
         trial.request.maskFile = trial.folder + "/utm.tif"
         let near = try trial.run().values()

@@ -1,13 +1,16 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import TestSupport
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Projection
 
-/// What the numbers of other people's files are taken for. `test_wrappings.py` tries every file layout.
+/// Tests how metadata (nodata, valid range, scale) decide the meaning of a file's pixel values.
+/// `test_wrappings.py` covers every file layout.
 @Suite struct DescriptionTests {
     private static func tagged(_ numbers: [Double], _ type: GDALDataType, _ tags: [String: String])
         -> ProductFile
@@ -45,17 +48,17 @@ import Testing
     ]
 
     @Test(arguments: numbers) func aFileSaysWhichNumbersAreData(file: ProductFile, wanted: [Float]) throws {
-        let values = try Trial([file], "v").run().values()
+        let values = try TrialJob([file], "v").run().values()
         #expect(equal(values, wanted, tolerance: 1e-6), "\(values)")
         // A layer is read by the same description.
-        let trial = try Trial([ProductFile("zero_2020.tif", wanted.map { _ in 0 })], "zero + own")
+        let trial = try TrialJob([ProductFile("zero_2020.tif", wanted.map { _ in 0 })], "zero + own")
         try file.write(in: trial.folder)
         trial.request.layers = ["own": "\(trial.folder)/\(file.name)"]
         #expect(equal(try trial.run().values(), wanted, tolerance: 1e-6))
     }
 
     @Test func theUsualFillIsCountedAndCanBeKept() throws {
-        let trial = try Trial(
+        let trial = try TrialJob(
             [1, 2].map { ProductFile("rain_2020-0\($0).tif", [-9999, 3, 32_767]) }, "sum(rain)")
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [.nan, 6, .nan]) && outcome.summary.assumedNodata == 4)
@@ -97,23 +100,23 @@ import Testing
         ([ProductFile("a.tif", [1], [2], labels: ["Höhe (m)", "year"])], "\"Höhe (m)\" + 'year'", [3]),
     ]
 
-    @Test(arguments: products) func namesAndProfilesSayTheRest(
+    @Test(arguments: products) func namesAndProfilesSupplyMissingMetadata(
         files: [ProductFile], formula: String, wanted: [Float]
     ) throws {
-        let values = try Trial(files, formula).run().values()
+        let values = try TrialJob(files, formula).run().values()
         #expect(equal(values, wanted, tolerance: 1e-4), "\(values)")
     }
 
     @Test(arguments: [("landcover", "landcover"), ("map", "map where map != 99")])
     func classesAreNotBlended(name: String, formula: String) throws {
-        let trial = try Trial([ProductFile("\(name)_2020.tif", [10, 40, 80], type: GDT_Float32)], formula)
+        let trial = try TrialJob([ProductFile("\(name)_2020.tif", [10, 40, 80], type: GDT_Float32)], formula)
         trial.request.resolution = 15
         #expect(Set(try trial.run().values()) == [10, 40, 80])
         #expect(try trial.job().plan.indices[0].isDiscrete)
     }
 
     @Test func aMaskMayLieInSeveralFilesAndOtherFilesAreNoScenes() throws {
-        let trial = try Trial(
+        let trial = try TrialJob(
             [
                 ProductFile("cam_20240703_h.tif", [1, 2, 3, 4]),
                 ProductFile("cam_20240703_cloud.tif", [1, 0, 0, 0]),
@@ -129,7 +132,7 @@ import Testing
     }
 
     @Test func tilesShareACoarseBandThatCountsOnce() throws {
-        let trial = try Trial(
+        let trial = try TrialJob(
             [
                 ProductFile("a/heat_west_20200701.tif", [1, 2]),
                 ProductFile("a/heat_east_20200701.tif", [3, 4]).with { $0.left += 60 },
@@ -140,36 +143,38 @@ import Testing
         try ProductFile("b/rain_20200702.tif", [10], pixel: 120).write(in: trial.folder + "/in")
         #expect(try trial.job().plan.warnings.contains { $0.contains("heat is missing on 1 of 2 dates") })
         trial.request.expressions = [NamedExpression(name: "x", formula: "sum(heat + rain)")]
-        #expect(sentence { try trial.job() }.contains("no other scene of 2020-07-02 and of its place"))
+        #expect(
+            thrownMessage { try trial.job() }.contains("no other scene of 2020-07-02 at the same location"))
         try ProductFile("b/rain_b_20200701.tif", [10], pixel: 120).write(in: trial.folder + "/in/c")
-        #expect(sentence { try trial.job() }.contains("have rain on 2020-07-01; remove one"))
+        #expect(thrownMessage { try trial.job() }.contains("have rain on 2020-07-01; remove one"))
     }
 
     @Test(
         arguments: [
             ("ndvi", [8000, 2000], "ndvi", "`scale=0.0001`"),
             ("nir", [4500, 4000], "nir > 3000", "such as 0.3"),
-            ("t2m", [280, 290], "t2m < 0", "has 280 to 290"),
+            ("t2m", [280, 290], "t2m < 0", "range from 280 to 290"),
             ("rain", [3, 0], "rain > 40000", "never reaches"),
             ("rain", [3, 0, -999], "rain", "`nodata=-999`"), ("rain", [3, 0], "sen(rain)", "needs 3 values"),
             ("rain", [3, 0], "rain > 500", nil), ("nir", [4500, 4000], "nir > 0.9", nil),
             ("height", [900, 2000], "height < 10", nil),
         ] as [(String, [Double], String, String?)])
-    func formulasAreHeldAgainstThePixels(band: String, numbers: [Double], formula: String, words: String?)
+    func formulasAreCheckedAgainstThePixels(band: String, numbers: [Double], formula: String, words: String?)
         throws
     {
-        let said = try Trial([ProductFile("\(band)_2020.tif", numbers)], formula).job().plan.jobWarnings ?? []
+        let said =
+            try TrialJob([ProductFile("\(band)_2020.tif", numbers)], formula).job().plan.jobWarnings ?? []
         #expect(said.map { $0.text.contains(words ?? "") } == (words == nil ? [] : [true]), "\(said)")
     }
 
     @Test func filesThatWouldBeLostOrCountTwiceAreNamed() throws {
-        let trial = try Trial(["a", "b"].map { ProductFile("rain_2020_\($0).tif", [1]) }, "sum(rain)")
+        let trial = try TrialJob(["a", "b"].map { ProductFile("rain_2020_\($0).tif", [1]) }, "sum(rain)")
         #expect(try trial.job().plan.warnings.first?.contains("their names give the same date") == true)
         try Data().write(to: URL(filePath: trial.folder + "/in/rain_2021.tif.gz"))
-        #expect(sentence { try trial.job() }.contains("gunzip"))
+        #expect(thrownMessage { try trial.job() }.contains("gunzip"))
     }
 
-    @Test func scenesTooWideForASystemHaveAPlace() throws {
+    @Test func scenesTooWideForACRSAreStillLocated() throws {
         func scene(_ grid: Grid) -> Scene {
             let band = Band(
                 file: SourceFile(address: "a"), number: 1, grid: grid, sample: .uint8, nodata: nil,
@@ -188,7 +193,7 @@ import Testing
             crs: sinusoidal, originX: 13_343_406, originY: -4_447_802, pixelWidth: 926.6, pixelHeight: 926.6,
             columns: 1200, rows: 1200)
         #expect(throws: Never.self) {
-            try ScenePlacement.checkSeam(of: sinusoidal, nil, [scene(tile)], ["v"])
+            try ScenePlacement.checkAntimeridian(of: sinusoidal, nil, [scene(tile)], ["v"])
         }
     }
 }

@@ -2,26 +2,26 @@ import Blobs
 import CGDAL
 import Foundation
 import Fuzzing
-import Mosaic
+import Requests
 import Testing
 
 @testable import Engine
-@testable import Raster
+@testable import Platform
 
-/// Sources that cannot be read after the start, and machines that cannot write.
+/// Tests jobs that meet damaged or missing source files, unwritable outputs, or memory and disk limits.
 @Suite struct FailureTests {
     private let tiled = ["TILED=YES", "BLOCKXSIZE=64", "BLOCKYSIZE=64"]
 
-    /// A scene of 700 × 64 pixels whose file ends in its last blocks, over one of 8 × 8 pixels beside it.
-    private func trial(_ options: [String] = ["COMPRESS=DEFLATE"]) throws -> Trial {
-        let trial = try Trial().kept
+    /// Writes a scene of 700 × 64 pixels whose file is truncated within its last blocks.
+    private func trial(_ options: [String] = ["COMPRESS=DEFLATE"]) throws -> TrialJob {
+        let trial = try TrialJob().unmasked
         var numbers = Fuzzer(seed: 1)
         let noise = TinyBand(columns: 700, rows: 64) { _, _ in Double(1000 + numbers.next() % 9000) }
         let path =
             try trial.scene("broken", ["B08": noise.with { $0.options = tiled + options }]) + "/B08.tif"
         let size = try #require(FileManager.default.attributesOfItem(atPath: path)[.size] as? Int)
         #expect(truncate(path, off_t(size - 2000)) == 0)
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.onError = .partial
         return trial
     }
@@ -40,7 +40,7 @@ import Testing
         #expect(try outcome.values()[600].isNaN)
     }
 
-    /// What lies under whole pixels is not needed, whether it can be read or not.
+    /// A scene that is fully covered by valid pixels of another is not needed, readable or not.
     @Test func aTruncatedFileUnderAWholeSceneDoesNotMatter() throws {
         let trial = try trial()
         let flat = TinyBand(columns: 700, rows: 64) { _, _ in 2000 }
@@ -51,7 +51,7 @@ import Testing
         #expect(outcome.summary.state == .done && outcome.summary.failures == [])
     }
 
-    /// A band that cannot be read is the matter of the indices that read it.
+    /// An unreadable band affects only the indices that use it.
     @Test func aTruncatedBandLeavesOtherIndicesAlone() throws {
         let trial = try trial()
         let red = TinyBand(columns: 700, rows: 64) { x, y in Double(1000 + x + y) }
@@ -63,8 +63,8 @@ import Testing
         #expect(try outcome.values("other")[600] == Float(1600) * 1e-4)
     }
 
-    /// What a damaged directory does to one of the blocks: it has bytes and no place, a place and no bytes,
-    /// or the list of them cannot be read. A block without both is left out, and nodata.
+    /// A damaged TIFF directory leaves a block without an offset or a length, or makes the block list
+    /// unreadable. A block with neither offset nor length is sparse, which means nodata.
     @Test(
         arguments: ["COMPRESS=DEFLATE", "COMPRESS=LZW"],
         [
@@ -74,7 +74,7 @@ import Testing
     func aDamagedDirectoryIsNeverNodata(
         codec: String, _ damage: (tags: [UInt16], type: UInt16?, reason: Reason)
     ) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let path =
             try trial.scene(
                 "a",
@@ -86,7 +86,7 @@ import Testing
         var file = try Data(contentsOf: URL(filePath: path))
         for tag in damage.tags { try file.damage(tag: tag, type: damage.type) }
         try file.write(to: URL(filePath: path))
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.onError = .partial
         let outcome = try trial.run()
         // A block of the mosaic whose sources cannot be read fails whole.
@@ -97,7 +97,7 @@ import Testing
 
     /// GDAL reads the damaged file for a VRT, and says nothing.
     @Test func aDamagedFileBehindAVRTIsNeverNodata() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let band = TinyBand(columns: 128, rows: 64) { x, y in Double(1000 + x + y) }
         let path = "\(trial.folder)/nir.tif"
         try band.with { $0.options = tiled + ["COMPRESS=LZW"] }.write(path)
@@ -114,36 +114,36 @@ import Testing
         try virtual.write(toFile: "\(trial.folder)/s.vrt", atomically: true, encoding: .utf8)
         trial.request.scenes = ["\(trial.folder)/s.vrt"]
         (trial.request.bands, trial.request.offset, trial.request.onError) = (["nir": 1], 0, .partial)
-        trial.show("nir")
+        trial.setFormula("nir")
         #expect(try trial.run().product.counts[.readFailed] == 128 * 64)
     }
 
-    /// Sizes whose product no number holds.
-    @Test func absurdBlocksEndInASentence() throws {
-        let trial = try Trial().kept
+    /// The product of the block's dimensions overflows.
+    @Test func absurdBlocksEndInAnError() throws {
+        let trial = try TrialJob().unmasked
         let band = TinyBand(columns: 128, rows: 64) { x, y in Double(1000 + x + y) }
         let path = try trial.scene("a", ["B08": band.with { $0.options = tiled }]) + "/B08.tif"
         var file = try Data(contentsOf: URL(filePath: path))
         for tag in [UInt16(322), 323] { try file.set(0x7FFF_FFF0, ofTag: tag) }
         try file.write(to: URL(filePath: path))
-        trial.show("nir")
-        #expect(sentence { try trial.run() }.contains("B08.tif"))
+        trial.setFormula("nir")
+        #expect(thrownMessage { try trial.run() }.contains("B08.tif"))
     }
 
     @Test func blocksLargerThanTheRasterAreRefusedUnread() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let band = TinyBand(columns: 128, rows: 64) { x, y in Double(1000 + x + y) }
         let path = try trial.scene("a", ["B08": band.with { $0.options = tiled }]) + "/B08.tif"
         var file = try Data(contentsOf: URL(filePath: path))
         for tag in [UInt16(322), 323] { try file.set(UInt32(16_384), ofTag: tag) }
         try file.write(to: URL(filePath: path))
-        trial.show("nir")
+        trial.setFormula("nir")
         #expect(
-            sentence { try trial.run() }.contains(
+            thrownMessage { try trial.run() }.contains(
                 "blocks of 16384 × 16384 pixels, but the raster has 128 × 64"))
     }
 
-    @Test func aHoleIsNoResult() throws {
+    @Test func aTaskWithAReadFailureIsNotCached() throws {
         let trial = try trial()
         _ = try trial.run()
         #expect(try trial.store().usage().blobs == 1, "the task with a hole is not kept")
@@ -153,11 +153,11 @@ import Testing
     @Test func aJobThatShallFailLeavesNothing() throws {
         let trial = try trial()
         trial.request.onError = .fail
-        #expect(sentence { try trial.run() }.contains("restore the file"))
+        #expect(thrownMessage { try trial.run() }.contains("restore the file"))
         #expect(try trial.names() == [])
     }
 
-    /// What lies below a hole is not shown in it; what lies above is.
+    /// Scenes of lower priority do not fill pixels that failed to read; scenes of higher priority do.
     @Test func aHoleIsFilledByNoOtherScene() throws {
         for rule in [SelectionRule.first, .last, .min, .max, .mean, .median, .quartile, .medoid, .count] {
             let trial = try trial()
@@ -173,9 +173,9 @@ import Testing
     }
 
     @Test func aFileThatVanishesAfterThePlanIsAReadFailure() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let path = try trial.scene("a", ["B08": TinyBand([1000, 2000])])
-        trial.show("nir")
+        trial.setFormula("nir")
         let job = try trial.job()
         try FileManager.default.removeItem(atPath: path + "/B08.tif")
         let runner = JobRunner(
@@ -186,9 +186,9 @@ import Testing
     }
 
     @Test func aFileThatChangedItsSizeIsAReadFailure() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let path = try trial.scene("a", ["B08": TinyBand([1000, 2000])])
-        trial.show("nir")
+        trial.setFormula("nir")
         let job = try trial.job()
         try TinyBand([1000, 2000, 3000]).write(path + "/B08.tif")
         let runner = JobRunner(
@@ -197,31 +197,31 @@ import Testing
     }
 
     @Test func aFolderInTheWayOfAnOutputStopsBeforeAnyAppears() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": TinyBand([1000, 2000])])
-        trial.show("nir")
+        trial.setFormula("nir")
         try FileManager.default.createDirectory(
             atPath: trial.folder + "/out/provenance.json", withIntermediateDirectories: true)
-        #expect(sentence { try trial.run() }.contains("a folder has that name"))
+        #expect(thrownMessage { try trial.run() }.contains("a folder has that name"))
         #expect(try trial.names() == ["provenance.json"])
     }
 
-    @Test func tooLittleMemoryIsASentence() throws {
-        let trial = try Trial().kept
+    @Test func tooLittleMemoryIsAnError() throws {
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": TinyBand([1000, 2000])])
         let job = try {
-            trial.show("nir")
+            trial.setFormula("nir")
             return try trial.job()
         }()
         let runner = JobRunner(
             job: job, store: try trial.store(), limits: MachineLimits(threads: 2, memory: 1 << 24))
-        #expect(sentence { try runner.run(into: trial.folder + "/out") }.contains("`memory`"))
+        #expect(thrownMessage { try runner.run(into: trial.folder + "/out") }.contains("`memory`"))
     }
 
     @Test func whatAJobHoldsStaysBelowItsLimit() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": TinyBand([1000, 2000])])
-        trial.show("nir")
+        trial.setFormula("nir")
         let need = MemoryNeed(try trial.job().plan, png: true)
         for megabytes in [192, 250, 500, 2000, 16_000] {
             let limits = MachineLimits(threads: 8, memory: megabytes * 1_000_000)
@@ -240,11 +240,11 @@ import Testing
     }
 
     @Test func theStoreKeepsItsLimitOnceAJobIsDone() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         var numbers = Fuzzer(seed: 1)
         let noise = TinyBand(columns: 1100, rows: 600) { _, _ in Double(1000 + numbers.next() % 9000) }
         try trial.scene("a", ["B08": noise])
-        trial.show("nir")
+        trial.setFormula("nir")
         let store = try trial.store(limit: 2_000_000)
         let runner = JobRunner(
             job: try trial.job(), store: store, limits: MachineLimits(threads: 2, memory: 1 << 30))
@@ -254,12 +254,12 @@ import Testing
         #expect(store.collect(everything: true) == usage.bytes, "nothing is pinned any more")
     }
 
-    /// Who stopped a job wants to go on with it.
+    /// A user who stopped a job will want to resume it.
     @Test func aStoppedJobKeepsItsTasksWhateverTheLimit() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene(
             "a", ["B08": TinyBand(columns: 1100, rows: 600) { x, y in Double(1000 + x * y % 9000) }])
-        trial.show("nir")
+        trial.setFormula("nir")
         let store = try trial.store(limit: 1)
         let runner = JobRunner(
             job: try trial.job(edge: 512), store: store, limits: MachineLimits(threads: 1, memory: 1 << 30))
@@ -283,18 +283,18 @@ import Testing
         ["TILED=YES", "BLOCKXSIZE=16", "BLOCKYSIZE=16", "COMPRESS=DEFLATE", "SPARSE_OK=TRUE"], [],
     ])
     func everyWayToRead(options: [String]) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let band = TinyBand(columns: 70, rows: 41) { x, y in x < 20 ? 0 : Double(1 + (x * 61 + y * 17) % 4000)
         }
         try trial.scene("a", ["B08": band.with { $0.options = options }])
-        trial.show("nir")
+        trial.setFormula("nir")
         let outcome = try trial.run()
         #expect(outcome.summary.failures == [])
         #expect(equal(try outcome.values(), band.samples.map { $0 == 0 ? .nan : Float($0) * 1e-4 }))
     }
 }
 
-/// Little-endian TIFF entries, to be spoilt.
+/// Corrupts the directory entries of a little-endian TIFF.
 extension Data {
     private func number(_ place: Int, _ bytes: Int) -> Int {
         (0..<bytes).reversed().reduce(0) { $0 << 8 | Int(self[place + $1]) }

@@ -1,21 +1,25 @@
 import Blobs
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Platform
+@testable import Projection
+@testable import Render
 
-/// Tables of fields: which pixels count, what the rows say, and that nothing but the request decides their
-/// bytes.
+/// Tests zonal statistics of fields (polygons): which pixels count, what the table's rows hold, and that the
+/// output bytes depend only on the request.
 @Suite struct FieldTests {
-    /// Polygons by name, in metres to the right of and below the corner of `TinyBand`.
+    /// Returns GeoJSON of named polygons, given in metres right of and below the test rasters' origin.
     static func fields(_ shapes: [(String, [(Double, Double)])], column: String = "plot") -> String {
-        let features = shapes.map { name, corners in
-            let ring = (corners + corners.prefix(1)).map { "[\(600_000 + $0.0),\(5_100_000 - $0.1)]" }
+        let features = shapes.map { name, vertices in
+            let ring = (vertices + vertices.prefix(1)).map { "[\(600_000 + $0.0),\(5_100_000 - $0.1)]" }
             let shape =
-                corners.isEmpty
+                vertices.isEmpty
                 ? "null" : #"{"type":"Polygon","coordinates":[[\#(ring.joined(separator: ","))]]}"#
             return #"{"type":"Feature","properties":{"\#(column)":"\#(name)"},"geometry":\#(shape)}"#
         }
@@ -27,16 +31,16 @@ import Testing
         [(left, top), (right, top), (right, bottom), (left, bottom)]
     }
 
-    static func trial(_ fields: String) throws -> Trial {
-        let trial = try Trial()
+    static func trial(_ fields: String) throws -> TrialJob {
+        let trial = try TrialJob()
         trial.request.provenance = false
         trial.request.fields = fields
-        trial.show("nir")
+        trial.setFormula("nir")
         return trial
     }
 
-    /// The lines of a table behind its header, by column.
-    static func rows(_ outcome: Outcome, _ name: String = "shown") throws -> [[String: String]] {
+    /// Parses the data rows of an output CSV file, keyed by column name.
+    static func rows(_ outcome: TrialResult, _ name: String = "shown") throws -> [[String: String]] {
         let lines = String(decoding: try outcome.bytes("\(name).csv"), as: UTF8.self).split(separator: "\n")
         let columns = lines[0].split(separator: ",").map(String.init)
         return lines.dropFirst().map { line in
@@ -45,7 +49,7 @@ import Testing
         }
     }
 
-    @Test func pixelsCountByTheirShare() throws {
+    @Test func pixelsAreWeightedByCoverage() throws {
         // The field has a quarter of the first pixel, half of the second, and half of each below.
         let trial = try Self.trial(Self.fields([("a", Self.box(5, 5, 20, 15))]))
         try trial.scene("s", ["B08": TinyBand([1000, 2000, 9000], [3000, 4000, 9000])])
@@ -90,11 +94,12 @@ import Testing
         #expect(!outcome.summary.warnings.contains { $0.contains("file written") })
         #expect(
             try trial.job().plan.warnings[0]
-                == "1 of 5 fields has no polygon or point, and rows without numbers: empty (feature 3)")
+                == "1 of 5 fields has no polygon or point, so the table has no statistics for: "
+                + "empty (feature 3)")
     }
 
     /// 900 × 1300 pixels with some without a value, and fields of many sizes and shapes, overlapping.
-    private func wide() throws -> Trial {
+    private func wide() throws -> TrialJob {
         var shapes: [(String, [(Double, Double)])] = []
         for number in 0..<60 {
             let (x, y) = (Double(number * 137 % 880) * 10, Double(number * 311 % 1250) * 10)
@@ -165,9 +170,9 @@ import Testing
 
     @Test func aFieldInTwoZonesHasOneRow() throws {
         // 15 km to each side of 18° east, at 46° north: the zones 33 and 34 meet there.
-        let trial = try Trial()
+        let trial = try TrialJob()
         trial.request.provenance = false
-        trial.show("nir")
+        trial.setFormula("nir")
         for (name, crs, left) in [("west", "EPSG:32633", 718_500.0), ("east", "EPSG:32634", 266_500)] {
             try trial.scene(
                 name,
@@ -198,36 +203,38 @@ import Testing
         #expect(starts == ["'=1+1,,", "\"a,b\",,", "-5,,,1,"])
     }
 
-    @Test func wrongFieldsAreASentence() throws {
-        func refusal(_ fields: String, _ change: (Trial) -> Void = { _ in }) throws -> String {
+    @Test func wrongFieldsAreAnError() throws {
+        func errorMessage(_ fields: String, _ change: (TrialJob) -> Void = { _ in }) throws -> String {
             let trial = try Self.trial(fields)
             change(trial)
             try trial.scene("s", ["B08": TinyBand([1000, 2000])])
-            return sentence { try trial.job() }
+            return thrownMessage { try trial.job() }
         }
         let sound = Self.fields([("a", Self.box(0, 0, 9, 9)), ("a", Self.box(0, 0, 9, 9))])
-        #expect(try refusal(sound) == "")
-        #expect(try refusal(sound) { $0.request.fieldID = "plot" }.contains("has 'a' in rows 1 and 2"))
+        #expect(try errorMessage(sound) == "")
+        #expect(try errorMessage(sound) { $0.request.fieldID = "plot" }.contains("has 'a' in rows 1 and 2"))
         #expect(
-            try refusal(sound) { $0.request.fieldID = "id" }.contains("it has no column 'id'; `field_id` may")
+            try errorMessage(sound) { $0.request.fieldID = "id" }.contains(
+                "it has no column 'id'; `field_id` may")
         )
-        #expect(try refusal(Self.fields([("a", [])])).contains("it has no polygon"))
-        #expect(try refusal("/nowhere/a.gpkg").contains("no such file"))
+        #expect(try errorMessage(Self.fields([("a", [])])).contains("it has no polygon"))
+        #expect(try errorMessage("/nowhere/a.gpkg").contains("no such file"))
         let swapped = """
             {"type":"Polygon","coordinates":[[[46.04,16.29],[46.05,16.29],[46.05,16.30],[46.04,16.29]]]}
             """
-        #expect(try refusal(swapped).contains("latitude and longitude are swapped: write longitude first"))
+        #expect(
+            try errorMessage(swapped).contains("latitude and longitude are swapped: write longitude first"))
         let metres = """
             {"type":"Polygon","coordinates":[[[600000,5100000],[600010,5100000],[600010,5099990],
             [600000,5100000]]]}
             """
-        #expect(try refusal(metres).contains("is not a longitude and latitude"))
+        #expect(try errorMessage(metres).contains("is not a longitude and latitude"))
     }
 }
 
-/// Where the numbers of a table come from, and tables of mosaics that are finished.
+/// Tests the provenance of zonal statistics, and zonal statistics of finished mosaics.
 @Suite struct FieldOriginTests {
-    private func trial() throws -> Trial {
+    private func trial() throws -> TrialJob {
         let trial = try FieldTests.trial(FieldTests.fields([("a", FieldTests.box(5, 0, 25, 10))]))
         try trial.scene("top_20240703", ["B08": TinyBand([1000, 0, 0])])
         try trial.scene("below_20240701", ["B08": TinyBand([7000, 2000, 0])])
@@ -277,11 +284,11 @@ import Testing
             job: job, store: try trial.store(), limits: MachineLimits(threads: 1, memory: 1 << 31)
         ).run(into: "\(trial.folder)/later")
         let later = try FieldTests.rows(
-            Outcome(summary: summary, folder: "\(trial.folder)/later", owner: trial))[0]
+            TrialResult(summary: summary, folder: "\(trial.folder)/later", trial: trial))[0]
         for column in ["field", "from", "to", "valid", "mean", "std", "min", "max", "p50", "no_data"] {
             #expect(later[column] == direct[column], "\(column)")
         }
         #expect(later["from"] == "2024-07-01" && later["to"] == "2024-07-03")
-        #expect(sentence { try FinishedMosaic(in: trial.folder) }.contains("there is no mosaic.json in"))
+        #expect(thrownMessage { try FinishedMosaic(in: trial.folder) }.contains("there is no mosaic.json in"))
     }
 }

@@ -1,44 +1,44 @@
 import Foundation
 import Synchronization
 
-/// A web server on loopback that gives a folder's files, one request a connection, and misbehaves as asked.
+/// An HTTP server on loopback that serves a folder, one request per connection, and can simulate faults.
 final class FileServer: Sendable {
     struct Request: Sendable {
         var method: String
-        /// With the query.
+        /// The path, including the query.
         var target: String
-        /// First and last byte, when a part is asked for.
+        /// The first and last byte of a range request.
         var range: ClosedRange<Int>?
-        /// The header of that name.
+        /// The value of the `Authorization` header.
         var authorization: String?
-        /// From 1, over the server's life.
+        /// The sequence number of the request, starting at 1.
         var number: Int
     }
 
-    enum Manner: Sendable {
+    enum ResponseMode: Sendable {
         case good
-        /// Says how much comes, gives half of it, and hangs up.
-        case cut
-        /// Whole, whatever part was asked for, without saying how much it is.
+        /// Announces the full length, sends half of the body and closes the connection.
+        case truncated
+        /// Ignores the range and sends the whole file without a `Content-Length`.
         case chunked
         case refuse(Int)
     }
 
-    /// `http://127.0.0.1:PORT`
+    /// The base URL, `http://127.0.0.1:PORT`.
     let address: String
     private let folder: String
-    private let manner: @Sendable (Request) -> Manner
+    private let responseMode: @Sendable (Request) -> ResponseMode
     private let headers: @Sendable (Request) -> [String]
     private let listener: Int32
     private let seen = Mutex<[Request]>([])
 
-    /// - Parameter headers: lines that come with a file, beside those that say how much of it comes.
+    /// - Parameter headers: returns additional header lines to send with a file.
     init(
-        _ folder: String, manner: @escaping @Sendable (Request) -> Manner = { _ in .good },
+        _ folder: String, responseMode: @escaping @Sendable (Request) -> ResponseMode = { _ in .good },
         headers: @escaping @Sendable (Request) -> [String] = { _ in [] }
     ) throws {
         self.folder = folder
-        self.manner = manner
+        self.responseMode = responseMode
         self.headers = headers
         let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
         self.listener = listener
@@ -83,9 +83,9 @@ final class FileServer: Sendable {
         let range = isPart ? ["Content-Range: bytes \(part.startIndex)-\(last)/\(whole.count)"] : []
         let more = (range + headers(request)).map { $0 + "\r\n" }.joined()
         let first = head(isPart ? "206 Partial Content" : "200 OK", length: part.count, more)
-        switch manner(request) {
+        switch responseMode(request) {
         case .good: send(first + body, to: connection)
-        case .cut: send(first + body.prefix(body.count / 2), to: connection)
+        case .truncated: send(first + body.prefix(body.count / 2), to: connection)
         case .refuse(let code): send(head("\(code) No", length: 0), to: connection)
         case .chunked:
             let head = Data("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n".utf8)

@@ -1,15 +1,17 @@
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
 
-/// `max:ndvi` and its like: one scene gives all outputs (Compositing.md, One choice).
+/// Tests compositing methods such as `max:ndvi`, where one index selects the scene that supplies all outputs
+/// of a pixel (Compositing.md, One choice).
 @Suite struct GuidedSelectionTests {
-    /// Three pixels: green in scene a, b and c in turn.
-    private func trial(_ rule: SelectionRule) throws -> Trial {
-        let trial = try Trial()
+    /// Writes scenes a, b and c of three pixels. Each scene has the highest NDVI in one pixel.
+    private func trial(_ rule: SelectionRule) throws -> TrialJob {
+        let trial = try TrialJob()
         for (number, name) in ["a", "b", "c"].enumerated() {
             let nir = (0..<3).map { $0 == number ? 4000.0 : 2500 - Double(number) }
             try trial.scene(
@@ -36,12 +38,12 @@ import Testing
             try String(decoding: outcome.bytes("mosaic.json"), as: UTF8.self).contains("max:ndvi: the scene"))
     }
 
-    @Test func bandsAndOwnIndicesDecideToo() throws {
+    @Test func bandsAndCustomIndicesCanSelectTheScene() throws {
         #expect(try trial(.lowest("blue")).run().scenes() == [1, 1, 1])
         #expect(try trial(.highest("blue")).run().scenes() == [3, 3, 3])
-        let own = try trial(.lowest("dark"))
-        own.request.expressions = [NamedExpression(name: "dark", formula: "nir + blue")]
-        #expect(try own.run().scenes() == [2, 1, 1])
+        let custom = try trial(.lowest("dark"))
+        custom.request.expressions = [NamedExpression(name: "dark", formula: "nir + blue")]
+        #expect(try custom.run().scenes() == [2, 1, 1])
     }
 
     /// The index that decides is part of the tasks' keys, though no output shows it.
@@ -56,9 +58,9 @@ import Testing
         #expect(throws: PlanError.self) { try job.plan.check(answering: request) }
     }
 
-    /// Archives that took the added 1000 out have dark pixels at 0: clear water is a picture, not a hole.
-    @Test func aDarkPixelIsNoHoleInAPicture() throws {
-        let trial = try Trial()
+    /// Archives that subtracted the offset of 1000 have dark pixels at 0. Clear water must not become nodata.
+    @Test func aDarkPixelIsNoHoleInAnImage() throws {
+        let trial = try TrialJob()
         let bands = [
             "B08": [0.0, 0, 3000], "B04": [0, 0, 500], "B03": [300, 0, 600], "B02": [400, 0, 400],
         ]
@@ -74,8 +76,8 @@ import Testing
         }
     }
 
-    @Test func threadsAndTaskSizesLeaveTheBytes() throws {
-        let trial = try Trial()
+    @Test func threadsAndTaskSizesDoNotChangeTheBytes() throws {
+        let trial = try TrialJob()
         for number in 1...3 {
             let band = { (seed: Int) in
                 TinyBand(columns: 900, rows: 600) { x, y in

@@ -1,20 +1,24 @@
 import CGDAL
 import Foundation
 import Fuzzing
-import Mosaic
+import Plans
+import Requests
 import TestSupport
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Formats
+@testable import Render
 
-/// Seeded jobs on two overlapping tiles: no output changes another, and no shortcut changes a bit.
+/// Tests with seeded random jobs on two overlapping tiles that adding an output never changes another, and
+/// that the renderer's optimisations change no bit.
 @Suite struct IndependenceTests {
     private static let rules = [
         "first", "last", "newest", "min", "max", "count", "mean", "median", "quartile", "medoid", "sum",
         "p25",
     ]
-    /// One rule of each kind: it picks a scene, folds the dates, sorts them, or compares whole spectra.
+    /// One compositing method of each kind: selecting a scene, accumulating, sorting and comparing spectra.
     private static let typicalRules = ["first", "mean", "median", "medoid"]
     private static let plain = ["ndvi", "nir / red", "ndwi > 0", "ndvi * doy"]
     private static let statistics = [
@@ -27,16 +31,16 @@ import Testing
         TimeRules(each: .month, fill: .linear(70)), TimeRules(each: .month, step: .tenDays, fill: .gauss(5)),
     ]
 
-    /// Twelve passes, of which those of February lack a tile. The tiles are high enough for two strips.
-    private func tiles() throws -> Trial {
-        let trial = try Trial()
+    /// Writes twelve overpasses; those in February lack a tile. The tiles are tall enough for two strips.
+    private func tiles() throws -> TrialJob {
+        let trial = try TrialJob()
         trial.request.offset = 0
         for date in 0..<12 {
             for (place, tile) in ["33TWM", "33TWL"].enumerated() where date / 4 != 1 || place == 0 {
                 var bands: [String: TinyBand] = [:]
                 for (band, name) in ["B03", "B04", "B08", "SCL"].enumerated() {
                     bands[name] = TinyBand(columns: 6, rows: 430) { x, y in
-                        let noise = Trial.noise(
+                        let noise = TrialJob.noise(
                             x, name == "SCL" ? y / 9 : y, date: 2 * date + place, band: band)
                         return Double(name == "SCL" ? [4, 9, 9][noise % 3] : noise < 99 ? 0 : noise)
                     }.moved(x: 30 * Double(place), y: 0).with {
@@ -62,7 +66,7 @@ import Testing
         var found: [String: [Data]] = [:]
         for (task, mosaic) in zip(job.plan.tasks, job.plan.mosaicsOfTasks) {
             let picture = renderer.render(task.window, of: task, rows: 0..<task.window.height)
-            defer { picture.giveBack() }
+            defer { picture.recycle() }
             #expect(picture.failures == [])
             for (index, plane) in picture.planes.enumerated() {
                 var numbers = Array(UnsafeBufferPointer(start: plane.scenes, count: plane.count))
@@ -85,22 +89,22 @@ import Testing
 
     @Test(arguments: typicalRules) func eachOutputIsThatOfItsOwnJob(rule: String) throws {
         let (trial, seed) = (try tiles(), Fuzzer.seed(otherwise: 70))
-        var chance = Fuzzer(seed: seed &+ UInt64(try #require(Self.rules.firstIndex(of: rule))))
+        var generator = Fuzzer(seed: seed &+ UInt64(try #require(Self.rules.firstIndex(of: rule))))
         trial.request.select = try #require(SelectionRule(rawValue: rule))
         trial.request.range = ValueRange(low: 0, high: 1)
-        for time in [Self.times[0]] + Self.times.shuffled(using: &chance).prefix(2) {
+        for time in [Self.times[0]] + Self.times.shuffled(using: &generator).prefix(2) {
             (trial.request.each, trial.request.step, trial.request.fill) = (time.each, time.step, time.fill)
-            trial.request.scenes.shuffle(using: &chance)
-            // The cubic kernel shows strips in its last bits, as a warp does.
-            let isWarped = Bool.random(using: &chance)
+            trial.request.scenes.shuffle(using: &generator)
+            // As with warping, the last bits of cubic resampling depend on the division into strips.
+            let isWarped = Bool.random(using: &generator)
             trial.request.resampling = isWarped ? .cubic : .bilinear
             trial.request.like = trial.folder + (isWarped ? "/7.tif" : "/10.tif")
             // Filling without steps leaves one value per period, so statistics of it are refused.
             let statistics = time.fill != nil && time.step == nil ? 0 : 2
             let formulas =
-                Self.plain.shuffled(using: &chance).prefix(3 - statistics)
-                + Self.statistics.shuffled(using: &chance).prefix(statistics)
-            let outputs = formulas.shuffled(using: &chance).enumerated().map {
+                Self.plain.shuffled(using: &generator).prefix(3 - statistics)
+                + Self.statistics.shuffled(using: &generator).prefix(statistics)
+            let outputs = formulas.shuffled(using: &generator).enumerated().map {
                 NamedExpression(name: "x\($0)", formula: $1)
             }
             trial.request.expressions = outputs

@@ -2,18 +2,20 @@ import Blobs
 import CGDAL
 import Foundation
 import Fuzzing
-import Mosaic
+import Requests
 import Synchronization
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Projection
 
-/// The outputs' bytes depend on the request and the scenes alone.
+/// Tests that the output bytes depend only on the request and the scenes, not on threads, task size or
+/// caches.
 @Suite struct InvarianceTests {
     /// Two noisy scenes with clouds, half a pixel apart, together 1130 × 640 pixels.
-    private func trial(_ rule: SelectionRule = .first) throws -> Trial {
-        let trial = try Trial()
+    private func trial(_ rule: SelectionRule = .first) throws -> TrialJob {
+        let trial = try TrialJob()
         for (number, shift) in [0.0, 4305].enumerated() {
             let noise = { (seed: Int) in
                 TinyBand(columns: 700, rows: 640) { x, y in
@@ -42,7 +44,9 @@ import Testing
 
     private static let files = ["ndvi.tif", "ndvi.png", "ndvi.pgw", "ndvi.qml", "mosaic.json"]
 
-    private func expectSame(_ a: Outcome, _ b: Outcome, _ what: String, but left: String? = nil) throws {
+    private func expectSame(_ a: TrialResult, _ b: TrialResult, _ what: String, but left: String? = nil)
+        throws
+    {
         for file in Self.files where file != left {
             let (one, other) = try (a.bytes(file), b.bytes(file))
             #expect(one == other, "\(file): \(what)")
@@ -51,25 +55,25 @@ import Testing
     }
 
     @Test(arguments: [SelectionRule.first, .median])
-    func threadsTaskSizesAndOrderOfCompletionLeaveTheBytes(rule: SelectionRule) throws {
+    func threadsTaskSizesAndOrderOfCompletionDoNotChangeTheBytes(rule: SelectionRule) throws {
         let trial = try trial(rule)
         let plain = try trial.run(threads: 1, edge: 512, into: "plain")
         #expect(plain.summary.tasks == 6 && plain.summary.columns == 1131)
         for (threads, edge) in [(2, 1024), (5, 2048), (5, 512)] {
             trial.storeName = "store-\(threads)-\(edge)"
             // Workers that pause for different times finish in another order.
-            let chance = Mutex(Fuzzer(seed: Fuzzer.seed(otherwise: 1)))
+            let generator = Mutex(Fuzzer(seed: Fuzzer.seed(otherwise: 1)))
             let other = try trial.run(threads: threads, edge: edge, into: "out-\(threads)-\(edge)") {
-                usleep(UInt32(chance.withLock { $0.below(20_000) }))
+                usleep(UInt32(generator.withLock { $0.below(20_000) }))
                 return false
             }
-            // The item is named by its tasks' keys, which know the task size.
+            // The STAC item's ID derives from the task keys, which include the task size.
             try expectSame(
                 plain, other, "\(threads) threads, edge \(edge)", but: edge == 512 ? nil : "mosaic.json")
         }
     }
 
-    @Test func aWarmStoreAMissingAndADamagedBlobLeaveTheBytes() throws {
+    @Test func aWarmStoreAMissingAndADamagedBlobDoNotChangeTheBytes() throws {
         let trial = try trial()
         let cold = try trial.run(threads: 2, into: "cold")
         #expect(cold.summary.tasksReused == 0 && cold.summary.tasks == 6)
@@ -118,8 +122,7 @@ import Testing
         #expect(columns == 283 && rows == 160, "the last fits in a block")
     }
 
-    /// The mean of the valid of 2 × 2 pixels: the upper pair's sum and the lower pair's, divided by their
-    /// number.
+    /// Averages the valid pixels of each 2 × 2 cell, summing the upper and the lower pair separately.
     private func halved(_ pixels: [Float], _ columns: Int, _ rows: Int) -> ([Float], Int, Int) {
         let (width, height) = ((columns + 1) / 2, (rows + 1) / 2)
         var out = [Float](repeating: .nan, count: width * height)
@@ -141,11 +144,11 @@ import Testing
         return (out, width, height)
     }
 
-    @Test func aSceneMoreRepeatsOnlyTheTasksThatItTouches() throws {
-        let trial = try Trial().kept
+    @Test func addingASceneRepeatsOnlyTheTasksThatItTouches() throws {
+        let trial = try TrialJob().unmasked
         let large = TinyBand(columns: 1400, rows: 900) { x, y in x < 1000 ? 2000 : 0 }
         try trial.scene("a", ["B08": large])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.area = try Area(
             covering: Bounds(left: 600_100, bottom: 5_091_100, right: 613_900, top: 5_099_900),
             in: CRS("EPSG:32633"))
@@ -161,11 +164,11 @@ import Testing
     }
 }
 
-/// Jobs that end before their time.
+/// Tests jobs that are stopped or killed, and then resumed.
 @Suite struct InterruptionTests {
-    private func trial() throws -> Trial {
-        let trial = try Trial().kept
-        // Lines of one value each, quickly made.
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob().unmasked
+        // Constant rows are quick to generate.
         var band = TinyBand(columns: 1, rows: 1) { _, _ in 0 }
         band.options = ["TILED=YES", "COMPRESS=DEFLATE"]
         let lines = (0..<1536).map { [Double](repeating: Double(1000 + $0), count: 2048) }
@@ -175,7 +178,7 @@ import Testing
         return trial
     }
 
-    @Test func aStoppedJobLeavesNothingAndGoesOn() throws {
+    @Test func aStoppedJobLeavesNoFilesAndResumes() throws {
         let trial = try trial()
         let store = try trial.store()
         #expect(throws: JobCancelled.self) {
@@ -194,7 +197,7 @@ import Testing
         trial.request.png = true
         let asked = Atomic(0)
         #expect(throws: JobCancelled.self) {
-            // All 12 tasks are found; the questions after those come from the assembly.
+            // All 12 tasks are cached, so later cancellation checks come from the assembly.
             try trial.run(threads: 2) { asked.wrappingAdd(1, ordering: .relaxed).newValue > 16 }
         }
         #expect(try trial.names() == [])
@@ -208,7 +211,7 @@ import Testing
     }()
 
     @Test(.enabled(if: program != nil, "the arbutus program is not built"))
-    func aKilledProcessGoesOn() throws {
+    func aKilledProcessResumes() throws {
         let trial = try trial()
         let scene = try #require(trial.request.scenes.first)
         let arguments = [
@@ -249,7 +252,7 @@ import Testing
         #expect(summary.tasksReused == kept && summary.tasks == 12)
         trial.storeName = "cold"
         let whole = try trial.run(into: "whole")
-        let resumed = Outcome(summary: summary, folder: trial.folder + "/out", owner: trial)
+        let resumed = TrialResult(summary: summary, folder: trial.folder + "/out", trial: trial)
         let (one, other) = try (resumed.bytes("ndvi.tif"), whole.bytes("ndvi.tif"))
         #expect(one == other)
         #expect(try trial.names().allSatisfy { !$0.hasPrefix(".") })

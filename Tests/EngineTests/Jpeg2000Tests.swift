@@ -1,17 +1,18 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Engine
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Projection
 
-/// Scenes of JPEG 2000, as ESA ships them.
+/// Tests jobs on JPEG 2000 scenes, as ESA ships them: HTTP range requests and reduced resolutions.
 @Suite struct Jpeg2000Tests {
     /// Writes a scene of one band of 1024 × 1024 pixels in 16 tiles.
-    private func scene(_ name: String, _ trial: Trial, _ options: String...) throws {
+    private func scene(_ name: String, _ trial: TrialJob, _ options: String...) throws {
         let hills = TinyBand(columns: 1024, rows: 1024) { x, y in
-            // Sixteen columns at the left edge are no data.
+            // Sixteen columns at the left edge are nodata.
             let noise = (x * 7919 + y * 31_337 + x * y % 4099) % 400
             return x < 16 ? 0 : 3000 + 1500 * sin(Double(x) / 40) * cos(Double(y) / 55) + Double(noise)
         }
@@ -27,11 +28,11 @@ import Testing
         try FileManager.default.removeItem(atPath: folder + "/B08.tif")
     }
 
-    /// Requests for a window of four tiles of a server's file.
+    /// Returns the HTTP requests made to read a window of four tiles from a remote file.
     private func requests(_ options: String) throws -> [FileServer.Request] {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try scene("a", trial, options)
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.offset = 0
         let place = try CoordinateTransform(from: CRS("EPSG:32633"), to: CRS("EPSG:4326"))
         let box = try place.bounds(
@@ -48,16 +49,16 @@ import Testing
     @Test func aWindowOfAServersFileTakesFewRequests() throws {
         let told = try requests("TLM=YES")
         let untold = try requests("TLM=NO")
-        // The first brings the header, the second the tiles.
+        // The first request fetches the header, the second the tiles.
         #expect(told.map(\.method) == ["GET", "GET"])
         #expect(untold.count > told.count)
     }
 
-    /// Pixels of twice and more the size, made of the wavelet and of all samples.
+    /// Compares reduced wavelet levels with downsampling of all samples, at factors of two and more.
     @Test(arguments: [20.0, 40, 60]) func theWaveletIsCloseToAllSamples(resolution: Double) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try scene("a", trial, "RESOLUTIONS=6")
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.offset = 0
         trial.request.resolution = resolution
         let exact = try trial.run(into: "exact").values()

@@ -1,12 +1,16 @@
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 import Threads
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Formats
+@testable import Platform
+@testable import Render
 
-/// Tasks of many dates: their pixels, and that neither memory nor cores decide a byte.
+/// Tests that tasks over many dates give the same bytes whatever memory and cores are available.
 @Suite struct LongSeriesTests {
     private static let (dates, columns, rows) = (40, 520, 300)
 
@@ -20,12 +24,12 @@ import Threads
         return withExtendedLifetime(renderer) { Array(rendered.blob.bytes.prefix(rendered.blob.count)) }
     }
 
-    /// Without memory to borrow, the series of a block goes to the disk.
+    /// Without free memory, the time series of a block spills to disk.
     @Test(arguments: [
         (SelectionRule.median, true), (.median, false), (.medoid, false), (.mean, false), (.max, false),
     ])
-    func memoryAndCoresLeaveTheBytes(rule: SelectionRule, isWarped: Bool) throws {
-        let trial = try Trial.series(dates: Self.dates, images: 5, columns: Self.columns, rows: Self.rows)
+    func memoryAndCoresDoNotChangeTheBytes(rule: SelectionRule, isWarped: Bool) throws {
+        let trial = try TrialJob.series(dates: Self.dates, images: 5, columns: Self.columns, rows: Self.rows)
         (trial.request.select, trial.request.provenance) = (rule, true)
         trial.request.crs = isWarped ? "EPSG:32632" : nil
         let job = try trial.job(edge: 1024)
@@ -33,7 +37,7 @@ import Threads
     }
 
     @Test(arguments: [false, true]) func aSeriesOnTheDiskIsDecodedOnce(hasSteps: Bool) throws {
-        let trial = try Trial.series(dates: Self.dates, images: 3, columns: Self.columns, rows: Self.rows)
+        let trial = try TrialJob.series(dates: Self.dates, images: 3, columns: Self.columns, rows: Self.rows)
         (trial.request.select, trial.request.step) = (.median, hasSteps ? .date : nil)
         let job = try trial.job(edge: 1024)
         func renderer(spillingTo folder: String) throws -> (RenderContext, TaskRenderer) {
@@ -54,7 +58,7 @@ import Threads
     }
 
     @Test func aStepThatFailedIsReadAgain() throws {
-        let trial = try Trial.series(dates: 25, images: 2, columns: 30, rows: 10)
+        let trial = try TrialJob.series(dates: 25, images: 2, columns: 30, rows: 10)
         (trial.request.each, trial.request.fill) = (.tenDays, .linear(30))
         let (job, file) = (try trial.job(), trial.folder + "/d7/B08.tif")
         let renderer = try TaskRenderer(
@@ -66,7 +70,7 @@ import Threads
     }
 
     @Test func aFileThatIsGoneMarksItsPixelsAndIsNamed() throws {
-        let trial = try Trial.series(dates: 20, images: 2, columns: 30, rows: 10)
+        let trial = try TrialJob.series(dates: 20, images: 2, columns: 30, rows: 10)
         trial.request.select = .median
         let job = try trial.job()
         try FileManager.default.removeItem(atPath: trial.folder + "/d7/B08.tif")

@@ -1,13 +1,16 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Formats
+@testable import Render
 
-/// Of blocks that a classification hides, no band is read (Clouds.md, Hidden blocks).
-@Suite struct HiddenBlocksTests {
+/// Tests that bands are not read in blocks that the cloud mask covers entirely (Clouds.md, Hidden blocks).
+@Suite struct MaskedBlocksTests {
     /// A band of two blocks.
     static func band(_ value: @escaping (_ x: Int, _ y: Int) -> Double) -> TinyBand {
         TinyBand(columns: 1024, rows: 512, value: value).with {
@@ -19,12 +22,12 @@ import Testing
         band(value).with { $0.type = GDALByte }
     }
 
-    /// The left block is cloud, and its first column no data.
-    private func trial() throws -> Trial {
-        let trial = try Trial()
-        let sky = Self.classes { x, _ in x == 0 ? 0 : x < 512 ? 9 : 4 }
-        try trial.scene("a", ["B08": Self.band { _, _ in 1000 }, "SCL": sky])
-        trial.show("nir")
+    /// The left block is cloud, and its first column nodata.
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob()
+        let classification = Self.classes { x, _ in x == 0 ? 0 : x < 512 ? 9 : 4 }
+        try trial.scene("a", ["B08": Self.band { _, _ in 1000 }, "SCL": classification])
+        trial.setFormula("nir")
         return trial
     }
 
@@ -55,23 +58,23 @@ import Testing
         #expect(outcome.summary.blocksDecoded == 3)
     }
 
-    /// As two granules of one overpass have them.
+    /// Two granules of one overpass have the same clouds.
     @Test func aSceneWithTheSameCloudsIsNotRead() throws {
-        let trial = try Trial()
-        let sky = Self.classes { x, y in (100..<200).contains(x) && y < 50 ? 8 : 4 }
+        let trial = try TrialJob()
+        let classification = Self.classes { x, y in (100..<200).contains(x) && y < 50 ? 8 : 4 }
         for (name, value) in [("a", 1000.0), ("b", 3000)] {
-            try trial.scene(name, ["B08": Self.band { _, _ in value }, "SCL": sky])
+            try trial.scene(name, ["B08": Self.band { _, _ in value }, "SCL": classification])
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         let outcome = try trial.run()
         #expect(outcome.product.counts[.masked] == 5000)
         #expect(try outcome.values().allSatisfy { $0.isNaN || abs($0 - 0.1) < 1e-6 })
         #expect(outcome.summary.blocksDecoded == 5)
     }
 
-    /// Snow hides NDVI and not NDSI, which reads other bands.
+    /// Snow is masked for NDVI but not for NDSI, which reads other bands.
     @Test func anIndexThatShowsSnowIsReadAlone() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let names = ["B03", "B04", "B08", "B11"]
         var bands = Dictionary(uniqueKeysWithValues: names.map { ($0, Self.band { _, _ in 2000 }) })
         bands["SCL"] = Self.classes { _, _ in 11 }
@@ -83,17 +86,17 @@ import Testing
         #expect(outcome.summary.blocksDecoded == 6)
     }
 
-    /// Once the classification of a server's scene is here, what it hides is not fetched.
-    @Test func hiddenBlocksAreNotFetchedAhead() throws {
-        let trial = try Trial()
-        // Noise, which does not fit into the first answer.
-        let sky = Self.classes { x, y in
+    /// Once a remote scene's classification has arrived, its masked blocks are not prefetched.
+    @Test func maskedBlocksAreNotFetchedAhead() throws {
+        let trial = try TrialJob()
+        // Noise keeps the file too large for the first response.
+        let classification = Self.classes { x, y in
             let mixed = (UInt32(x) &* 0x9E37_79B1) ^ (UInt32(y) &* 0x85EB_CA77)
             let noise = ((mixed ^ (mixed >> 15)) &* 0x2C1B_3C6D) >> 20
             return Double(noise % 3) + (x < 512 ? 8 : 4)
         }
         let noise = Self.band { x, y in Double(1100 + (x * 7919 + y * 31_337 + x * y % 4099) % 8000) }
-        try trial.scene("a", ["B08": noise, "SCL": sky])
+        try trial.scene("a", ["B08": noise, "SCL": classification])
         let server = try FileServer(trial.folder)
         let item = """
             {"type": "Feature", "id": "a", "properties": {},
@@ -101,7 +104,7 @@ import Testing
             """
         try item.write(toFile: trial.folder + "/a/item.json", atomically: true, encoding: .utf8)
         trial.request.scenes = [server.address + "/a/item.json"]
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.offset = 0
         let job = try trial.job()
         let cache = BlockCache(limit: 1 << 24)

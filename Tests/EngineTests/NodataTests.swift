@@ -1,16 +1,19 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Projection
 
-/// Radiometry.md, No data and zero: which samples are no data.
+/// Tests which samples count as nodata (Radiometry.md, No data and zero).
 @Suite struct NodataTests {
     /// Writes rows of bands into one file and makes it the only scene.
     private func stack(
-        _ trial: Trial, _ bands: [(name: String, samples: [Double])], _ type: GDALDataType,
+        _ trial: TrialJob, _ bands: [(name: String, samples: [Double])], _ type: GDALDataType,
         nodata: Double? = nil, alpha: Int? = nil, fileMask: [UInt8]? = nil
     ) throws {
         GDALRuntime.start()
@@ -21,12 +24,12 @@ import Testing
         defer { GDALClose(file) }
         var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]
         GDALSetGeoTransform(file, &transform)
-        let system = try CoordinateSystem(text: "EPSG:32633")
-        withExtendedLifetime(system) { _ = GDALSetSpatialRef(file, system.handle) }
-        for (place, content) in bands.enumerated() {
-            let band = GDALGetRasterBand(file, Int32(place + 1))
+        let crs = try CoordinateSystem(text: "EPSG:32633")
+        withExtendedLifetime(crs) { _ = GDALSetSpatialRef(file, crs.handle) }
+        for (index, content) in bands.enumerated() {
+            let band = GDALGetRasterBand(file, Int32(index + 1))
             if let nodata { GDALSetRasterNoDataValue(band, nodata) }
-            if place + 1 == alpha { GDALSetRasterColorInterpretation(band, GCI_AlphaBand) }
+            if index + 1 == alpha { GDALSetRasterColorInterpretation(band, GCI_AlphaBand) }
             GDALSetDescription(band, content.name)
             try write(content.samples, GDT_Float64, to: band)
         }
@@ -50,7 +53,7 @@ import Testing
 
     /// Water in HLS, MODIS and DEA: reflectance around 0, and −9999 where there is none.
     @Test func zeroIsAValueWhereTheFileNamesAnother() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         trial.request.indices = ["ndwi"]
         try stack(
             trial, [("green", [300, 300, 300, -9999, 0]), ("nir", [100, 0, -5, 100, 100])], GDT_Int16,
@@ -62,7 +65,7 @@ import Testing
 
     /// GDAL takes the fourth band of an 8-bit file for alpha, here near infrared.
     @Test func anAerialImageIsFilledWhereAllItsBandsAreZero() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try stack(
             trial,
             [
@@ -74,9 +77,9 @@ import Testing
         #expect(try outcome.reasons() == [.valid, .valid, .valid, .nodata, .undefined])
     }
 
-    /// The same image with a file for each band.
+    /// The aerial image is stored as one file per band here.
     @Test func filesBesideTellDarkPixelsFromFill() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let bands: [String: [Double]] = [
             "red": [100, 0, 50, 0, 0], "green": [90, 40, 60, 0, 9], "blue": [80, 30, 70, 0, 0],
             "nir": [200, 60, 0, 0, 0],
@@ -88,7 +91,7 @@ import Testing
     }
 
     @Test func whereAMaskSaysSoZeroIsAValue() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let bands = [("red", [100.0, 0, 50]), ("nir", [200, 60, 70])]
         try stack(trial, bands + [("", [255, 255, 0])], GDALByte, alpha: 3)
         #expect(equal(try trial.run(into: "alpha").values(), [1 / 3, 1, .nan]))
@@ -96,10 +99,10 @@ import Testing
         #expect(equal(try trial.run(into: "mask").values(), [1 / 3, 1, .nan]))
     }
 
-    /// Archives that took the added 1000 out again have dark pixels at 0, one band at a time.
+    /// Archives that subtracted the offset of 1000 have dark pixels at 0 in individual bands.
     @Test func aZeroInOneBandOfSentinel2IsCountedApart() throws {
         for (offset, lone) in [(0.0, Reason.undefined), (-1000, .nodata)] {
-            let trial = try Trial().kept
+            let trial = try TrialJob().unmasked
             try trial.scene("a", ["B04": TinyBand([0, 1500, 0]), "B08": TinyBand([2000, 2000, 0])])
             trial.request.offset = offset
             #expect(try trial.run().reasons() == [lone, .valid, .nodata])
@@ -119,7 +122,7 @@ import Testing
         ]
         let samples = TinyBand([20_000, 20_000, 20_000, 20_000, 20_000, 20_000, 20_000])
         for (names, flags, type) in sensors {
-            let trial = try Trial()
+            let trial = try TrialJob()
             let mask = TinyBand(flags, type: type).with { $0.nodata = flags[6] }
             try trial.scene("a", [names[0]: samples, names[1]: samples, names[2]: mask])
             trial.request.indices = ["ndsi"]
@@ -136,7 +139,7 @@ import Testing
 
     /// An item lists more bands than were downloaded.
     @Test func aBandFromTheNetworkIsAnnouncedAndMissedByName() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         trial.request.indices = ["ndsi"]
         let server = try FileServer(trial.folder)
         let item = """
@@ -144,7 +147,7 @@ import Testing
              "green": {"href": "B03.tif"}, "swir16": {"href": "\(server.address)/far/B11.tif"}}}
             """
         let path = try trial.scene("a", ["B03": TinyBand([3000, 3000])], item: item)
-        let missing = sentence { try trial.job() }
+        let missing = thrownMessage { try trial.job() }
         #expect(missing.contains("no swir16 file"))
         #expect(missing.contains("download \(server.address)/far/B11.tif into the folder"))
         try trial.scene("far", ["B11": TinyBand([1000, 1000])])

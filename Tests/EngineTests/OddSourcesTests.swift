@@ -1,16 +1,20 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Formats
+@testable import Projection
 
-/// Files and areas of unusual kinds, each of which gave wrong pixels once.
+/// Tests unusual source files and areas that easily produce wrong pixels.
 @Suite struct OddSourcesTests {
-    /// Room that a download took and did not fill reads as an empty end, and GDAL decodes such a JP2.
-    @Test func aJP2WithAnEmptyEndIsNotRead() throws {
-        let trial = try Trial().kept
+    /// An interrupted download leaves preallocated zeros at the end of a JP2, and GDAL still decodes it.
+    @Test func aJP2ThatEndsInZerosIsNotRead() throws {
+        let trial = try TrialJob().unmasked
         let plain = "\(trial.folder)/nir.tif"
         try TinyBand(columns: 700, rows: 64) { x, y in Double(1000 + (x * 7919 + y * 104_729) % 8000) }
             .write(plain)
@@ -18,7 +22,7 @@ import Testing
         try copy(plain, to: path, driver: "JP2OpenJPEG")
         trial.request.scenes = [path]
         trial.request.bands = ["nir": 1]
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.onError = .partial
         #expect(try trial.run().product.counts[.valid] == 700 * 64)
         var bytes = try Data(contentsOf: URL(filePath: path))
@@ -27,7 +31,7 @@ import Testing
         try bytes.write(to: URL(filePath: path))
         let outcome = try trial.run()
         #expect(outcome.product.counts[.readFailed] == 700 * 64)
-        #expect(outcome.summary.failures.first?.contains("its end is empty") == true)
+        #expect(outcome.summary.failures.first?.contains("the end of the file is empty") == true)
     }
 
     private func copy(_ path: String, to other: String, driver: String) throws {
@@ -41,7 +45,7 @@ import Testing
 
     /// GDAL takes an alpha band for a mask in files of two and of four bands only.
     @Test(arguments: 2...5) func anAlphaBandHidesPixels(bands: Int32) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let path = "\(trial.folder)/many.tif"
         GDALRuntime.start()
         let file = try #require(
@@ -59,13 +63,13 @@ import Testing
         GDALClose(file)
         trial.request.scenes = [path]
         trial.request.bands = ["nir": 1]
-        trial.show("nir")
+        trial.setFormula("nir")
         #expect(try trial.run().reasons() == [.valid, .nodata, .valid, .nodata])
     }
 
-    /// GDAL takes the fourth band of any file for alpha, and a share of one for nothing when asked for bytes.
+    /// GDAL treats the fourth band of any file as alpha, and rounds fractions to 0 when it reads bytes.
     @Test func aFloatBandThatCountsAsAlphaHidesNothingButZero() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let path = "\(trial.folder)/two.tif"
         GDALRuntime.start()
         let file = try #require(GDALCreate(GDALGetDriverByName("GTiff"), path, 4, 1, 2, GDT_Float32, nil))
@@ -82,33 +86,33 @@ import Testing
         GDALClose(file)
         trial.request.scenes = [path]
         trial.request.bands = ["red": 1]
-        trial.show("red")
+        trial.setFormula("red")
         #expect(try trial.run().reasons() == [.valid, .valid, .valid, .nodata])
     }
 
-    /// What a file leaves out is no data. GDAL gives zeros for it.
+    /// Sparse blocks are nodata, although GDAL returns zeros for them.
     @Test func blocksThatAFloatFileLeavesOutAreNoData() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let band = TinyBand(columns: 300, rows: 200) { x, _ in x < 128 ? 0 : 0.5 }.with {
             $0.type = GDT_Float32
             $0.options = ["TILED=YES", "BLOCKXSIZE=128", "BLOCKYSIZE=128", "SPARSE_OK=TRUE"]
         }
         try trial.scene("a", ["B08": band])
-        trial.show("nir + 1")
+        trial.setFormula("nir + 1")
         let counts = try trial.run().product.counts
         #expect(counts[.nodata] == 128 * 200 && counts[.valid] == 172 * 200)
     }
 
-    /// Web mercator ends there: its mosaic would reach around the globe.
-    @Test func aMosaicAcrossTheAntimeridianIsRefusedWhereItsSystemEnds() throws {
-        let trial = try Trial().kept
+    /// Web Mercator ends at 180°, so the mosaic would span the globe.
+    @Test func aMosaicAcrossTheAntimeridianIsRefusedWhereItsCRSEnds() throws {
+        let trial = try TrialJob().unmasked
         let scene = TinyBand(columns: 200, rows: 20) { _, _ in 3000 }.with {
             ($0.crs, $0.left, $0.top, $0.pixel) = ("EPSG:4326", 179.99, 10, 0.0001)
         }
         try trial.scene("a", ["B08": scene])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.crs = "EPSG:3857"
-        #expect(sentence { try trial.job() }.contains("crosses the 180° meridian, where EPSG:3857 ends"))
+        #expect(thrownMessage { try trial.job() }.contains("crosses the 180° meridian, where EPSG:3857 ends"))
         trial.request.area = Area(west: 179.992, south: 9.999, east: 179.998, north: 9.9995)
         #expect(try trial.run().product.counts[.valid] > 200)
         (trial.request.area, trial.request.crs) = (nil, "EPSG:32601")
@@ -118,7 +122,7 @@ import Testing
     /// RFC 7946, 3.1.9: an area across 180° is cut there in two.
     @Test(arguments: ["EPSG:4326", "EPSG:32660"]) func aClipAcrossTheAntimeridianIsOneArea(crs: String) throws
     {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let corner = try #require(
             try CoordinateTransform(from: .wgs84, to: CRS(crs)).transform(x: 179.99, y: 10))
         let isInDegrees = crs == "EPSG:4326"
@@ -130,7 +134,7 @@ import Testing
                     $0.pixel = isInDegrees ? 0.0001 : 11
                 }
             ])
-        trial.show("nir")
+        trial.setFormula("nir")
         let halves = [(179.995, 180.0), (-180.0, -179.995)].map { west, east in
             "[[[\(west),9],[\(east),9],[\(east),11],[\(west),11],[\(west),9]]]"
         }
@@ -149,12 +153,12 @@ import Testing
     /// A raster around the globe has its seam somewhere, and an area may lie across it.
     @Test(arguments: [(-180.0, 170.0, -170.0), (0, -10, 10)])
     func anAreaAcrossTheSeamOfAGlobalRasterIsWhole(left: Double, west: Double, east: Double) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let globe = TinyBand(columns: 360, rows: 20) { x, _ in Double(1000 + x) }.with {
             ($0.crs, $0.left, $0.top, $0.pixel) = ("EPSG:4326", left, 10, 1)
         }
         try trial.scene("a", ["B08": globe])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.area = Area(west: west, south: -9, east: east, north: 9)
         let outcome = try trial.run()
         #expect((outcome.summary.columns, outcome.summary.rows) == (20, 18))
@@ -165,12 +169,12 @@ import Testing
 
     /// A ring around the globe must not cross itself.
     @Test func theOutlineOfAGlobalMosaicIsABox() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let globe = TinyBand(columns: 36, rows: 18) { x, _ in Double(1000 + x) }.with {
             ($0.crs, $0.left, $0.top, $0.pixel) = ("EPSG:4326", 0, 90, 10)
         }
         try trial.scene("a", ["B08": globe])
-        trial.show("nir")
+        trial.setFormula("nir")
         let item = try JSONSerialization.jsonObject(with: trial.run().bytes("mosaic.json")) as? [String: Any]
         let outline = (item?["geometry"] as? [String: Any])?["coordinates"] as? [[[Double]]]
         #expect(outline == [[[-180, -90], [180, -90], [180, 90], [-180, 90], [-180, -90]]])
@@ -178,9 +182,9 @@ import Testing
 
     /// Means of many equal samples are that sample.
     @Test func averagesOverLargeCellsAreExact() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": TinyBand(columns: 1000, rows: 1000) { _, _ in 16_001 }])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.range = ValueRange(low: 0, high: 10)
         trial.request.resolution = 10_000
         #expect(try trial.run().values() == [Float(16_001) * 1e-4])
@@ -188,7 +192,7 @@ import Testing
 
     /// GDAL opens the files of a VRT while it reads, and their masks count then, too.
     @Test func aMaskBesideAFileBehindAVRTCounts() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let path = "\(trial.folder)/nir.tif"
         try TinyBand([1000, 2000, 3000, 4000]).write(path)
         let file = try #require(GDALOpen(path, GA_Update))
@@ -204,13 +208,13 @@ import Testing
         try copy(path, to: vrt, driver: "VRT")
         trial.request.scenes = [vrt]
         trial.request.bands = ["nir": 1]
-        trial.show("nir")
+        trial.setFormula("nir")
         #expect(try trial.run().reasons() == [.valid, .nodata, .valid, .nodata])
     }
 
-    /// Beside 180° a kilometre east lies on the other side of the count.
+    /// Near 180°, the longitude of a point one kilometre east wraps around.
     @Test func theMaskBufferHoldsBesideTheAntimeridian() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let corner = try #require(
             try CoordinateTransform(from: .wgs84, to: CRS("EPSG:32660")).transform(x: 179.99, y: 10))
         try trial.scene(
@@ -220,19 +224,19 @@ import Testing
                     ($0.crs, $0.left, $0.top) = ("EPSG:32660", corner.x.rounded(), corner.y.rounded())
                 }
             ])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.maskBuffer = 100
         #expect(abs(try trial.job().plan.rules.maskBuffer - 10) < 0.05)
     }
 
     /// A metre of web mercator is half a metre on the ground at 60° north.
     @Test func theMaskBufferIsMeasuredOnTheGround() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let flat = TinyBand(columns: 64, rows: 64) { _, _ in 3000 }.with {
             ($0.crs, $0.left, $0.top, $0.pixel) = ("EPSG:3857", 1_000_000, 8_400_378, 20)
         }
         try trial.scene("a", ["B08": flat])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.maskBuffer = 100
         #expect(abs(try trial.job().plan.rules.maskBuffer - 10) < 0.05)
     }

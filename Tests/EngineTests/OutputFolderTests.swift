@@ -4,21 +4,14 @@ import Testing
 
 @testable import Engine
 
-/// Who may write in an output folder, and what may take a place there.
+/// Tests the locking of an output folder, atomic publishing of its files, and which files may be replaced.
 @Suite struct OutputFolderTests {
     private let path = FileManager.default.temporaryDirectory.path + "/arbutus-out-\(UUID().uuidString)"
-
-    private func sentence(_ body: () throws -> some Any) -> String {
-        do {
-            _ = try body()
-            return ""
-        } catch { return "\(error)" }
-    }
 
     @Test func oneJobAtATimeWritesInAFolder() throws {
         let first = try OutputFolder(path)
         #expect(
-            sentence { try OutputFolder(path) }
+            thrownMessage { try OutputFolder(path) }
                 == "another job is writing to the output folder \(path); wait for it to end, or "
                 + "choose another folder with `out`")
         try withExtendedLifetime(first) { _ = try first.write("a.txt", [1]) }
@@ -37,7 +30,7 @@ import Testing
             ])
     }
 
-    /// And with it the folders that were made for it.
+    /// The folders that were created for the files are removed too.
     @Test func whatIsNotPublishedVanishes() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: path) } }
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: false)
@@ -52,7 +45,7 @@ import Testing
         #expect(try FileManager.default.contentsOfDirectory(atPath: path) == [])
     }
 
-    /// And what a killed job left, of whatever outputs.
+    /// Leftovers are removed whichever outputs they belong to.
     @Test func temporaryFilesOfKilledJobsVanish() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: path) } }
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: false)
@@ -67,19 +60,19 @@ import Testing
         }
     }
 
-    /// Folders that the system does not make, for the one above them is none.
-    @Test func aPlaceThatCannotBeIsASentence() throws {
-        #expect(sentence { try OutputFolder("/proc/none") }.contains("/proc/none: No such file"))
+    /// These folders cannot be created because their parent is not an ordinary folder.
+    @Test func anImpossiblePathIsAnError() throws {
+        #expect(thrownMessage { try OutputFolder("/proc/none") }.contains("/proc/none: No such file"))
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: path) } }
         try FileManager.default.createSymbolicLink(atPath: path, withDestinationPath: "/nowhere/x")
-        #expect(sentence { try OutputFolder(path + "/y") }.contains("No such file"))
+        #expect(thrownMessage { try OutputFolder(path + "/y") }.contains("No such file"))
     }
 
-    /// Its lock ends with it, and nobody else's: a second `close` would close a file of another thread.
+    /// A second `close` of the lock's descriptor could close a file of another thread.
     @Test func aRefusedFolderClosesItselfOnce() throws {
         let first = try OutputFolder(path)
         for _ in 0..<20 {
-            _ = sentence { try OutputFolder(path) }
+            _ = thrownMessage { try OutputFolder(path) }
             let file = open("/dev/null", O_RDONLY)
             #expect(fcntl(file, F_GETFD) >= 0)
             close(file)
@@ -87,7 +80,7 @@ import Testing
         try withExtendedLifetime(first) { _ = try first.write("a.txt", [1]) }
     }
 
-    /// A name that cannot be taken, here by a folder, leaves the old files as they were.
+    /// If one name is blocked, here by a folder, the old files stay as they were.
     @Test func allOutputsTakeTheirPlacesOrNone() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: path) } }
         let folder = try OutputFolder(path)
@@ -95,7 +88,7 @@ import Testing
         try FileManager.default.createDirectory(
             atPath: path + "/c.tif/in", withIntermediateDirectories: true)
         for name in ["a.tif", "b.tif", "c.tif"] { _ = try folder.write(name, [1]) }
-        #expect(sentence { try folder.publish() }.contains("cannot write \(path)/c.tif: "))
+        #expect(thrownMessage { try folder.publish() }.contains("cannot write \(path)/c.tif: "))
         #expect(try Data(contentsOf: URL(filePath: path + "/a.tif")) == Data([7]))
         #expect(
             try FileManager.default.contentsOfDirectory(atPath: path).filter { !$0.hasSuffix(".part") }
@@ -131,8 +124,8 @@ import Testing
         }
     }
 
-    /// Also when the user changed what we wrote, as a style in QGIS.
-    @Test func whatIsTheUsersStays() throws {
+    /// An output that the user has edited, such as a QGIS style, is kept too.
+    @Test func theUsersFilesAreKept() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: path) } }
         let sideFiles = ", \"arbutus:side_files\": {\"a.qml\": \"\(ContentHash(of: [1]))\"}"
         func publish(_ names: [String]) throws -> [String] {
@@ -158,14 +151,14 @@ import Testing
         try Data([8, 8]).write(to: URL(filePath: path + "/a.png"))
         #expect(try publish(["a.png", "mosaic.json"]) == ["a.png a.png~2"])
         #expect([content("a.png~"), content("a.png~2")] == [[7, 7], [8, 8]])
-        // What is fetched from a cluster makes room in the same way.
+        // Fetching outputs from a cluster sets files aside in the same way.
         try Data([9, 9]).write(to: URL(filePath: path + "/a.png"))
-        let former = FormerOutputs(in: path)
+        let former = PreviousOutputs(in: path)
         #expect(former.setAside("mosaic.json") == nil && former.setAside("none.png") == nil)
         #expect(former.setAside("a.png") == "a.png~3" && content("a.png~3") == [9, 9])
     }
 
-    /// It had moved its files to their places, and its item was still to come.
+    /// The job was killed after it had published its files, but before it wrote its STAC item.
     @Test func whatAKilledJobPublishedIsNoFileOfTheUser() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: path) } }
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: false)
@@ -177,7 +170,7 @@ import Testing
         #expect(try FileManager.default.contentsOfDirectory(atPath: path) == ["a.tif"])
     }
 
-    /// A link in the place of a temporary file leads no bytes elsewhere.
+    /// A symbolic link at the path of a temporary file must not redirect the write.
     @Test func aPlantedLinkIsNotFollowed() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: path) } }
         let folder = try OutputFolder(path)
@@ -200,10 +193,10 @@ import Testing
         try FileManager.default.createSymbolicLink(
             atPath: path + "/alias", withDestinationPath: path + "/x.tif")
         #expect(
-            sentence { try folder.check(["x.png"], keeping: []) }.contains("a folder has that name"))
+            thrownMessage { try folder.check(["x.png"], keeping: []) }.contains("a folder has that name"))
         #expect(
-            sentence { try folder.check(["x.tif"], keeping: ["/vsicurl/x", path + "/alias"]) }
+            thrownMessage { try folder.check(["x.tif"], keeping: ["/vsicurl/x", path + "/alias"]) }
                 .contains("it is one of the files that the job reads"))
-        #expect(sentence { try folder.check(["x.tif", "y.tif"], keeping: [path + "/x.png"]) } == "")
+        #expect(thrownMessage { try folder.check(["x.tif", "y.tif"], keeping: [path + "/x.png"]) } == "")
     }
 }

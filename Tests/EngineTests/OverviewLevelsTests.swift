@@ -1,15 +1,14 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Engine
-@testable import Raster
+@testable import Files
 
-/// GeoTIFFs with overviews, as catalogues have them.
+/// Tests reading coarse resolutions from the overviews of source GeoTIFFs.
 @Suite struct OverviewLevelsTests {
     /// Writes a scene of one band of 1024 × 1024 pixels, with overviews of 2, 4 and 8 pixels.
-    private func scene(_ trial: Trial, overviews method: String?) throws {
+    private func scene(_ trial: TrialJob, overviews method: String?) throws {
         let hills = TinyBand(columns: 1024, rows: 1024) { x, y in
             let noise = (x * 7919 + y * 31_337 + x * y % 4099) % 400
             return x < 16 ? 0 : 3000 + 1500 * sin(Double(x) / 40) * cos(Double(y) / 55) + Double(noise)
@@ -29,12 +28,12 @@ import Testing
         GDALClose(written)
         try FileManager.default.removeItem(atPath: folder + "/B08.tif")
         try FileManager.default.moveItem(atPath: folder + "/copy.tif", toPath: folder + "/B08.tif")
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.offset = 0
     }
 
-    @Test(arguments: [20.0, 40, 160]) func overviewsOfMeansGiveTheMeans(resolution: Double) throws {
-        let trial = try Trial().kept
+    @Test(arguments: [20.0, 40, 160]) func averagedOverviewsMatchDownsampling(resolution: Double) throws {
+        let trial = try TrialJob().unmasked
         try scene(trial, overviews: "AVERAGE")
         trial.request.resolution = resolution
         let exact = try trial.run(into: "exact").values()
@@ -44,9 +43,9 @@ import Testing
         #expect(zip(exact, near).allSatisfy { $0.isNaN == $1.isNaN && ($0.isNaN || abs($0 - $1) < 0.0002) })
     }
 
-    /// As QGIS writes them. Their blocks do not lie in the band's file.
+    /// QGIS writes external overviews, whose blocks are not in the band's file.
     @Test func overviewsBesideAFileAreNotRead() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try scene(trial, overviews: nil)
         let band = try #require(GDALOpen(trial.folder + "/a/B08.tif", GA_ReadOnly))
         #expect(GDALBuildOverviews(band, "NEAREST", 2, [2, 4], 0, nil, nil, nil) == CE_None)
@@ -57,9 +56,9 @@ import Testing
         #expect(equal(try trial.run(into: "near").values(), exact, tolerance: 0))
     }
 
-    /// Overviews of a single sample in four, which no mean of all samples would have.
-    @Test func onlyWhoAsksForOverviewsGetsThem() throws {
-        let trial = try Trial().kept
+    /// Nearest-neighbour overviews differ from the mean of all samples, which reveals their use.
+    @Test func overviewsAreUsedOnlyOnRequest() throws {
+        let trial = try TrialJob().unmasked
         try scene(trial, overviews: "NEAREST")
         trial.request.resolution = 20
         let exact = try trial.run(into: "exact").values()

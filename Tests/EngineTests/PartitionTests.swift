@@ -1,18 +1,20 @@
 import Blobs
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
+@testable import Platform
 
-/// A job that is assembled in partitions, from results on other nodes, has the files and the summary of
-/// `run`.
+/// Tests that assembling a job in partitions, from task results on other nodes, gives the same files and
+/// summary as `arbutus run`.
 @Suite struct PartitionTests {
     private let limits = MachineLimits(threads: 2, memory: 1 << 31)
 
     /// Three months of two outputs, on a grid of several tasks. The last month has no valid pixel.
-    private func trial(seed: Int) throws -> Trial {
-        let trial = try Trial()
+    private func trial(seed: Int) throws -> TrialJob {
+        let trial = try TrialJob()
         for month in 1...3 {
             let band = TinyBand(columns: 1100 + 470 * seed, rows: 1030) { x, y in
                 month == 3 || x < 520 && y < 520
@@ -25,7 +27,7 @@ import Testing
                 """
             try trial.scene("s\(month)", ["B08": band], item: item)
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.expressions.append(NamedExpression(name: "half", formula: "nir / 2"))
         (trial.request.png, trial.request.provenance, trial.request.overlay) = (true, true, seed == 0)
         return trial

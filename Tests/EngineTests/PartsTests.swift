@@ -1,18 +1,20 @@
 import Blobs
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Synchronization
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Platform
 
-/// Indices that read no band in common are parts of a job: rendered one after the other, and laid out
-/// meanwhile.
+/// Tests the splitting of a job into parts, which are groups of indices that share no band with other groups.
+/// One part's files are written while the next part is rendered.
 @Suite struct PartsTests {
-    private func trial(_ indices: [String]) throws -> Trial {
-        let trial = try Trial()
+    private func trial(_ indices: [String]) throws -> TrialJob {
+        let trial = try TrialJob()
         let noise = { (seed: Int) in
             TinyBand(columns: 1500, rows: 700) { x, y in
                 Double(500 + (x * 131 + y * 57 * seed + x * y) % 6000)
@@ -32,7 +34,7 @@ import Testing
 
     private func names(_ job: RenderPlan) -> [[String]] { job.parts.map { $0.plan.indices.map(\.name) } }
 
-    @Test func indicesGoTogetherThatShareABand() throws {
+    @Test func indicesThatShareABandFormOnePart() throws {
         let trial = try trial(["ndvi", "ndsi"])
         #expect(try names(trial.job()) == [["ndvi"], ["ndsi"]])
         // NDWI reads green as NDSI does, and near infrared as NDVI does.
@@ -43,7 +45,7 @@ import Testing
         #expect(try names(trial.job()) == [["ndvi", "ndsi"]])
     }
 
-    @Test func anIndexMoreRepeatsNoneOfTheOthersAndReadsNothingTwice() throws {
+    @Test func addingAnIndexRepeatsNoOtherAndReadsNothingTwice() throws {
         let trial = try trial(["ndsi"])
         let alone = try trial.run(into: "alone")
         #expect(alone.summary.tasks == 6 && alone.summary.tasksReused == 0)
@@ -59,7 +61,7 @@ import Testing
 
     @Test func indicesGoSideBySideWhereTheClassificationWouldLeaveTheCache() throws {
         let trial = try trial(["ndvi", "ndsi"])
-        // As fine as the bands: 1,050,000 bytes.
+        // At the resolution of the bands, the classification takes 1,050,000 bytes.
         let classes = TinyBand(columns: 1500, rows: 700) { x, y in Double((x / 9 + y / 7) % 12) }.with {
             $0.type = GDALByte
             $0.options = ["TILED=YES", "BLOCKXSIZE=512", "BLOCKYSIZE=512", "COMPRESS=DEFLATE"]
@@ -109,25 +111,25 @@ import Testing
 
     /// Files in a folder that this process has open, also removed ones.
     private func openFiles(in folder: String) throws -> [String] {
-        let own = "/proc/self/fd/"
-        return try FileManager.default.contentsOfDirectory(atPath: own).compactMap { name in
+        let descriptorFolder = "/proc/self/fd/"
+        return try FileManager.default.contentsOfDirectory(atPath: descriptorFolder).compactMap { name in
             var path = [CChar](repeating: 0, count: Int(PATH_MAX))
-            let length = readlink(own + name, &path, path.count)
+            let length = readlink(descriptorFolder + name, &path, path.count)
             let target = String(
                 decoding: path.prefix(max(0, length)).map(UInt8.init(bitPattern:)), as: UTF8.self)
             return target.hasPrefix(folder) ? target : nil
         }
     }
 
-    /// The first part's files are begun by then.
-    @Test(arguments: [8, 12, 16, 20]) func aStoppedJobLeavesNothing(after questions: Int) throws {
+    /// The job is stopped after it has begun to write the first part's files.
+    @Test(arguments: [8, 12, 16, 20]) func aStoppedJobLeavesNothing(after checks: Int) throws {
         let trial = try trial(["ndvi", "ndsi"])
         trial.request.indices = ["ndvi"]
         _ = try trial.run(into: "first")
         trial.request.indices = ["ndvi", "ndsi"]
         let asked = Atomic(0)
         #expect(throws: JobCancelled.self) {
-            try trial.run(threads: 2) { asked.wrappingAdd(1, ordering: .relaxed).newValue > questions }
+            try trial.run(threads: 2) { asked.wrappingAdd(1, ordering: .relaxed).newValue > checks }
         }
         #expect(try trial.names() == [])
     }

@@ -1,15 +1,16 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
 
-/// Compositing.md, Passes: tiles that overlap show one pass, and it counts once.
+/// Tests that overlapping tiles of one satellite overpass count as one observation (Compositing.md, Passes).
 @Suite struct PassTests {
-    /// Two tiles of one day that share columns 20 to 29, and one of them on another day. `nir` is shown.
-    private func trial(_ rule: SelectionRule, _ names: [String], cloudy: Int? = nil) throws -> Trial {
-        let trial = try Trial()
+    /// Writes two tiles of one day that share columns 20 to 29, and one of another day. The output is `nir`.
+    private func trial(_ rule: SelectionRule, _ names: [String], cloudy: Int? = nil) throws -> TrialJob {
+        let trial = try TrialJob()
         for (name, value) in zip(names, [8000.0, 8000, 2000]) {
             let isRight = name == names[1]
             let band = TinyBand(columns: 30, rows: 6) { _, _ in value }.moved(x: isRight ? 200 : 0, y: 0)
@@ -18,7 +19,7 @@ import Testing
             }.moved(x: isRight ? 200 : 0, y: 0)
             try trial.scene(name, ["B08": band, "SCL": classes.with { $0.type = GDALByte }])
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.select = rule
         return trial
     }
@@ -41,7 +42,7 @@ import Testing
         #expect(counts[40] == 1)
     }
 
-    /// Where a cloud hides a pixel in one tile alone, the other tile counts.
+    /// Where a cloud masks a pixel in one tile alone, the other tile counts.
     @Test func theClearSceneOfAPassCounts() throws {
         let outcome = try trial(.mean, Self.names, cloudy: 24).run()
         let (values, counts) = (try outcome.values(), try outcome.scenes())
@@ -50,7 +51,7 @@ import Testing
         #expect(abs(try alone.values()[5] - 0.2) < 1e-6)
     }
 
-    @Test func theOrderOfTheRequestLeavesTheBytes() throws {
+    @Test func theOrderOfTheRequestDoesNotChangeTheBytes() throws {
         let trial = try trial(.median, Self.names, cloudy: 22)
         let first = try trial.run(into: "a").bytes("shown.tif")
         trial.request.scenes.swapAt(0, 1)
@@ -58,14 +59,14 @@ import Testing
         #expect(try trial.run(into: "b").bytes("shown.tif") == first)
     }
 
-    /// Whoever reads the results finds out, also where a node planned the job.
-    @Test func scenesThatWereLeftOutAreNamedInTheOutputs() throws {
+    /// The user asked to leave out the other dates, so that is no reason for a warning.
+    @Test func scenesOfOtherDatesAreLeftOutWithoutAWarning() throws {
         let trial = try trial(.count, Self.names)
         trial.request.datetime = try DateRange("2020-08-05")
         let outcome = try trial.run()
         #expect(try outcome.values()[10] == 1)
         let provenance = String(decoding: try outcome.bytes("provenance.json"), as: UTF8.self)
-        #expect(provenance.contains("left out 1 of 3 scenes for `datetime=2020-08-05`: \(Self.names[2])"))
+        #expect(provenance.contains(Self.names[0]) && !provenance.contains("left out"))
     }
 
     @Test func scenesWithoutADateCountAsBefore() throws {

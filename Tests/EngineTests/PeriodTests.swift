@@ -1,13 +1,17 @@
 import Blobs
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Formats
+@testable import Platform
+@testable import Render
 
-/// One job, one mosaic for each day, month or year.
+/// Tests jobs that make one mosaic for each day, month or year.
 @Suite struct PeriodTests {
     private static func item(_ id: String, _ date: String) -> String {
         """
@@ -16,9 +20,9 @@ import Testing
         """
     }
 
-    /// Reflectance of three pixels on four days; the last day sees nothing.
-    private func trial() throws -> Trial {
-        let trial = try Trial().kept
+    /// Writes three pixels on four days. The last day is all nodata.
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob().unmasked
         let scenes: [(String, [Double], String)] = [
             ("late", [4000, 5000, 0], "2024-08-02T10:00:00Z"),
             ("a", [1000, 0, 3000], "2024-07-03T10:00:00Z"),
@@ -27,7 +31,7 @@ import Testing
         for (name, row, date) in scenes {
             try trial.scene(name, ["B08": TinyBand(row)], item: Self.item(name, date))
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.each = .month
         return trial
     }
@@ -47,10 +51,10 @@ import Testing
         #expect(outcome.summary.products[2].files == [])
         #expect(
             outcome.summary.warnings.contains(
-                "no shown_2024-09 file written, because it has no valid pixel (100 % no data)"))
+                "no shown_2024-09 file written, because it has no valid pixel (100 % nodata)"))
     }
 
-    @Test func filesSayWhenTheyAreOf() throws {
+    @Test func filesAreTaggedWithTheirPeriod() throws {
         let outcome = try trial().run()
         let dataset = try Dataset(opening: outcome.folder + "/shown_2024-07.tif")
         func tag(_ name: String) -> String? {
@@ -118,7 +122,7 @@ import Testing
         #expect(GDALGetMetadataItem(dataset.handle, "SCENE_2", nil).map { String(cString: $0) } == "b")
     }
 
-    /// The coordinator of a cluster lays out the same files, from the tasks of all months in one row.
+    /// A cluster's coordinator assembles the same files from a single list of all months' tasks.
     @Test func aClusterMakesTheSameFiles() throws {
         let trial = try trial()
         trial.request.png = true
@@ -178,6 +182,6 @@ import Testing
     @Test func aSceneWithoutADateIsNamed() throws {
         let trial = try trial()
         try trial.scene("bare", ["B08": TinyBand([1000])])
-        #expect(sentence { try trial.job() }.contains("scene bare has no acquisition date"))
+        #expect(thrownMessage { try trial.job() }.contains("scene bare has no acquisition date"))
     }
 }

@@ -1,15 +1,15 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Engine
-@testable import Raster
+@testable import Render
 
-/// `explain` says of a pixel what the mosaic shows there, and each scene's part in it.
+/// Tests `PixelProbe`, with which `arbutus explain` reports a pixel's value and each scene's contribution.
 @Suite struct PixelProbeTests {
-    private func trial() throws -> Trial {
-        let trial = try Trial()
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob()
         let scl: (Double...) -> TinyBand = { TinyBand($0, type: GDALByte) }
         try trial.scene(
             "a",
@@ -25,7 +25,7 @@ import Testing
         return trial
     }
 
-    @Test func eachSceneSaysWhatItSees() throws {
+    @Test func reportsTheObservationOfEachScene() throws {
         let trial = try trial()
         let probe = try PixelProbe(plan: try trial.job().plan)
         let first = try probe.findings(column: 0, row: 0)
@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test(arguments: SelectionRule.allCases.filter { ![.newest, .leastCloud].contains($0) })
-    func theVerdictIsTheMosaic(rule: SelectionRule) throws {
+    func theReportedValueMatchesTheMosaic(rule: SelectionRule) throws {
         let trial = try trial()
         trial.request.select = rule
         trial.request.range = ValueRange(low: 0, high: 2)
@@ -55,10 +55,9 @@ import Testing
         }
     }
 
-    /// Where a source block cannot be read the mosaic has a hole of a block's size, and pixels in it lie
-    /// beside the damage.
+    /// An unreadable source block fails a whole output block, including pixels beside the damage.
     @Test func aPixelBesideTheDamageIsAHoleToo() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let noise = TinyBand(columns: 700, rows: 700) { x, y in
             Double(1000 + (x * 131 + y * 57 + x * y) % 6000)
         }
@@ -66,7 +65,7 @@ import Testing
         try trial.scene("a", ["B08": noise])
         // The mosaic begins 100 pixels north-west of the first scene.
         try trial.scene("b", ["B08": TinyBand([1000, 2000]).moved(x: -1000, y: 1000)])
-        trial.show("nir")
+        trial.setFormula("nir")
         let path = trial.folder + "/a/B08.tif"
         let size = try #require(FileManager.default.contents(atPath: path)).count
         #expect(truncate(path, off_t(size - 4000)) == 0)

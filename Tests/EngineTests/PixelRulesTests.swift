@@ -1,18 +1,20 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
 
-/// Radiometry.md and Indices.md, pixel by pixel.
+/// Tests offsets, nodata, clamping and index formulas against hand-computed pixels (Radiometry.md,
+/// Indices.md).
 @Suite struct RadiometryRulesTests {
     /// NDVI of one row of red and near infrared DN.
     private func ndvi(
         red: [Double], nir: [Double], nodata: Double? = nil, change: (inout MosaicRequest) -> Void = { _ in }
-    ) throws -> Outcome {
-        let trial = try Trial()
+    ) throws -> TrialResult {
+        let trial = try TrialJob()
         try trial.scene(
             "a",
             [
@@ -20,10 +22,10 @@ import Testing
                 "B08": TinyBand(nir).with { $0.nodata = nodata },
             ])
         change(&trial.request)
-        return try trial.kept.run()
+        return try trial.unmasked.run()
     }
 
-    @Test func theCheckOfTheRules() throws {
+    @Test func ndviWithACorrectMissingOrDoubledOffset() throws {
         let right = try ndvi(red: [1400], nir: [4000]) { $0.offset = -1000 }
         #expect(equal(try right.values(), [2600.0 / 3400]))
         let forgotten = try ndvi(red: [1400], nir: [4000])
@@ -57,13 +59,13 @@ import Testing
             $0.offset = -1000
             $0.clamp = .keep
         }
-        // 2100 / 1900; −200, 0 and −50 are no denominators.
+        // The first value is 2100 / 1900. The denominators −200, 0 and −50 are invalid.
         #expect(equal(try keep.values(), [2100.0 / 1900, .nan, .nan, .nan]))
         #expect(try keep.reasons() == [.valid, .undefined, .undefined, .undefined])
     }
 
     @Test func expressionsAreFloatReflectance() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         try trial.scene(
             "a",
             [
@@ -85,19 +87,19 @@ import Testing
     }
 
     @Test func floatSamplesAreReflectanceAlready() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         try trial.scene(
             "a",
             [
                 "B04": TinyBand([0.04, 0, -9999], type: GDT_Float32).with { $0.nodata = -9999 },
                 "B08": TinyBand([0.30, 0.5, 0.5], type: GDT_Float32).with { $0.nodata = -9999 },
             ])
-        let outcome = try trial.kept.run()
+        let outcome = try trial.unmasked.run()
         #expect(equal(try outcome.values(), [0.26 / 0.34, 1, .nan], tolerance: 1e-6))
     }
 
     @Test func severalIndicesAreAsEachAlone() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let noise = { (seed: Int) in
             TinyBand(columns: 64, rows: 40) { x, y in Double((x * 37 + y * 91) * seed % 7001) }
         }
@@ -117,18 +119,18 @@ import Testing
     }
 }
 
-extension Trial {
-    /// Without classification nobody is warned of one.
-    var kept: Trial {
+extension TrialJob {
+    /// Turns cloud masking off, which avoids the warning about a missing classification.
+    var unmasked: TrialJob {
         request.mask = .none
         return self
     }
 }
 
-/// Compositing.md, Rules: which scene gives the pixel.
+/// Tests which scene supplies a pixel under each compositing method (Compositing.md, Rules).
 @Suite struct SelectionRulesTests {
     private static let nan = Float.nan
-    /// Reflectance of four pixels by rule, from the rows in `scenes` by hand.
+    /// The hand-computed reflectance of four pixels for each compositing method.
     private static let expected: [(SelectionRule, [Float])] = [
         (.first, [0.1, 0.2, nan, 0.4]), (.last, [0.8, 0.5, nan, 0.3]), (.min, [0.1, 0.2, nan, 0.1]),
         (.max, [0.8, 0.5, nan, 0.4]), (.mean, [0.35, 0.35, nan, 0.3]), (.median, [0.25, 0.35, nan, 0.35]),
@@ -144,8 +146,8 @@ extension Trial {
         """
     }
 
-    private func trial() throws -> Trial {
-        let trial = try Trial().kept
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob().unmasked
         let scenes: [(String, [Double], Int, Double)] = [
             ("a", [1000, 0, 0, 4000], 12, 40), ("b", [3000, 2000, 0, 4000], 11, 5),
             ("c", [2000, 5000, 0, 1000], 19, 20), ("d", [8000, 0, 0, 3000], 15, 30),
@@ -153,7 +155,7 @@ extension Trial {
         for (name, row, day, cloud) in scenes {
             try trial.scene(name, ["B08": TinyBand(row)], item: Self.item(day: day, cloud: cloud))
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         return trial
     }
 
@@ -179,14 +181,14 @@ extension Trial {
         }
     }
 
-    @Test func aRuleWithoutItsFigureIsASentence() throws {
-        let trial = try Trial().kept
+    @Test func aMethodWithoutItsMetadataIsAnError() throws {
+        let trial = try TrialJob().unmasked
         try trial.scene("bare", ["B08": TinyBand([1000])])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.select = .newest
-        #expect(sentence { try trial.job() }.contains("scene bare has no acquisition date"))
+        #expect(thrownMessage { try trial.job() }.contains("scene bare has no acquisition date"))
         trial.request.select = .leastCloud
-        #expect(sentence { try trial.job() }.contains("scene bare has no cloud cover"))
+        #expect(thrownMessage { try trial.job() }.contains("scene bare has no cloud cover"))
         trial.request.select = .count
         trial.request.range = nil
         #expect(
@@ -195,7 +197,7 @@ extension Trial {
     }
 
     @Test func theWorstReasonIsKeptWhereNoSceneGivesAValue() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let scl: (Double...) -> TinyBand = { TinyBand($0, type: GDALByte) }
         // Pixels: nodata twice; nodata, then cloud; cloud, then black; black, then nodata; black, then a
         // value.
@@ -222,12 +224,12 @@ extension Trial {
     }
 }
 
-/// Clouds.md, Classes: which ones hide a pixel.
+/// Tests which classes mask a pixel (Clouds.md, Classes).
 @Suite struct MaskRulesTests {
     private static let classes = (0...12).map(Double.init) + [255]
 
-    private func trial() throws -> Trial {
-        let trial = try Trial()
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob()
         let same = { (value: Double) in TinyBand(Self.classes.map { _ in value }) }
         try trial.scene(
             "a",
@@ -266,8 +268,8 @@ extension Trial {
         #expect(masked(try outcome.reasons(of: 1)) == [9, 12, 255])
     }
 
-    @Test func aSceneWithoutClassificationGoesOnAndSaysSo() throws {
-        let trial = try Trial()
+    @Test func aSceneWithoutClassificationContinuesAndSaysSo() throws {
+        let trial = try TrialJob()
         try trial.scene("a", ["B04": TinyBand([1000]), "B08": TinyBand([3000])])
         let outcome = try trial.run()
         #expect(try outcome.values() == [0.5])
@@ -275,14 +277,14 @@ extension Trial {
     }
 
     @Test func theBufferIsADiscOfMetresAndLeavesTheEdgeOfTheDataAlone() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let flat = { (value: Double) in TinyBand(columns: 15, rows: 15) { _, _ in value } }
         let scl = TinyBand(columns: 15, rows: 15) { x, y in (x, y) == (7, 7) ? 8 : (x, y) == (0, 0) ? 0 : 4 }
         try trial.scene("a", ["B04": flat(1000), "B08": flat(3000), "SCL": scl.with { $0.type = GDALByte }])
         trial.request.maskBuffer = 30
         let outcome = try trial.run()
         let reasons = try outcome.reasons()
-        // 29 lattice points lie within 3 of a point; class 0 hides its own pixel only.
+        // 29 lattice points lie within 3 of a point; class 0 masks its own pixel only.
         for place in reasons.indices {
             let (x, y) = (place % 15, place / 15)
             let isNear = (x - 7) * (x - 7) + (y - 7) * (y - 7) <= 9 || place == 0
@@ -293,7 +295,7 @@ extension Trial {
 
     /// A cloud in the next block reaches over the border.
     @Test func theBufferCrossesBlocks() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let flat = { (value: Double) in TinyBand(columns: 520, rows: 3) { _, _ in value } }
         let scl = TinyBand(columns: 520, rows: 3) { x, y in (x, y) == (513, 1) ? 9 : 4 }
         try trial.scene("a", ["B04": flat(1000), "B08": flat(3000), "SCL": scl.with { $0.type = GDALByte }])
@@ -303,7 +305,7 @@ extension Trial {
     }
 
     @Test func theClipKeepsPixelsWhoseCentresLieInside() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let flat = { (value: Double) in
             TinyBand(columns: 6, rows: 5) { _, _ in value }.with {
                 ($0.crs, $0.left, $0.top, $0.pixel) = ("EPSG:4326", 10, 50, 0.001)
@@ -324,23 +326,23 @@ extension Trial {
         #expect(outcome.product.counts.total == 6, "shares speak of the clip's inside")
         try "{\"type\":\"Point\",\"coordinates\":[10,50]}".write(
             toFile: path, atomically: true, encoding: .utf8)
-        #expect(sentence { try trial.run() }.contains("the clip has no polygon"))
+        #expect(thrownMessage { try trial.run() }.contains("the clip has no polygon"))
     }
 
-    /// Where two members overlap is inside, whether the clip fits into the mosaic or reaches far beyond it; a
-    /// ring that crosses itself to a signed area of 0 is a polygon, too.
+    /// The overlap of two polygons is inside, whether or not the clip extends far beyond the mosaic. A
+    /// self-intersecting ring with a signed area of 0 also counts as a polygon.
     @Test(arguments: [
         "[[[0,0],[4,0],[4,4],[0,4],[0,0]]],[[[2,2],[6,2],[6,6],[2,6],[2,2]]]",
         "[[[0,0],[4,0],[4,4],[0,4],[0,0]]],[[[2,2],[90,2],[90,90],[2,90],[2,2]]]",
         "[[[0,0],[4,4],[4,0],[0,4],[0,0]]],[[[2,2],[6,2],[6,6],[2,6],[2,2]]]",
     ])
     func overlappingPolygonsOfAClipAreOneArea(rings: String) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let flat = TinyBand(columns: 6, rows: 6) { _, _ in 3000 }.with {
             ($0.crs, $0.left, $0.top, $0.pixel) = ("EPSG:4326", 10, 50, 0.001)
         }
         try trial.scene("a", ["B08": flat])
-        trial.show("nir")
+        trial.setFormula("nir")
         // Columns and rows become degrees.
         let places = rings.replacing(/\[([0-9]+),([0-9]+)\]/) { match in
             "[\(10 + Double(match.1)! / 1000),\(50 - Double(match.2)! / 1000)]"

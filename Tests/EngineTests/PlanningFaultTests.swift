@@ -1,21 +1,23 @@
 import CDiskFaults
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Scenes
 import Synchronization
 import TestSupport
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Files
 
-/// Each single read of planning fails in turn, and the plan is the same or there is none.
+/// Tests planning with each of its reads failing in turn. It must either fail or give the fault-free plan.
 @Suite(.serialized) struct PlanningFaultTests {
-    /// Scenes whose plan hangs on what is easily passed over: floats that hold 0 to 10,000, an offset that
-    /// was applied already, a mask, a nodata value in a side-car, and the colours of two expressions.
-    private func trial(withSideCar: Bool) throws -> Trial {
-        let trial = try Trial()
+    /// Writes scenes whose plan depends on easily missed details: floats from 0 to 10,000, an offset that is
+    /// already applied, a mask, nodata in a sidecar file, and the colour ranges of two expressions.
+    private func trial(withSideCar: Bool) throws -> TrialJob {
+        let trial = try TrialJob()
         func band(_ low: Int, _ type: GDALDataType) -> TinyBand {
             TinyBand(columns: 16, rows: 8) { Double(low + ($0 * 7 + $1 * 13) % 200) }.with { $0.type = type }
         }
@@ -38,7 +40,7 @@ import Testing
 
     /// Fails read 1, 2, 3 and so on, until planning ends before that read.
     ///
-    /// - Parameter plan: plans while the read of this number fails, 0 for none; tells how many there were.
+    /// - Parameter plan: plans with the given read failing (0 for none), and counts the reads.
     private func expectTheSamePlanOrNone(
         least: Int, _ plan: (Int) -> (result: Result<MosaicPlan, any Error>, reads: Int)
     ) throws {
@@ -57,13 +59,13 @@ import Testing
         #expect(try plan(0).result.get() == whole)
     }
 
-    private func plan(_ request: MosaicRequest, _ owners: SceneOwners = SceneOwners()) -> Result<
+    private func plan(_ request: MosaicRequest, _ providers: SceneProviders = SceneProviders()) -> Result<
         MosaicPlan, any Error
     > {
-        Result { try JobPlanner(request, owners: owners).planned(work: PlanningWork()).plan }
+        Result { try JobPlanner(request, providers: providers).planned(work: PlanningWork()).plan }
     }
 
-    @Test(arguments: [false, true]) func ofADisk(withSideCar: Bool) throws {
+    @Test(arguments: [false, true]) func diskReadFailures(withSideCar: Bool) throws {
         let trial = try trial(withSideCar: withSideCar)
         // One scene at a time, because the test takes as long as the square of the reads.
         trial.request.scenes.remove(at: withSideCar ? 1 : 0)
@@ -76,17 +78,17 @@ import Testing
         }
     }
 
-    @Test func ofANode() throws {
+    @Test func peerReadFailures() throws {
         let trial = try trial(withSideCar: true)
         try expectTheSamePlanOrNone(least: 50) { number in
             let node = FailingNode(at: number)
             let source = PeerFileSystem.begin(node)
             defer { PeerFileSystem.end(source) }
-            var owners = SceneOwners()
+            var providers = SceneProviders()
             for scene in trial.request.scenes {
-                owners.nodes[scene] = PeerDisk(node: "00000000000000f1", source: source)
+                providers.nodes[scene] = PeerDisk(node: "00000000000000f1", source: source)
             }
-            let result = plan(trial.request, owners)
+            let result = plan(trial.request, providers)
             if case .failure(let error) = result {
                 #expect(
                     (error as? RasterError)?.failure == .unreachable, "a job would not wait after: \(error)")
@@ -95,15 +97,15 @@ import Testing
         }
     }
 
-    /// A status that GDAL does not ask again for, and an answer that breaks off.
-    @Test(.tags(.sockets), arguments: [FileServer.Manner.refuse(403), .refuse(507), .cut])
-    func ofAServer(manner: FileServer.Manner) throws {
-        let trial = try Trial()
+    /// The faults are statuses that GDAL does not retry, and a truncated response.
+    @Test(.tags(.sockets), arguments: [FileServer.ResponseMode.refuse(403), .refuse(507), .truncated])
+    func serverReadFailures(manner: FileServer.ResponseMode) throws {
+        let trial = try TrialJob()
         let band = TinyBand(columns: 200, rows: 100) { Double(600 + ($0 * 7 + $1 * 13) % 2000) }
         try band.with { $0.type = GDT_Float32 }.write(trial.folder + "/rain_20240701.tif")
         let failing = Atomic(0)
         let server = try FileServer(
-            trial.folder, manner: { $0.number == failing.load(ordering: .relaxed) ? manner : .good },
+            trial.folder, responseMode: { $0.number == failing.load(ordering: .relaxed) ? manner : .good },
             headers: { _ in ["ETag: \"1\""] })
         trial.request.scenes = ["\(server.address)/rain_20240701.tif"]
         trial.request.expressions = [NamedExpression(name: "twice", formula: "2 * b1")]
@@ -117,10 +119,10 @@ import Testing
 
     /// The header comes, and the pixels are refused for as long as planning lasts.
     @Test(.tags(.sockets), arguments: [403, 507]) func aSampleThatIsWithheldEndsPlanning(status: Int) throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         try TinyBand(columns: 200, rows: 100) { Double($0 + $1) }.write(trial.folder + "/rain_20240701.tif")
         let server = try FileServer(
-            trial.folder, manner: { $0.range?.lowerBound ?? 0 > 0 ? .refuse(status) : .good })
+            trial.folder, responseMode: { $0.range?.lowerBound ?? 0 > 0 ? .refuse(status) : .good })
         trial.request.scenes = ["\(server.address)/rain_20240701.tif"]
         trial.request.expressions = [NamedExpression(name: "twice", formula: "2 * b1")]
         let error = #expect(throws: RasterError.self) { try plan(trial.request).get() }
@@ -130,11 +132,11 @@ import Testing
     @Test func scenesWithoutAFaultAreReadOnce() throws {
         let (trial, watch) = (try trial(withSideCar: false), ReadWatch())
         _ = try watch.watching { try SceneResolver(request: trial.request).resolve(checkingRadiometry: true) }
-        #expect(watch.faults.isEmpty && !watch.isBlind)
+        #expect(watch.faults.isEmpty && !watch.mayMissFailures)
     }
 }
 
-/// A node that shares this machine's disk, and does not answer one question.
+/// A node that shares this machine's disk and fails one request.
 private final class FailingNode: PeerFileSource {
     let reads = Atomic(0)
     private let failing: Int

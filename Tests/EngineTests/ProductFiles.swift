@@ -1,12 +1,14 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Projection
 
-/// A raster of one row, as the makers of products write theirs.
+/// A test raster with one row of pixels, which imitates the name and metadata of a real product's file.
 struct ProductFile: Sendable {
     var name: String
     var bands: [[Double]]
@@ -16,7 +18,8 @@ struct ProductFile: Sendable {
     var nodata: Double?
     var scale: Double?
     var offset: Double?
-    /// Days since 2020 of its bands: it is then a variable of a NetCDF file, called as the first label.
+    /// Each band's time in days since 2020. If set, the file is NetCDF and the first label names its
+    /// variable.
     var days: [Int]?
     var tags: [String: String] = [:]
     var options: [String] = []
@@ -82,7 +85,7 @@ struct ProductFile: Sendable {
     }
 }
 
-extension Trial {
+extension TrialJob {
     /// Writes files into a folder, and takes that as the scene.
     convenience init(_ files: [ProductFile], _ formula: String? = nil) throws {
         try self.init()
@@ -91,6 +94,6 @@ extension Trial {
         request.expressions = formula.map { [NamedExpression(name: "x", formula: $0)] } ?? []
     }
 
-    /// As what its first scene is read.
-    var reading: SceneReading? { get throws { try job().plan.scenes[0].reading } }
+    /// How the planner interprets the first scene.
+    var reading: SceneRecognition? { get throws { try job().plan.scenes[0].reading } }
 }
