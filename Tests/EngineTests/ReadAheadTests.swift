@@ -1,18 +1,17 @@
+import Files
 import Foundation
-import Mosaic
-import Raster
+import Requests
 import Synchronization
 import Testing
 
 @testable import Engine
 
-/// Blocks at servers are fetched before they are read, many at once; the mosaic is that of the same files on
-/// a disk.
+/// Tests concurrent prefetching of blocks from HTTP servers. The mosaic must equal the one from local files.
 @Suite struct ReadAheadTests {
     /// Two bands of noise, which does not compress: 32 blocks of 128 KB.
-    private func trial() throws -> Trial {
-        let trial = try Trial().kept
-        trial.show("(nir - red) / (nir + red)")
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob().unmasked
+        trial.setFormula("(nir - red) / (nir + red)")
         trial.request.offset = 0
         var bands: [String: TinyBand] = [:]
         for (name, factor) in [("B04", 7919), ("B08", 104_729)] {
@@ -25,13 +24,13 @@ import Testing
         return trial
     }
 
-    /// Requests that a server answers at a time.
-    private final class Load: Sendable {
-        private let state = Mutex((now: 0, most: 0))
-        var most: Int { state.withLock { $0.most } }
+    /// Measures the peak number of concurrent requests at a server.
+    private final class ConcurrencyGauge: Sendable {
+        private let state = Mutex((now: 0, peak: 0))
+        var peak: Int { state.withLock { $0.peak } }
 
         func answer() {
-            state.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1)) }
+            state.withLock { $0 = ($0.now + 1, max($0.peak, $0.now + 1)) }
             Thread.sleep(forTimeInterval: 0.03)
             state.withLock { $0.now -= 1 }
         }
@@ -40,11 +39,11 @@ import Testing
     /// Renders from a server that answers after 30 ms, and compares with the disk.
     private func run(
         connections: Int? = nil,
-        manner: @escaping @Sendable (FileServer.Request) -> FileServer.Manner = { _ in .good }
+        manner: @escaping @Sendable (FileServer.Request) -> FileServer.ResponseMode = { _ in .good }
     ) throws -> (requests: [FileServer.Request], maxConcurrent: Int) {
         let trial = try trial()
         let local = try trial.run(into: "local")
-        let load = Load()
+        let load = ConcurrencyGauge()
         let server = try FileServer(trial.folder) { request in
             load.answer()
             return manner(request)
@@ -62,7 +61,7 @@ import Testing
         let remote = try trial.run(threads: 2)
         #expect(remote.summary.failures == [])
         #expect(try remote.bytes("shown.tif") == local.bytes("shown.tif"))
-        return (server.requests, load.most)
+        return (server.requests, load.peak)
     }
 
     private func ranges(_ requests: [FileServer.Request], of name: String) -> [ClosedRange<Int>] {
@@ -72,26 +71,26 @@ import Testing
     }
 
     @Test func manyBlocksAreAskedForAtOnceAndNoneTwice() throws {
-        let (requests, most) = try run()
-        #expect(most > 2)
+        let (requests, peak) = try run()
+        #expect(peak > 2)
         for name in ["B04.tif", "B08.tif"] {
             let ranges = ranges(requests, of: name)
             #expect(zip(ranges, ranges.dropFirst()).allSatisfy { $0.upperBound < $1.lowerBound }, "\(ranges)")
-            // Neighbours come in one answer: there are 16 blocks.
+            // Adjacent blocks share a request; there are 16 blocks.
             #expect(ranges.count < 12, "\(ranges)")
         }
     }
 
-    /// As a node does that lives long.
+    /// A long-running node keeps file headers between jobs.
     @Test func theNextJobKnowsTheHeaders() throws {
         let trial = try trial()
         let server = try FileServer(trial.folder, headers: { _ in ["ETag: a"] })
         trial.request.scenes = [server.address + "/a/B08.tif"]
         trial.request.bands = ["nir": 1]
-        trial.show("nir")
+        trial.setFormula("nir")
         _ = try trial.run()
         let before = server.requests.count
-        trial.show("nir * 0.5")
+        trial.setFormula("nir * 0.5")
         _ = try trial.run()
         let asked = server.requests.dropFirst(before)
         #expect(!asked.contains { $0.range?.contains(1000) == true }, "\(asked)")
@@ -101,7 +100,7 @@ import Testing
         #expect(try run(connections: 1).maxConcurrent == 1)
     }
 
-    @Test(arguments: [429, 503]) func aServerThatIsBusyInBetweenIsAskedAgain(status: Int) throws {
+    @Test(arguments: [429, 503]) func aServerThatIsBusyInBetweenIsRetried(status: Int) throws {
         let (requests, _) = try run { $0.number.isMultiple(of: 5) ? .refuse(status) : .good }
         #expect(requests.count > 5)
     }

@@ -1,23 +1,23 @@
 import Foundation
-import Mosaic
 import RealData
+import Requests
 import Testing
 
 @testable import Engine
 
-/// Real scenes, and what numpy and rasterio make of them.
+/// Tests mosaics of real scenes against reference values computed with numpy and rasterio.
 @Suite struct ReferenceTests {
     private struct Reference: Decodable {
         var shape: [Int]
         var valid: Int
         var mean, std, min, max: Double
-        /// By "row,column".
+        /// Pixel values keyed by "row,column".
         var pixels: [String: Double?]
     }
 
-    /// As the references were made: no offset, no clamp.
-    private func trial(_ scenes: [String], isMasked: Bool = false) throws -> Trial {
-        let trial = try isMasked ? Trial() : Trial().kept
+    /// Uses the settings of the reference values: no offset and no clamping.
+    private func trial(_ scenes: [String], isMasked: Bool = false) throws -> TrialJob {
+        let trial = try isMasked ? TrialJob() : TrialJob().unmasked
         trial.request.scenes = scenes
         trial.request.offset = 0
         trial.request.clamp = .keep
@@ -25,7 +25,7 @@ import Testing
         return trial
     }
 
-    private func expect(_ trial: Trial, equals name: String) throws {
+    private func expect(_ trial: TrialJob, equals name: String) throws {
         let text = try Data(contentsOf: URL(filePath: RealData.path("reference.json")))
         let wanted = try #require(try JSONDecoder().decode([String: Reference].self, from: text)[name])
         let outcome = try trial.run(threads: 2)
@@ -67,7 +67,7 @@ import Testing
         try expect(trial, equals: "forest \(rule.rawValue)")
     }
 
-    /// As xarray wrote it: its axes have no attributes.
+    /// The file was written by xarray, and its axes have no attributes.
     @Test func theSameForestInOneNetCDFFile() throws {
         let trial = try trial([RealData.path("forest.nc")], isMasked: true)
         trial.request.select = .median

@@ -1,28 +1,31 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Formats
+@testable import Projection
 
-/// Grid.md, Resampling: bands and scenes of other lattices, resampled.
+/// Tests resampling of bands and scenes whose pixel grid differs from the output's (Grid.md, Resampling).
 @Suite struct ResamplingRulesTests {
     /// Reflectance of a 20 m band on the 10 m grid of another.
     @Test(arguments: [
         // Centres lie at ¼, ¾, 1¼ and 1¾ of the 20 m pixels, whose own centres are ½ and 1½.
         (Resampling.bilinear, [Float(0.1), 0.15, 0.25, 0.3]), (.nearest, [0.1, 0.1, 0.3, 0.3]),
-        // Keys at ¼ takes 0.8671875 and 0.2265625 of the two that are there, at ¾ beyond the edge 0.8671875
-        // and −0.0703125, each over their sum, and never beyond the samples: 0.0823529 and 0.3176471 are not.
+        // Keys' cubic kernel weights the two samples 0.8671875 and 0.2265625 at ¼, and 0.8671875 and
+        // −0.0703125 at the edge, normalised. The results 0.0823529 and 0.3176471 are clamped to the samples.
         (.cubic, [0.1, 0.1414286, 0.2585714, 0.3]),
-    ]) func twentyMetresOnTen(method: Resampling, row: [Float]) throws {
-        let trial = try Trial().kept
+    ]) func upsamplesTwentyMetresToTen(method: Resampling, row: [Float]) throws {
+        let trial = try TrialJob().unmasked
         try trial.scene(
             "a",
             [
                 "B03": TinyBand([1, 1, 1, 1], [1, 1, 1, 1]), "B11": TinyBand([1000, 3000], pixel: 20),
             ])
-        trial.show("swir16 + 0 * green")
+        trial.setFormula("swir16 + 0 * green")
         trial.request.resampling = method
         let outcome = try trial.run()
         #expect(outcome.summary.columns == 4 && outcome.summary.rows == 2)
@@ -32,14 +35,14 @@ import Testing
     }
 
     /// `gdal_translate -projwin` begins and ends with whole pixels of each band.
-    @Test(arguments: [(0, 0), (1, 2)]) func bandsThatWereCroppedOneByOneLieInTheirPlaces(
+    @Test(arguments: [(0, 0), (1, 2)]) func separatelyCroppedBandsStayAligned(
         first: Int, edge: Int
     ) throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let fine = TinyBand(columns: 12, rows: 4) { x, _ in Double(1000 + 100 * x) }
         let coarse = TinyBand(columns: 6, rows: 2) { x, _ in Double(1000 + 400 * x) }.with { $0.pixel = 20 }
         try trial.scene("whole", ["B08": fine, "B11": coarse])
-        trial.show("nir + swir16")
+        trial.setFormula("nir + swir16")
         let whole = try trial.run(into: "whole-out").values()
         trial.request.scenes = []
         let cropped = TinyBand(columns: 10, rows: 4) { x, _ in Double(1100 + 100 * x) }.moved(x: 10, y: 0)
@@ -56,17 +59,17 @@ import Testing
     }
 
     @Test func classesAreReplicated() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         let flat = TinyBand([2000, 2000, 2000, 2000], [2000, 2000, 2000, 2000])
         try trial.scene("a", ["B08": flat, "SCL": TinyBand([9, 4], pixel: 20, type: GDALByte)])
-        trial.show("nir")
+        trial.setFormula("nir")
         let hidden = Reason.masked
         #expect(
             try trial.run().reasons() == [hidden, hidden, .valid, .valid, hidden, hidden, .valid, .valid])
     }
 
-    @Test func tenMetresOnTwentyAreMeansOfTheValidHalf() throws {
-        let trial = try Trial().kept
+    @Test func downsamplingNeedsHalfOfTheSamplesValid() throws {
+        let trial = try TrialJob().unmasked
         try trial.scene(
             "a",
             [
@@ -74,7 +77,7 @@ import Testing
                     [1000, 2000, 3000, 0, 5000, 0], [1000, 4000, 0, 0, 0, 7000], [9000, 0, 0, 0, 100, 300],
                     [0, 1000, 2000, 0, 0, 200])
             ])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.resolution = 20
         let outcome = try trial.run()
         #expect(equal(try outcome.values(), [0.2, .nan, 0.6, 0.5, .nan, 0.02], tolerance: 1e-6))
@@ -82,11 +85,11 @@ import Testing
     }
 
     @Test func aSceneHalfAPixelApartIsWarped() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": TinyBand([100, 100, 100, 0])])
-        // Its pixels begin 35 m to the right: at 3½ of ours.
+        // Scene b begins 35 m to the right, at output column 3½.
         try trial.scene("b", ["B08": TinyBand([1000, 3000, 5000, 7000]).moved(x: 35, y: 0)])
-        trial.show("nir")
+        trial.setFormula("nir")
         let outcome = try trial.run()
         #expect(outcome.summary.columns == 8)
         // Pixels 3 and 7 lie half on b's first pixel and half on its last: half the weight suffices.
@@ -99,8 +102,8 @@ import Testing
 
     /// In degrees the centre of a pixel that is half covered comes out on either side of the scene's edge.
     @Test func halfCoveredEdgesStayInDegrees() throws {
-        let trial = try Trial().kept
-        trial.show("nir")
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         for step in 1...12 {
             let pixel = 1e-4 * Double(step)
             let a = TinyBand([100, 100, 100, 0]).with {
@@ -117,7 +120,7 @@ import Testing
     /// The job's grid lies in the zone of the centre; each pixel of the other zone's scene is compared with
     /// PROJ and bilinear weights in double.
     @Test func scenesOfTwoZonesMeet() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let zones = try ["EPSG:32633", "EPSG:32634"].map { name -> (String, Double, Double) in
             let to = try CoordinateTransform(from: .wgs84, to: CRS(name))
             let corner = try #require(to.transform(x: name.hasSuffix("33") ? 17.997 : 18.002, y: 46))
@@ -129,7 +132,7 @@ import Testing
                 name.replacing(":", with: "-"),
                 ["B08": ramp.with { ($0.crs, $0.left, $0.top) = (name, left, top) }])
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         let job = try trial.job()
         let outcome = try trial.run()
         let values = try outcome.values()
@@ -158,17 +161,17 @@ import Testing
     }
 }
 
-/// Grid.md, Size and place: where a mosaic lies.
+/// Tests the extent and position of a mosaic (Grid.md, Size and place).
 @Suite struct AreaRulesTests {
     private func flat(_ columns: Int, _ rows: Int, _ value: Double = 2000) -> TinyBand {
         TinyBand(columns: columns, rows: rows) { _, _ in value }
     }
 
     @Test func southOfTheEquator() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         let south = flat(60, 60).with { ($0.crs, $0.top) = ("EPSG:32733", 6_200_000) }
         try trial.scene("a", ["B08": south])
-        trial.show("nir")
+        trial.setFormula("nir")
         let area = try Area(
             covering: Bounds(left: 600_201, bottom: 6_199_799, right: 600_299, top: 6_199_899),
             in: CRS("EPSG:32733"))
@@ -176,7 +179,7 @@ import Testing
         trial.request.area = area
         let job = try trial.job()
         #expect(job.plan.grid.crs == CRS("EPSG:32733"))
-        // The box around the box in degrees is a little larger.
+        // Projecting the bounding box from degrees makes it a little larger.
         #expect(job.plan.grid.bounds.left <= 600_200 && job.plan.grid.bounds.left >= 600_180)
         #expect(job.plan.grid.bounds.top >= 6_199_900 && job.plan.grid.bounds.top <= 6_199_920)
         let outcome = try trial.run()
@@ -184,8 +187,8 @@ import Testing
     }
 
     /// Two scenes on the two sides of 180°, each in its own zone.
-    private func pacific(_ change: (inout MosaicRequest) -> Void) throws -> (Trial, Outcome) {
-        let trial = try Trial().kept
+    private func pacific(_ change: (inout MosaicRequest) -> Void) throws -> (TrialJob, TrialResult) {
+        let trial = try TrialJob().unmasked
         for (zone, longitude, value) in [("EPSG:32660", 179.996, 1000.0), ("EPSG:32601", -179.9995, 3000)] {
             let corner = try #require(
                 try CoordinateTransform(from: .wgs84, to: CRS(zone)).transform(x: longitude, y: -0.001 + 10))
@@ -197,7 +200,7 @@ import Testing
                     }
                 ])
         }
-        trial.show("nir")
+        trial.setFormula("nir")
         change(&trial.request)
         return (trial, try trial.run())
     }
@@ -226,18 +229,18 @@ import Testing
         }
     }
 
-    @Test func anAreaBesideAllScenesIsASentence() throws {
-        let trial = try Trial().kept
+    @Test func anAreaBesideAllScenesIsAnError() throws {
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": flat(8, 8)])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.area = Area(west: 0, south: 0, east: 1, north: 1)
-        #expect(sentence { try trial.job() }.contains("outside all scenes"))
+        #expect(thrownMessage { try trial.job() }.contains("outside all scenes"))
     }
 
     @Test func cornersInAnyOrderAreOneJob() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": flat(64, 64)])
-        trial.show("nir")
+        trial.setFormula("nir")
         let area = try Area(
             covering: Bounds(left: 600_100, bottom: 5_099_700, right: 600_300, top: 5_099_900),
             in: CRS("EPSG:32633"))
@@ -255,9 +258,9 @@ import Testing
     }
 
     @Test func aResolutionSnapsToItsMultiples() throws {
-        let trial = try Trial().kept
+        let trial = try TrialJob().unmasked
         try trial.scene("a", ["B08": flat(8, 8).moved(x: 3, y: 4)])
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.crs = "EPSG:32633"
         let grid = try trial.job().plan.grid
         #expect((grid.originX, grid.originY) == (600_000, 5_100_010) && (grid.columns, grid.rows) == (9, 9))
@@ -268,12 +271,12 @@ import Testing
     }
 }
 
-/// Mosaics of odd shapes.
+/// Tests mosaics of unusual shapes.
 @Suite struct ShapeTests {
-    private func trial(_ bands: TinyBand...) throws -> Trial {
-        let trial = try Trial().kept
+    private func trial(_ bands: TinyBand...) throws -> TrialJob {
+        let trial = try TrialJob().unmasked
         for (number, band) in bands.enumerated() { try trial.scene("s\(number)", ["B08": band]) }
-        trial.show("nir")
+        trial.setFormula("nir")
         trial.request.png = true
         return trial
     }
@@ -318,7 +321,7 @@ import Testing
         #expect(outcome.product.counts[.valid] == 96 && outcome.product.counts[.outside] == 96)
     }
 
-    /// Cells between far scenes have no task, no block and no picture.
+    /// Cells between far scenes have no task, no block and no image.
     @Test func farScenesLeaveCellsWithoutTasks() throws {
         let trial = try trial(flat(8, 8), flat(8, 8, 4000).moved(x: 20_000, y: -12_000))
         let outcome = try trial.run()

@@ -1,12 +1,18 @@
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Synchronization
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Formats
+@testable import Platform
+@testable import Render
 
-/// A date costs the same among many as among few, counted in what does not depend on a machine's speed.
+/// Tests that the cost of a job grows linearly with its number of dates. Cost is counted in opened files,
+/// decoded blocks and HTTP requests, so that machine speed does not matter.
 @Suite(.serialized) struct SeriesCostTests {
     enum Job: CaseIterable {
         case median, mean, medoid, eachDate, eachMonth, table, colourByMedian, colourByNdvi
@@ -14,7 +20,7 @@ import Testing
         var isColour: Bool { self == .colourByMedian || self == .colourByNdvi }
         var bands: Int { self == .colourByMedian ? 4 : self == .colourByNdvi ? 5 : 3 }
 
-        func ask(_ request: inout MosaicRequest) {
+        func configure(_ request: inout MosaicRequest) {
             if isColour { request.indices = ["truecolor"] }
             switch self {
             case .median, .colourByMedian: request.select = .median
@@ -30,15 +36,15 @@ import Testing
         }
     }
 
-    /// Two blocks of the job grid lie on the one block of each file.
-    private func trial(_ job: Job, dates: Int) throws -> Trial {
-        let trial = try Trial.series(
+    /// Writes a series in which two output blocks overlap the single block of each source file.
+    private func trial(_ job: Job, dates: Int) throws -> TrialJob {
+        let trial = try TrialJob.series(
             dates: dates, images: 3, columns: 528, rows: 16, tile: (1024, 16), colours: job.isColour)
-        job.ask(&trial.request)
+        job.configure(&trial.request)
         return trial
     }
 
-    private func run(_ trial: Trial) throws -> (opened: Int, decoded: Int) {
+    private func run(_ trial: TrialJob) throws -> (opened: Int, decoded: Int) {
         let runner = JobRunner(
             job: try trial.job(edge: 1024), store: try trial.store(),
             limits: MachineLimits(threads: 2, memory: 1 << 30))
@@ -51,15 +57,15 @@ import Testing
         for dates in [17, 170] {
             let (opened, decoded) = try run(try trial(job, dates: dates))
             #expect(decoded == dates * job.bands)
-            // A task of few scenes may go on with the open files of the other thread.
+            // A task with few scenes may reuse the files that the other thread opened.
             let files = dates * job.bands
             #expect((files...(job == .eachDate || job == .table ? 2 : 1) * files).contains(opened))
         }
     }
 
     @Test(arguments: [Job.median, .table]) func theFilledPeriodsOfAPlaceReadEachSceneOnce(job: Job) throws {
-        let trial = try Trial.series(dates: 60, images: 3, columns: 1040, rows: 16, tile: (1024, 16))
-        job.ask(&trial.request)
+        let trial = try TrialJob.series(dates: 60, images: 3, columns: 1040, rows: 16, tile: (1024, 16))
+        job.configure(&trial.request)
         (trial.request.each, trial.request.fill) = (.tenDays, .linear(30))
         let runner = JobRunner(
             job: try trial.job(), store: try trial.store(), limits: MachineLimits(threads: 1, memory: 1 << 30)
@@ -73,8 +79,8 @@ import Testing
         let trial = try trial(.mean, dates: 18)
         if isTable { trial.request.fields = FieldTests.fields([("a", FieldTests.box(0, 0, 100, 100))]) }
         let job = try trial.job(edge: 1024)
-        let open = OpenTasks(job.plan)
-        let cache = BlockCache(limit: 1 << 30) { open.read($0, in: $1) }
+        let open = UnfinishedTasks(job.plan)
+        let cache = BlockCache(limit: 1 << 30) { open.mayRead($0, in: $1) }
         let resources = RenderResources(seriesBytes: 1 << 28)
         let context = RenderContext(plan: job.plan, cache: cache, sources: job.sources, resources: resources)
         #expect(try TaskRenderer(context).render(job.plan.tasks[0])?.failures == [])
@@ -88,7 +94,7 @@ import Testing
             let server = try FileServer(trial.folder)
             trial.read(from: server)
             _ = try run(trial)
-            // Date and size, the header, and what that leaves of the block.
+            // A file's requests are for its date and size, its header, and the rest of its block.
             let asked = Dictionary(
                 grouping: server.requests.filter { $0.target.hasSuffix(".tif") }, by: \.target)
             #expect(asked.count == dates * 3)

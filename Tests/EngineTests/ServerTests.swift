@@ -1,23 +1,23 @@
 import Foundation
-import Mosaic
+import Requests
 import Synchronization
 import Testing
 
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Platform
 
-/// Scenes on web servers, as they are when networks and programs are not perfect: the mosaic is the one that
-/// the same files give on a disk.
+/// Tests reading scenes from unreliable HTTP servers. The mosaic must equal the one from local files.
 @Suite struct ServerTests {
     private static let item = """
         {"type": "Feature", "id": "a", "collection": "sentinel-2-l2a", "properties": {},
          "assets": {"nir": {"href": "B08.tif", "raster:bands": [{"offset": -0.1, "scale": 0.0001}]}}}
         """
 
-    /// Noise does not compress, so that each block is an answer of its own.
-    private func trial() throws -> Trial {
-        let trial = try Trial().kept
-        trial.show("nir")
+    /// Writes a scene of incompressible noise, so that each block needs a separate request.
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         let nir = TinyBand(columns: 512, rows: 512) { x, y in Double(1100 + (x * 7919 + y * 104_729) % 8000) }
         try trial.scene(
             "a", ["B08": nir.with { $0.options = ["TILED=YES", "COMPRESS=DEFLATE"] }], item: Self.item)
@@ -25,12 +25,12 @@ import Testing
     }
 
     private func check(
-        _ path: String, manner: @escaping @Sendable (FileServer.Request) -> FileServer.Manner,
+        _ path: String, manner: @escaping @Sendable (FileServer.Request) -> FileServer.ResponseMode,
         headers: @escaping @Sendable (FileServer.Request) -> [String] = { _ in [] }
     ) throws -> [FileServer.Request] {
         let trial = try trial()
         let expected = try trial.run(into: "local").values()
-        let server = try FileServer(trial.folder, manner: manner, headers: headers)
+        let server = try FileServer(trial.folder, responseMode: manner, headers: headers)
         trial.request.scenes = [server.address + path]
         let outcome = try trial.run()
         #expect(outcome.summary.failures == [])
@@ -38,16 +38,16 @@ import Testing
         return server.requests
     }
 
-    @Test func aConnectionThatBreaksInTheMiddleIsAskedAgain() throws {
-        let requests = try check("/a/item.json") { $0.number.isMultiple(of: 3) ? .cut : .good }
+    @Test func aConnectionThatBreaksInTheMiddleIsRetried() throws {
+        let requests = try check("/a/item.json") { $0.number.isMultiple(of: 3) ? .truncated : .good }
         #expect(requests[2].range == requests[3].range)
     }
 
-    @Test func aBusyServerIsAskedAgain() throws {
+    @Test func aBusyServerIsRetried() throws {
         _ = try check("/a/item.json") { $0.number.isMultiple(of: 4) ? .refuse(503) : .good }
     }
 
-    /// Signed for GET alone, with a slash in the signature.
+    /// The URL is signed for GET only, and its signature contains a slash.
     @Test func aSignedAddressIsAskedForWithGetAlone() throws {
         let requests = try check("/a/item.json?sig=a/b") {
             $0.method == "HEAD" && $0.target.contains("?") ? .refuse(403) : .good
@@ -59,7 +59,7 @@ import Testing
         _ = try check("/a/item.json") { $0.method == "HEAD" ? .refuse(405) : .good }
     }
 
-    /// As programs answer that write an item while they send it.
+    /// Servers that generate an item while sending it announce no length.
     @Test func anItemOfUnknownLengthIsRead() throws {
         _ = try check("/a/item.json") { $0.target.hasSuffix(".json") ? .chunked : .good }
     }
@@ -68,26 +68,26 @@ import Testing
         let trial = try trial()
         let server = try FileServer(trial.folder)
         trial.request.scenes = [server.address + "/a/B09.tif"]
-        #expect(sentence { try trial.run() }.contains("404"))
+        #expect(thrownMessage { try trial.run() }.contains("404"))
         #expect(server.requests.count < 6)
     }
 
     /// GDAL waits half a minute for an answer, and asks again.
     @Test func aStopDoesNotWaitForASilentServer() throws {
         let trial = try trial()
-        let (isPlanned, isAsked, answer) = (StopSignal(), StopSignal(), DispatchSemaphore(value: 0))
+        let (isPlanned, isRequested, answer) = (StopSignal(), StopSignal(), DispatchSemaphore(value: 0))
         let asked = Mutex<[String]>([])
         let server = try FileServer(trial.folder) { request in
             guard isPlanned.isSet, let range = request.range else { return .good }
             asked.withLock { $0.append("\(request.target) \(range)") }
-            if !isAsked.set() { answer.wait() }
+            if !isRequested.set() { answer.wait() }
             return .good
         }
         defer { answer.signal() }
         trial.request.scenes = [server.address + "/a/item.json"]
-        let complaint = sentence {
+        let complaint = thrownMessage {
             try trial.run(stop: {
-                guard !isPlanned.set() else { return isAsked.isSet }
+                guard !isPlanned.set() else { return isRequested.isSet }
                 VirtualFile.forget("/vsicurl/\(server.address)/a/B08.tif")
                 return false
             })
@@ -102,8 +102,8 @@ import Testing
         "Tue, 14 Nov 2023 22:13:" + (second < 10 ? "0\(second)" : "\(second)") + " GMT"
     }
 
-    /// The job asks whether it shall stop: first before the file is opened, the third time when it is open.
-    @Test(arguments: [1, 3]) func aFileThatTheServerReplacesGivesNoPixels(before question: Int) throws {
+    /// The job's first cancellation check comes before the file is opened, the third while it is open.
+    @Test(arguments: [1, 3]) func aFileThatTheServerReplacesGivesNoPixels(before checkNumber: Int) throws {
         let trial = try trial()
         let isReplaced = StopSignal()
         let server = try FileServer(trial.folder) { _ in
@@ -118,7 +118,7 @@ import Testing
                 count += 1
                 return count
             }
-            guard number == question else { return false }
+            guard number == checkNumber else { return false }
             isReplaced.set()
             // So small a file is in GDAL's memory since it was planned.
             VirtualFile.forget("/vsicurl/\(server.address)/a/B08.tif")
@@ -128,8 +128,8 @@ import Testing
         #expect(try outcome.reasons().allSatisfy { $0 == .readFailed })
     }
 
-    /// A name may lead to another machine in the middle of a job, which got its copy at another time: its
-    /// etag says no more than that.
+    /// During a job, a host name may resolve to a mirror whose copy has another date, and an ETag that only
+    /// reflects that date.
     @Test func theSameFileOnAMachineWithAnotherDateIsRead() throws {
         let trial = try trial()
         let expected = try trial.run(into: "local").values()
@@ -157,10 +157,10 @@ import Testing
         #expect(try equal(outcome.values(), expected))
     }
 
-    /// GDAL remembers files as long as the process lives, and that of a node lives long.
+    /// GDAL caches files for the life of the process, and nodes run for a long time.
     @Test func aFileReplacedBetweenTwoJobsIsReadAnew() throws {
-        let trial = try Trial().kept
-        trial.show("nir")
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         let isReplaced = StopSignal()
         let server = try FileServer(
             trial.folder, headers: { _ in ["Last-Modified: \(Self.date(isReplaced.isSet ? 2 : 1))"] })
@@ -174,8 +174,7 @@ import Testing
         }
     }
 
-    /// Several machines may give one file, each with a tag or a date of its own; programs date it by the
-    /// clock.
+    /// Mirrors may serve one file with different ETags or dates, and some servers send the current time.
     @Test(arguments: ["tags", "dates", "machines", "clock"])
     func aFileThatOnlySeemsToChangeIsRead(by sign: String) throws {
         _ = try check("/a/item.json") { _ in

@@ -1,15 +1,18 @@
 import Blobs
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Synchronization
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Files
 @testable import Scenes
 
-/// Does batches in this process, by way of their JSON.
+/// Simulates the nodes that help to plan a job, for the tests of distributed planning below. It runs their
+/// batches of work in this process, after a round trip through JSON.
 private final class LocalPeers: PlanningPeers {
     enum Fault: CaseIterable { case none, dies, hangs, hasOtherFiles, answersShort }
 
@@ -24,10 +27,11 @@ private final class LocalPeers: PlanningPeers {
         -> PlanningBatch
         .Answer?
     {
-        func sent<Value: Codable>(_ value: Value) throws -> Value {
+        func roundTripped<Value: Codable>(_ value: Value) throws -> Value {
             try JSONDecoder().decode(Value.self, from: JSONEncoder().encode(value))
         }
-        var answer = try? sent(sent(batch).answer(within: SceneFence(), signer: nil, by: PlanningWork()))
+        var answer = try? roundTripped(
+            roundTripped(batch).answer(within: SceneFence(), signer: nil, by: PlanningWork()))
         answered.add(answer?.counts.count { $0 != nil } ?? 0, ordering: .relaxed)
         asked.add(1, ordering: .relaxed)
         switch fault {
@@ -48,10 +52,11 @@ private final class LocalPeers: PlanningPeers {
     }
 }
 
+/// Tests that distributed planning, cached descriptions and the compact encoding do not change a plan.
 @Suite struct SharedPlanningTests {
     /// Forty scenes of two products at four places, each in a task of its own.
-    private func trial() throws -> Trial {
-        let trial = try Trial()
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob()
         for number in 0..<40 {
             func band(_ low: Int) -> TinyBand {
                 TinyBand(columns: 16, rows: 16) { Double(low + number + $0 * $1) }.moved(
@@ -76,7 +81,7 @@ private final class LocalPeers: PlanningPeers {
         return trial
     }
 
-    private func plan(_ trial: Trial, _ helpers: LocalPeers? = nil, cache: DescriptionCache? = nil) throws
+    private func plan(_ trial: TrialJob, _ helpers: LocalPeers? = nil, cache: DescriptionCache? = nil) throws
         -> MosaicPlan
     {
         // The planning thread lets a helper go first, so that it cannot do everything itself.
@@ -123,7 +128,7 @@ private final class LocalPeers: PlanningPeers {
             .write(toFile: trial.request.scenes[0] + "/B04.tif.aux.xml", atomically: true, encoding: .utf8)
         try TinyBand(columns: 16, rows: 16) { _, _ in 2000 }.moved(x: 10400, y: 0).with { $0.nodata = 9 }
             .write(trial.request.scenes[1] + "/B04.tif")
-        #expect(try plan(trial, cache: cache).scenes.map { $0.bands["red"]?.nodata } == [607, 9])
+        #expect(try plan(trial, cache: cache).scenes.map { $0.bands["red"]?.nodata.value } == [607, 9])
     }
 
     @Test(arguments: [nil, PeriodRule.month]) func aWorkerDecodesOnlyTheScenesOfItsTask(each: PeriodRule?)
@@ -190,12 +195,14 @@ private final class LocalPeers: PlanningPeers {
         var content = JobContent(
             request: trial.request, plan: plan, fingerprint: "",
             owners: plan.files.reduce(into: [:]) { $0[$1] = 1 })
-        content.inputs = InputPlaces(of: content) {
+        content.inputs = InputLocality(of: content) {
             $0.map { $0.address.contains("/S2B") ? [1, 2, 3] : [1, 3] }
         }
         let read = try JobContent(reading: content.compacted().bytes())
-        #expect(read.inputPlaces.places.map(\.readers) == [[3], [2, 3]])
-        #expect(plan.files.allSatisfy { read.owner(of: $0) == 1 } && read.owner(of: "/vsis3/a/b.tif") == nil)
+        #expect(read.inputLocality.places.map(\.readers) == [[3], [2, 3]])
+        #expect(
+            plan.files.allSatisfy { read.provider(of: $0) == 1 } && read.provider(of: "/vsis3/a/b.tif") == nil
+        )
         #expect(
             read.estimates(of: read.job).allSatisfy {
                 abs($0.bytesByPlace.values.reduce(0, +) - $0.inputBytes) <= 10

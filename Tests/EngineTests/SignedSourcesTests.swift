@@ -1,33 +1,38 @@
+import Files
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Render
+import Requests
 import Scenes
 import Synchronization
 import Testing
 
+@testable import Basics
 @testable import Engine
+@testable import Platform
 
-/// Files that a server gives for some hours to whoever has a signature, or a key.
+/// Tests reading files that require an expiring signed URL or an authorization header.
 @Suite struct SignedSourcesTests {
-    /// The signature that the server takes.
-    private final class Gate: Sendable {
+    /// Makes the test server accept only requests that carry the current signature.
+    private final class SignatureCheck: Sendable {
         private let signature: Mutex<String>
 
         init(_ signature: String) { self.signature = Mutex(signature) }
 
         func open(for next: String) { signature.withLock { $0 = next } }
 
-        func manner(_ request: FileServer.Request) -> FileServer.Manner {
+        func responseMode(_ request: FileServer.Request) -> FileServer.ResponseMode {
             let isOpen = signature.withLock { request.target.contains("sig=\($0)") }
-            // Signed for GET alone.
+            // The signature is valid for GET only.
             return isOpen && request.method == "GET" ? .good : .refuse(403)
         }
     }
 
-    /// A raster of noise, so that each of its blocks is an answer of its own.
-    private func trial() throws -> Trial {
-        let trial = try Trial().kept
-        trial.show("nir")
+    /// Writes a raster of noise, so that each block needs a separate request.
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob().unmasked
+        trial.setFormula("nir")
         (trial.request.bands, trial.request.offset) = (["nir": 1], 0)
         let noise = TinyBand(columns: 1100, rows: 600) { x, y in
             Double(1100 + (x * 7919 + y * 104_729) % 8000)
@@ -41,8 +46,8 @@ import Testing
 
     @Test func aNewSignatureRepeatsNoTask() throws {
         let trial = try trial()
-        let gate = Gate("first")
-        let server = try FileServer(trial.folder) { gate.manner($0) }
+        let gate = SignatureCheck("first")
+        let server = try FileServer(trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let first = try trial.run()
         #expect(first.summary.failures == [] && first.summary.tasksReused == 0)
@@ -55,20 +60,20 @@ import Testing
             let text = String(decoding: try second.bytes(name), as: UTF8.self)
             #expect(!text.contains("sig=") && !text.contains("se=2026"), "\(name)")
         }
-        // What is not finished is read with the new one.
-        trial.show("nir * 0.5")
+        // Unfinished tasks use the new signature.
+        trial.setFormula("nir * 0.5")
         #expect(try trial.run().summary.failures == [])
     }
 
     @Test func oneFileWithTwoSignaturesIsOneScene() throws {
         let trial = try trial()
         trial.request.scenes = ["1", "2"].map { "http://127.0.0.1:9/nir.tif" + query($0) }
-        #expect(sentence { try trial.run() }.contains("are the same"))
+        #expect(thrownMessage { try trial.run() }.contains("are the same"))
     }
 
-    /// Signs anew when it is asked for another access.
+    /// Issues a new signature when the previous one is refused.
     private struct Signer: SourceOpener {
-        let gate: Gate
+        let gate: SignatureCheck
 
         func access(to file: SourceFile, insteadOf former: SourceAccess?) -> SourceAccess {
             let name = former == nil ? "first" : "second"
@@ -78,13 +83,13 @@ import Testing
 
     @Test func aSignatureThatEndsInTheMiddleOfAJobIsRenewed() throws {
         let trial = try trial()
-        let gate = Gate("first")
-        let server = try FileServer(trial.folder) { gate.manner($0) }
+        let gate = SignatureCheck("first")
+        let server = try FileServer(trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif?id=7&sig=first"]
         let plan = try trial.job(edge: 512).plan
         #expect(plan.tasks.count > 3)
         let renderer = try TaskRenderer(
-            plan: plan, cache: BlockCache(limit: 1 << 24), sources: RememberedAccesses(Signer(gate: gate)))
+            plan: plan, cache: BlockCache(limit: 1 << 24), sources: CachingSourceOpener(Signer(gate: gate)))
         for task in plan.tasks {
             #expect(renderer.render(task)?.failures == [], "task \(task.number)")
             gate.open(for: "second")
@@ -100,7 +105,7 @@ import Testing
     }
 
     /// Reads with a header that other files do not get.
-    private struct KeyHolder: SourceOpener {
+    private struct BearerTokenOpener: SourceOpener {
         func access(to file: SourceFile, insteadOf former: SourceAccess?) -> SourceAccess {
             SourceAccess(file.address, options: ["GDAL_HTTP_HEADERS": "Authorization: Bearer key"])
         }
@@ -117,17 +122,17 @@ import Testing
         isGuarded.set()
         VirtualFile.forget("/vsicurl/\(server.address)/nir.tif")
         let cache = BlockCache(limit: 1 << 24)
-        let renderer = try TaskRenderer(plan: plan, cache: cache, sources: KeyHolder())
+        let renderer = try TaskRenderer(plan: plan, cache: cache, sources: BearerTokenOpener())
         #expect(renderer.render(plan.tasks[0])?.failures == [])
         #expect(VirtualFile.status("/vsicurl/\(server.address)/other.tif") == nil)
         #expect(server.requests.last?.authorization == nil)
     }
 
-    /// A plan goes to other nodes with the signatures, and to no page.
+    /// Signatures travel with a plan to other nodes, but never reach a web page.
     @Test func aPlanCarriesTheSignaturesApart() throws {
         let trial = try trial()
-        let gate = Gate("first")
-        let server = try FileServer(trial.folder) { gate.manner($0) }
+        let gate = SignatureCheck("first")
+        let server = try FileServer(trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let job = try trial.job()
         let places = try #require(job.sources as? PlanSources).places
@@ -138,7 +143,7 @@ import Testing
         let file = try #require(read.plan.scenes[0].bands["nir"]?.file)
         #expect(file.address == "/vsicurl/\(server.address)/nir.tif?id=7")
         #expect(try read.sources.open(file).bandCount == 1)
-        // As it was before there were any.
+        // A plan without signatures has no field for them.
         let plain = try JobContent(request: job.request, plan: job.plan, fingerprint: "test").bytes()
         #expect(!String(decoding: plain, as: UTF8.self).contains("\"signed\""))
     }

@@ -1,17 +1,17 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Engine
 
-/// Rules that need the values of all scenes together, over more scenes than a block is stacked of at once,
-/// compared with what the rules say, computed here from the samples.
+/// Tests the compositing methods that need all scenes' values at once (quartile, medoid) against a direct
+/// computation. There are too many scenes to stack a whole block at once.
 @Suite struct StackedRulesTests {
     private static let size = (columns: 9, rows: 430)
     private static let scenes = 21
 
-    /// The digital numbers of a band; 0 is no data.
+    /// The digital numbers of a band; 0 is nodata.
     private static func number(_ scene: Int, _ band: Int, _ x: Int, _ y: Int) -> Double {
         let mixed = (x * 7919 + y * 104_729 + scene * 1_299_709 + band * 15_485_863) % 4001
         return mixed % 13 == 0 ? 0 : Double(500 + mixed)
@@ -22,8 +22,8 @@ import Testing
         (x + y * 3 + scene) % 5 == 0 ? 9 : 4
     }
 
-    private func trial(_ rule: SelectionRule) throws -> Trial {
-        let trial = try Trial()
+    private func trial(_ rule: SelectionRule) throws -> TrialJob {
+        let trial = try TrialJob()
         let (columns, rows) = Self.size
         for scene in 0..<Self.scenes {
             let band = { (number: Int) in
@@ -37,7 +37,7 @@ import Testing
         return trial
     }
 
-    /// Of each scene with a value at a pixel: its number, red, near infrared, NDVI.
+    /// Returns the index, red, near infrared and NDVI of each scene that is valid at a pixel.
     private func observations(_ pixel: Int) -> [(scene: Int, red: Double, nir: Double, ndvi: Float)] {
         let (x, y) = (pixel % Self.size.columns, pixel / Self.size.columns)
         return (0..<Self.scenes).compactMap { scene in
@@ -62,7 +62,7 @@ import Testing
         let (values, scenes) = (try outcome.values(), try outcome.scenes())
         for pixel in values.indices {
             let seen = observations(pixel)
-            // In steps of 0.00001 of reflectance, ten for a digital number.
+            // Distances are in units of 0.00001 reflectance, ten per digital number.
             let sums = seen.map { one in
                 seen.reduce(0.0) { sum, other in
                     let (red, nir) = (10 * (one.red - other.red), 10 * (one.nir - other.nir))
@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test(arguments: [SelectionRule.quartile, .medoid])
-    func threadsAndTaskSizesLeaveTheBytes(rule: SelectionRule) throws {
+    func threadsAndTaskSizesDoNotChangeTheBytes(rule: SelectionRule) throws {
         let trial = try trial(rule)
         let one = try trial.run(threads: 1, edge: 512, into: "one")
         trial.storeName = "other"
@@ -84,7 +84,7 @@ import Testing
         #expect(try one.bytes("ndvi.tif") == other.bytes("ndvi.tif"))
     }
 
-    /// An index decides by its own bands: another one beside it, which reads more, changes nothing.
+    /// The medoid of an index depends only on its bands, not on those that other outputs read.
     @Test func anotherIndexLeavesTheMedoid() throws {
         let trial = try trial(.medoid)
         let alone = try trial.run(into: "alone")

@@ -1,17 +1,23 @@
 import Blobs
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Synchronization
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Formats
+@testable import Platform
+@testable import Render
+@testable import Writers
 
-/// Tasks rendered one by one and laid together elsewhere are the same files as those of one run.
+/// Tests `TaskPool`: tasks that are rendered one by one and assembled separately give the files of a single
+/// run.
 @Suite struct TaskPoolTests {
     /// Two overlapping scenes of 1,300 × 1,100 pixels.
-    private func trial() throws -> Trial {
-        let trial = try Trial()
+    private func trial() throws -> TrialJob {
+        let trial = try TrialJob()
         let band = TinyBand(columns: 1300, rows: 1100) { x, y in Double(1 + (x * 7 + y * 13) % 5000) }
         try trial.scene("west", ["B04": band, "B08": band.moved(x: 0, y: 0)])
         let east = TinyBand(columns: 1300, rows: 1100) { x, y in Double(1 + (x * 3 + y * 5) % 4000) }
@@ -64,7 +70,7 @@ import Testing
         }
     }
 
-    /// Decoded blocks and open files go with the job, though its workers wait for the next.
+    /// Decoded blocks and open files are released with the job, although the worker threads stay.
     @Test func aJobThatIsOverLeavesNothingInMemory() throws {
         let trial = try trial()
         let pool = TaskPool(threads: 1, store: try trial.store())
@@ -95,16 +101,16 @@ import Testing
                 into: trial.folder + "/laid")
         }
         #expect(throws: MissingBlobs(tasks: [0])) { try assembler().assemble() }
-        let facts = RunFacts(makers: [1: RunFacts.Maker(node: "node b", seconds: 2.5)])
+        let facts = RunFacts(makers: [1: RunFacts.TaskTiming(node: "node b", seconds: 2.5)])
         let (files, summary) = try assembler().assemble(givenUp: [0: "node a: it burns"], facts)
         #expect(summary.state == .partial && summary.failures == ["node a: it burns"])
         let item = try #require(files.first { $0.name == "provenance.json" })
         let text = try String(contentsOfFile: "\(trial.folder)/laid/\(item.name)", encoding: .utf8)
         #expect(text.contains("node a: it burns"))
-        // Who made the others is not known, and not made up.
+        // The nodes that rendered the other tasks are unknown, so none is reported.
         #expect(text.components(separatedBy: "\"node\" : ").count == 2)
         #expect(text.contains("\"node\" : \"node b\"") && text.contains("\"seconds\" : 2.5"))
-        // Blobs that say "nobody could make it" are not results: they do not stay.
+        // The placeholder blobs of abandoned tasks are not kept in the store.
         #expect(store.usage().blobs == tasks.count - 1)
         var lost = ReasonCounts()
         for task in tasks {
@@ -126,7 +132,7 @@ import Testing
         #expect(errors.contains { "\($0)".contains("west/B04.tif") && $0.failure == .absent })
     }
 
-    @Test func stopsWhatWaits() throws {
+    @Test func cancelsQueuedTasks() throws {
         let trial = try trial()
         let store = try trial.store()
         let job = try trial.job()
@@ -150,7 +156,7 @@ import Testing
         #expect(pool.count == 0)
     }
 
-    @Test(arguments: ["", "{}", "[1]", "{\"plan\":{}}"]) func refusesWhatIsNoPlan(_ text: String) {
+    @Test(arguments: ["", "{}", "[1]", "{\"plan\":{}}"]) func refusesAnInvalidPlan(_ text: String) {
         #expect(throws: EngineError.self) { try JobContent(reading: Array(text.utf8)) }
     }
 

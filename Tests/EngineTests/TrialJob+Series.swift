@@ -1,8 +1,9 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 
-extension Trial {
+/// Generates time series of synthetic scenes for tests.
+extension TrialJob {
     /// Noise, which does not compress and differs from date to date.
     static func noise(_ x: Int, _ y: Int, date: Int, band: Int) -> Int {
         let mixed = UInt32(
@@ -10,16 +11,16 @@ extension Trial {
         return Int(((mixed ^ (mixed >> 15)) &* 0x2C1B_3C6D) >> 20)
     }
 
-    /// Scenes of one place, a day apart from 2020-01-01 on; a fifth of their pixels are clouds.
+    /// Writes daily scenes of one place, starting on 2020-01-01. A fifth of their pixels are clouds.
     ///
     /// - Parameters:
-    ///   - images: how many dates have pixels of their own; the later ones get copies of their files.
+    ///   - images: how many dates have distinct pixels; later dates get copies of their files.
     ///   - tile: width and height of the files' blocks.
     static func series(
         dates: Int, images: Int = .max, columns: Int, rows: Int, tile: (Int, Int) = (256, 256),
         colours: Bool = false
-    ) throws -> Trial {
-        let trial = try Trial()
+    ) throws -> TrialJob {
+        let trial = try TrialJob()
         trial.request.provenance = false
         let assets = ["red": "B04", "nir": "B08", "scl": "SCL"]
             .merging(colours ? ["green": "B03", "blue": "B02"] : [:]) { $1 }
@@ -55,7 +56,7 @@ extension Trial {
             """
     }
 
-    /// Its scenes are read from a server that gives its folder.
+    /// Points the request's scenes at a server that serves this fixture's folder.
     func read(from server: FileServer) {
         request.scenes = request.scenes.map { server.address + $0.dropFirst(folder.count) + "/item.json" }
     }

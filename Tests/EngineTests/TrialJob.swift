@@ -1,13 +1,19 @@
 import Blobs
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Files
+@testable import Formats
+@testable import Platform
+@testable import Projection
+@testable import Writers
 
-/// A band to be written as a GeoTIFF: a few samples in rows, the top left corner at (600000, 5100000) of UTM
-/// zone 33 unless said otherwise.
+/// A small test band that can be written as a GeoTIFF. By default, its top left corner is at (600000,
+/// 5100000) in UTM zone 33.
 struct TinyBand {
     private(set) var columns: Int
     private(set) var rows: Int
@@ -37,7 +43,7 @@ struct TinyBand {
         }
     }
 
-    /// The same kind of band with other samples.
+    /// Returns a copy with other samples.
     func filled(_ lines: [[Double]]) -> TinyBand {
         with {
             ($0.columns, $0.rows) = (lines[0].count, lines.count)
@@ -45,7 +51,7 @@ struct TinyBand {
         }
     }
 
-    /// The same band elsewhere.
+    /// Returns a copy that is shifted by the given distance.
     func moved(x: Double, y: Double) -> TinyBand {
         with {
             $0.left += x
@@ -84,12 +90,12 @@ struct TinyBand {
     }
 }
 
-/// A folder with scenes, a store and outputs, and the request that makes a mosaic of them. Planned and run as
-/// `arbutus run` does it; all vanishes with the value.
-final class Trial {
+/// A test job: a request and a temporary folder for its scenes, blob store and outputs. It is planned and run
+/// as by `arbutus run`, and the folder is deleted on deinitialisation.
+final class TrialJob {
     let folder: String
     var request = MosaicRequest()
-    /// Where finished tasks lie; a new name is a cold store.
+    /// The folder name of the blob store. Change it to start with an empty cache.
     var storeName = "store"
 
     init() throws {
@@ -116,8 +122,8 @@ final class Trial {
         return path
     }
 
-    /// The mosaic shows the reflectance of a formula, unmasked and from 0 to 1.
-    func show(_ formula: String) {
+    /// Requests one output, "shown", with the given formula and the range 0 to 1.
+    func setFormula(_ formula: String) {
         request.expressions = [NamedExpression(name: "shown", formula: formula)]
         request.range = ValueRange(low: 0, high: 1)
     }
@@ -126,7 +132,7 @@ final class Trial {
         try BlobStore(folder: "\(folder)/\(storeName)", limit: limit)
     }
 
-    /// - Parameter edge: side of a task; nil as planned.
+    /// - Parameter edge: the side of a task in pixels, or nil for the planner's choice.
     func job(edge: Int? = nil) throws -> RenderPlan {
         let planned = try JobPlanner(request).planned()
         var plan = planned.plan
@@ -142,12 +148,12 @@ final class Trial {
     func run(
         threads: Int = 1, edge: Int? = nil, memory: Int = 1 << 31, into output: String = "out",
         stop: @escaping @Sendable () -> Bool = { false }
-    ) throws -> Outcome {
+    ) throws -> TrialResult {
         let runner = JobRunner(
             job: try job(edge: edge), store: try store(),
             limits: MachineLimits(threads: threads, memory: memory))
         let path = "\(folder)/\(output)"
-        return Outcome(summary: try runner.run(into: path, stop: stop), folder: path, owner: self)
+        return TrialResult(summary: try runner.run(into: path, stop: stop), folder: path, trial: self)
     }
 
     /// Names in the folder `output`, hidden ones included.
@@ -158,16 +164,16 @@ final class Trial {
     }
 }
 
-/// What a run left behind, read back with GDAL.
-struct Outcome {
+/// The summary and output files of a run, read back with GDAL.
+struct TrialResult {
     let summary: JobSummary
     let folder: String
-    /// Whose folder must live as long.
-    let owner: Trial
+    /// Keeps the temporary folder alive.
+    let trial: TrialJob
 
     var product: JobSummary.Product { summary.products[0] }
 
-    /// Rows × columns of an index; of its overview `overview` (0 the largest) when one is named.
+    /// Reads an output's pixels in row order, or those of an overview (0 is the largest).
     func values(_ name: String? = nil, band: Int = 1, overview: Int? = nil) throws -> [Float] {
         try read("\(name ?? product.name).tif", band: band, GDT_Float32, Float(0), overview: overview)
     }
@@ -217,8 +223,8 @@ func equal(_ a: [Float], _ b: [Float], tolerance: Float = 1e-7) -> Bool {
     a.count == b.count && zip(a, b).allSatisfy { $0.isNaN ? $1.isNaN : abs($0 - $1) <= tolerance }
 }
 
-/// The sentence that `body` ends in; empty when it ends well.
-func sentence(_ body: () throws -> some Any) -> String {
+/// Returns the message of the error that `body` throws, or an empty string.
+func thrownMessage(_ body: () throws -> some Any) -> String {
     do {
         _ = try body()
         return ""

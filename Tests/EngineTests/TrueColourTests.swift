@@ -1,27 +1,31 @@
 import Blobs
 import CGDAL
 import Foundation
-import Mosaic
+import Plans
+import Requests
 import Testing
 
+@testable import Basics
 @testable import Engine
-@testable import Raster
+@testable import Formats
+@testable import MapTiles
 
-/// Bands and true colour: one choice of scene for all of them (Compositing.md, One choice).
+/// Tests band and true-colour outputs, which take all bands of a pixel from the same scene (Compositing.md,
+/// One choice).
 @Suite struct TrueColourTests {
-    /// Red, green and blue of a scene as digital numbers; no scene has another band.
+    /// Writes a scene that has only red, green and blue, given as digital numbers.
     private func scene(
-        _ trial: Trial, _ name: String, _ red: [Double], _ green: [Double], _ blue: [Double]
+        _ trial: TrialJob, _ name: String, _ red: [Double], _ green: [Double], _ blue: [Double]
     ) throws {
         try trial.scene(name, ["B04": TinyBand(red), "B03": TinyBand(green), "B02": TinyBand(blue)])
     }
 
-    private func colours(_ outcome: Outcome, _ name: String = "truecolor") throws -> [[Float]] {
+    private func colours(_ outcome: TrialResult, _ name: String = "truecolor") throws -> [[Float]] {
         try (1...3).map { try outcome.values(name, band: $0) }
     }
 
-    @Test func aPixelIsOfOneSceneThatHasAllBands() throws {
-        let trial = try Trial()
+    @Test func aPixelComesFromOneSceneThatHasAllBands() throws {
+        let trial = try TrialJob()
         try scene(trial, "a", [1000, 1100, 0, 1300], [500, 0, 0, 800], [300, 400, 0, 600])
         try scene(trial, "b", [2000, 2100, 2200, 2300], [900, 910, 920, 930], [700, 710, 720, 730])
         trial.request.indices = ["truecolor", "red"]
@@ -35,14 +39,14 @@ import Testing
         #expect(equal(try trial.run(into: "red").values("red"), [0.1, 0.11, 0.22, 0.13]))
     }
 
-    @Test func theFileSaysWhatItsNumbersMean() throws {
-        let trial = try Trial()
+    @Test func theFileDescribesItsBands() throws {
+        let trial = try TrialJob()
         try scene(trial, "a", [900, 1400, 0], [1000, 1500, 0], [1100, 1600, 0])
         trial.request.offset = -1000
         trial.request.indices = ["truecolor"]
         trial.request.png = true
         let outcome = try trial.run()
-        // Dark water is 1, because 0 is no data.
+        // Dark water is 1, because 0 is nodata.
         #expect(try colours(outcome) == [[1, 400, 0], [1, 500, 0], [100, 600, 0]])
         let dataset = try Dataset(opening: "\(outcome.folder)/truecolor.tif")
         let kinds = [GCI_RedBand, GCI_GreenBand, GCI_BlueBand]
@@ -58,12 +62,12 @@ import Testing
         #expect(drawn == [[1, 52, 0], [1, 66, 0], [12, 75, 0]])
     }
 
-    private func colours(_ outcome: Outcome, png name: String) throws -> [[Float]] {
+    private func colours(_ outcome: TrialResult, png name: String) throws -> [[Float]] {
         try (1...3).map { try outcome.values(file: name, band: $0) }
     }
 
     @Test func theMedoidGivesAllBands() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         try scene(trial, "low", [1000], [1000], [1000])
         try scene(trial, "middle", [1300], [900], [1200])
         try scene(trial, "cloud", [6000], [6000], [6000])
@@ -78,16 +82,16 @@ import Testing
     }
 
     @Test(arguments: [SelectionRule.min, .max, .count])
-    func rulesThatMixScenesMakeNoPicture(rule: SelectionRule) throws {
+    func rulesThatMixScenesMakeNoImage(rule: SelectionRule) throws {
         var request = MosaicRequest()
         (request.scenes, request.indices, request.select) = (["a"], ["truecolor"], rule)
         request.range = ValueRange(low: 0, high: 1)
-        #expect(sentence { try request.validate() }.contains("makes no true colour"))
+        #expect(thrownMessage { try request.validate() }.contains("cannot make true colour"))
     }
 
-    /// People named expressions so before bands had names of their own.
+    /// Existing requests name expressions after bands, and must keep working.
     @Test func anExpressionMayBeNamedAsABand() throws {
-        let trial = try Trial()
+        let trial = try TrialJob()
         try scene(trial, "a", [1000, 1200], [500, 600], [300, 0])
         trial.request.expressions = [
             NamedExpression(name: "truecolor", formula: "red + green"),
@@ -97,12 +101,12 @@ import Testing
         #expect(equal(try outcome.values("truecolor"), [0.15, 0.18], tolerance: 1e-6))
         #expect(equal(try outcome.values("red"), [0.1, 0.12]))
         trial.request.indices = ["red"]
-        #expect(sentence { try trial.run() } == "index red is given twice; remove one")
+        #expect(thrownMessage { try trial.run() } == "index red is given twice; remove one")
     }
 
     /// Noise over several blocks, from two scenes half a pixel apart.
-    private func noise() throws -> Trial {
-        let trial = try Trial()
+    private func noise() throws -> TrialJob {
+        let trial = try TrialJob()
         for (number, shift) in [0.0, 2005].enumerated() {
             let band = { (seed: Int) in
                 TinyBand(columns: 900, rows: 700) { x, y in
@@ -117,7 +121,7 @@ import Testing
     }
 
     @Test(arguments: [SelectionRule.first, .medoid, .mean])
-    func threadsAndTaskSizesLeaveTheBytes(rule: SelectionRule) throws {
+    func threadsAndTaskSizesDoNotChangeTheBytes(rule: SelectionRule) throws {
         let trial = try noise()
         trial.request.select = rule
         let plain = try trial.run(threads: 1, edge: 512, into: "plain")
@@ -142,7 +146,7 @@ import Testing
         let file = try CogPixels(path: "\(outcome.folder)/truecolor.tif", grid: job.plan.grid)
         let blobs = BlobPixels(plan: job.plan, index: number) { task in
             store.find(job.keys[task], verify: false).flatMap {
-                BlobPixels.Place(path: $0.path, offset: BlobStore.Entry.headBytes, length: $0.length)
+                BlobPixels.BlobAccess(path: $0.path, offset: BlobStore.Entry.headBytes, length: $0.length)
             }
         }
         for level in 0...1 {

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Entries
 
-/// Damaged copies of good files give entries or an error, and never end the program.
+/// Fuzzes the importers: a damaged file must give entries or an error, and never a crash.
 @Suite struct DamagedFilesTests {
     @Test(arguments: EntryFile.Format.allCases)
     func files(_ format: EntryFile.Format) {

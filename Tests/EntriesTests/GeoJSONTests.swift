@@ -3,6 +3,7 @@ import Testing
 
 @testable import Entries
 
+/// Tests importing map entries from GeoJSON.
 @Suite struct GeoJSONTests {
     private let point = #"{"type":"Point","coordinates":[15.4,47.1,350]}"#
     private let place = Entry.Shape.point(Entry.Position(15.4, 47.1))
@@ -77,7 +78,7 @@ import Testing
         #expect(
             read.warnings == [
                 "Left out: feature 1 has no geometry; "
-                    + "feature 3: the outline of an area has fewer than 3 corners."
+                    + "feature 3: the outline of an area has fewer than 3 vertices."
             ])
     }
 
@@ -94,7 +95,7 @@ import Testing
     }
 }
 
-/// The Feature of the HTTP API.
+/// Tests the Feature of the HTTP API.
 @Suite struct EntryFeatureTests {
     private let digest = String(repeating: "ab", count: 32)
 
@@ -102,7 +103,7 @@ import Testing
         var entry = Samples.entries[0]
         let file = Entry.File(digest: digest, size: 7, type: "image/jpeg", name: "Fels/1 ä.jpg")
         entry.photos = [Entry.Photo(file: file, width: 4, height: 3)]
-        entry.overlay = Entry.Overlay(file: file, picture: file)
+        entry.overlay = Entry.Overlay(file: file, image: file)
         return entry
     }
 

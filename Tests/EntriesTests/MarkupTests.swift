@@ -4,7 +4,7 @@ import Testing
 @testable import Entries
 @testable import Features
 
-/// KML as Google Earth, My Maps and phones save it.
+/// Tests importing map entries from KML as Google Earth, My Maps and phones save it.
 @Suite struct KmlTests {
     @Test func foldersNamespacesAndDescriptions() throws {
         let read = try Samples.read(
@@ -32,7 +32,7 @@ import Testing
         #expect(entry.note == "Tall\nand old\nheight 12\nspecies: Quercus\ngirth: 3.1")
         #expect(entry.shape == .point(Entry.Position(15.4395, 47.0707)) && entry.date == "2024-07-01")
         #expect(
-            read.warnings == ["Pictures on the map (GroundOverlay) were left out; upload them as overlays."])
+            read.warnings == ["Images on the map (GroundOverlay) were left out; upload them as overlays."])
     }
 
     @Test func tracksAreasAndSeveralGeometries() throws {

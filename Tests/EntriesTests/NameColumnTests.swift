@@ -2,7 +2,7 @@ import Testing
 
 @testable import Entries
 
-/// Which column names the entries of a table.
+/// Tests which column of an imported table is chosen for the entries' names.
 @Suite struct NameColumnTests {
     private func names(_ table: String) throws -> [String] { try Samples.read(table).entries.map(\.name) }
 

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Entries
 
-/// Photos lose all that is not picture.
+/// Tests stripping the metadata from JPEG and PNG photos.
 @Suite struct PhotoFileTests {
     private static let place = Entry.Position(-15.4395, 47.0707)
 
@@ -22,7 +22,7 @@ import Testing
 
     private static func joined(_ parts: [UInt8]...) -> [UInt8] { Array(parts.joined()) }
 
-    /// A photo as phones make it, 40 × 30 pixels, with secrets in all places.
+    /// Builds a JPEG of 40 × 30 pixels with the word "secret" in every kind of metadata.
     private static func jpeg(_ exif: ExifBlock) -> [UInt8] {
         let preview = segment(0xE0, text("JFIF\0") + [1, 1, 0, 0, 1, 0, 1, 1, 1, 7, 7, 7])
         let block = exif.bytes.map { segment(0xE1, joined(text("Exif\0\0"), $0, text("secret"))) } ?? []
@@ -69,9 +69,9 @@ import Testing
 
     private static func chunk(_ type: String, _ content: [UInt8]) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.big(content.count, 4)
+        bytes.appendBigEndian(content.count, 4)
         bytes += text(type) + content
-        bytes.big(Int(Checksum.crc((text(type) + content)[...])), 4)
+        bytes.appendBigEndian(Int(Checksum.crc((text(type) + content)[...])), 4)
         return bytes
     }
 
@@ -86,7 +86,7 @@ import Testing
         let photo = try PhotoFile.cleaned(
             Self.joined(PngPhoto.signature, header, secrets, pixels, Self.text("secret")), keepingPlace: false
         )
-        exif = exif.withoutOrigin
+        exif = exif.orientationOnly
         let clean = Self.joined(PngPhoto.signature, header, Self.chunk("eXIf", exif.bytes ?? []), pixels)
         #expect(photo.bytes == clean)
         #expect(photo.type == "image/png" && photo.width == 30 && photo.height == 40)
@@ -111,7 +111,7 @@ import Testing
         let png = PngPhoto.signature + Self.chunk("IHDR", [0, 0, 0, 1, 0, 0, 0, 1, 8, 2, 0, 0, 0])
         var wrong = Self.joined(png, Self.chunk("IDAT", [1, 2, 3]), Self.chunk("IEND", []))
         wrong[png.count + 9] ^= 1
-        #expect(reason(wrong).contains("the checksum of its part IDAT is wrong"))
+        #expect(reason(wrong).contains("the checksum of its IDAT chunk is wrong"))
         #expect(reason(png).contains("it ends too early"))
     }
 }

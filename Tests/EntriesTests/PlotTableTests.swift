@@ -2,7 +2,7 @@ import Testing
 
 @testable import Entries
 
-/// Tables of plots, as field sheets, loggers and Excel have them.
+/// Tests importing tables of survey plots, as field sheets, GPS loggers and Excel write them.
 @Suite struct PlotTableTests {
     private func place(_ header: String, _ row: String) throws -> Entry.Shape {
         try Samples.read("Site,\(header)\nP1,\(row)\n").entries[0].shape
@@ -18,14 +18,14 @@ import Testing
         ("lat_deg,lat_min,lat_dir,lon_deg,lon_min,lon_dir", "33,30,S,70,15,W"),
         ("lat,lon,aspect", "-33.5,-70.25,N"), ("latitude_error,lat_wgs84,lon_wgs84", "4,-33.5,-70.25"),
     ])
-    func aPlotInChileStaysThere(header: String, row: String) throws {
+    func southAndWestGiveNegativeCoordinates(header: String, row: String) throws {
         #expect(try place(header, row) == .point(Entry.Position(-70.25, -33.5)))
     }
 
     @Test func whatIsAmbiguousIsNamed() throws {
-        #expect(Samples.failure("Lat (S),Lon (W)\n-33.5,70\n").contains("negative under “Lat (S)”"))
+        #expect(Samples.failure("Lat (S),Lon (W)\n-33.5,70\n").contains("negative in the column “Lat (S)”"))
         #expect(
-            Samples.failure("lat,NS,lon\n-33.5,N,70\n").contains("contradicts the column of its hemisphere"))
+            Samples.failure("lat,NS,lon\n-33.5,N,70\n").contains("contradicts the hemisphere column"))
         #expect(Samples.failure("lat,lon,E/W\n33.5,70,O\n").contains("“O” means east in German"))
         #expect(
             Samples.failure("start_lat,start_lon,end_lat,end_lon\n1,2,3,4\n").contains(
@@ -35,7 +35,7 @@ import Testing
         #expect(slope.warnings.first?.contains("“aspect” was not read as the hemisphere") == true)
     }
 
-    @Test func codesNamePlots() throws {
+    @Test func plotCodesBecomeNames() throws {
         func names(_ table: String) throws -> [String] { try Samples.read(table).entries.map(\.name) }
         #expect(try names("plot,lat,lon\nA1,46,15\nA1,46,15\nA2,47,15\n") == ["A1", "A1", "A2"])
         #expect(try names("cover,Plot No,lat,lon\n12,1,46,15\n40,2,47,15\n") == ["1", "2"])
@@ -43,7 +43,9 @@ import Testing
     }
 
     /// A hidden sheet and one of notes come first; cells lack their places, or are left out.
-    private func workbook(_ properties: String, day: Int) -> [UInt8] {
+    private func workbook(_ properties: String, day: Int, tag: (value: Double, format: String) = (7, "000"))
+        -> [UInt8]
+    {
         func sheet(_ rows: String) -> String {
             "<x:worksheet><x:sheetData>\(rows)</x:sheetData></x:worksheet>"
         }
@@ -60,17 +62,27 @@ import Testing
                 "<sst><si><r><t>Čret, </t></r><r><t>\"b\"</t></r><rPh><t>x</t></rPh></si></sst>",
             "xl/styles.xml": "<styleSheet><numFmts><numFmt numFmtId='164' formatCode='dd\\.mm\\.yyyy'/>"
                 + "<numFmt numFmtId='165' formatCode='0.0&quot; deg&quot;'/><numFmt numFmtId='166' "
-                + "formatCode='000'/></numFmts><cellXfs><xf/><xf numFmtId='164'/><xf numFmtId='165'/>"
-                + "<xf numFmtId='166'/></cellXfs></styleSheet>",
+                + "formatCode='\(tag.format)'/></numFmts><cellXfs><xf/><xf numFmtId='164'/>"
+                + "<xf numFmtId='165'/><xf numFmtId='166'/></cellXfs></styleSheet>",
             "xl/s1.xml": sheet(row("lat", "lon") + row("1", "2")), "xl/s2.xml": sheet(row("Read me")),
             "xl/s3.xml": sheet(
                 row("name", "gap", "lat", "lon", "date", "tag")
                     + "<row r='4'><c r='A4' t='s' s='1'><v>0</v></c>"
                     + "<c r='C4' s='2'><v>46.100000000000001</v></c>"
-                    + "<c><f>5*3</f><v>15</v></c><c s='1'><v>\(day)</v></c><c s='3'><v>7</v></c></row>"
+                    + "<c><f>5*3</f><v>15</v></c><c s='1'><v>\(day)</v></c>"
+                    + "<c s='3'><v>\(tag.value)</v></c></row>"
                     + "<row r='9'><c r='A9' t='s'><v>0</v></c></row>"),
         ]
-        return MapFilesTests.archive(files.map { ($0, Array($1.utf8)) })
+        return VectorFileSetTests.archive(files.map { ($0, Array($1.utf8)) })
+    }
+
+    @Test(arguments: [
+        (0.59375, "hh:mm", "14:15:00"), (1.5, "[h]:mm", "36:00:00"), (0.03125, "mm:ss.0", "00:45:00"),
+        (1234.5, "#,##0.00_D_M", "1234.5"), (2.5, "0.0 d", "2.5"), (2.5, "General", "2.5"),
+    ])
+    func onlyFormatsOfTimeMakeATime(value: Double, format: String, shown: String) throws {
+        let read = try EntryFile.read(workbook("", day: 45474, tag: (value, format)), name: "plots.xlsx")
+        #expect(read.entries.first?.note == "tag: " + shown)
     }
 
     @Test(arguments: [("", 45474), ("date1904='1'", 44012), ("date1904='true'", 44012)])

@@ -18,7 +18,7 @@ enum Samples {
         UUID(uuidString: "00000000-0000-4000-8000-00000000000\(number)") ?? UUID()
     }
 
-    /// All shapes, and texts that formats and spreadsheets take for something else.
+    /// Entries with every kind of shape, and with text that needs escaping in files and spreadsheets.
     static let entries: [Entry] = [
         Entry(
             id: id(1), name: "=HYPERLINK(\"x\")", note: "-2+3\nTom & Jerry <b>bold</b> &lt; ]]>, \"ä\"; '=x",
@@ -42,17 +42,17 @@ enum Samples {
             shape: .line([Entry.Position(179.5, -16.8), Entry.Position(180.25, -16.9)])),
     ]
 
-    static func read(_ text: String, _ name: String = "places") throws -> ReadEntries {
+    static func read(_ text: String, _ name: String = "places") throws -> ImportedEntries {
         try EntryFile.read(Array(text.utf8), name: name)
     }
 
-    /// The sentence of an error, or what was read without one.
+    /// Returns the error message of an import, or describes its unexpected result.
     static func failure(_ text: String) -> String {
         do { return "no error: \(try read(text))" } catch { return "\(error)" }
     }
 }
 
-/// What is written is read back the same.
+/// Tests that exported entries are imported unchanged.
 @Suite struct RoundTripTests {
     @Test(arguments: EntryFile.Format.allCases)
     func entriesComeBack(_ format: EntryFile.Format) throws {

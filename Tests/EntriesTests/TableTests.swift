@@ -4,11 +4,11 @@ import Testing
 @testable import Entries
 @testable import Features
 
-/// CSV as spreadsheets, GPS programs and databases save it.
+/// Tests importing map entries from CSV as spreadsheets, GPS programs and databases save it.
 @Suite struct TableTests {
     private static let graz = Entry.Shape.point(Entry.Position(15.4395, 47.0707))
 
-    /// The same place, with the same name.
+    /// Every input describes the same named point.
     @Test(arguments: [
         "name,lat,lon\nOak,47.0707,15.4395\n", "name;Latitude;Longitude\r\nOak;47,0707;15,4395\r\n",
         "Name\tY\tX\rOak\t47.0707\t15.4395", "sep=;\nname;lat;lng\nOak;47.0707;15.4395",

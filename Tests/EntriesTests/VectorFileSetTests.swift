@@ -3,20 +3,21 @@ import Testing
 
 @testable import Entries
 
+/// Supports these tests of importing GeoPackages and Shapefiles, which run without GDAL.
 extension EntryFile {
-    /// Reads a file where no library for maps is.
-    static func read(_ bytes: [UInt8], name: String) throws -> ReadEntries {
+    /// Imports a file with a GIS reader and a reprojection that both throw.
+    static func read(_ bytes: [UInt8], name: String) throws -> ImportedEntries {
         try read(bytes, name: name) { files, _ in
             throw EntryError("no reader for \(files.keys.sorted())")
         } projection: {
-            throw EntryError("no way from \($0.system ?? "")")
+            throw EntryError("no way from \($0.crs ?? "")")
         }
     }
 }
 
-/// GeoPackages and Shapefiles, which somebody else reads.
-@Suite struct MapFilesTests {
-    /// An archive of files as they are.
+/// Tests that GeoPackages and Shapefiles are recognised and passed to the injected reader.
+@Suite struct VectorFileSetTests {
+    /// Builds an uncompressed ZIP archive.
     static func archive(_ files: [(name: String, bytes: [UInt8])]) -> [UInt8] {
         func little(_ value: Int, _ size: Int) -> [UInt8] {
             (0..<size).map { UInt8(value >> (8 * $0) & 0xFF) }
@@ -41,7 +42,7 @@ extension EntryFile {
             ("My data/trees.shp.xml", [9]), ("My data/trees.prj", [3]), ("other\\Roads.shp", [4]),
             ("readme.csv", [9]),
         ])
-        var seen: [MapFiles] = []
+        var seen: [VectorFileSet] = []
         let read = try EntryFile.read(bytes, name: "x.zip") { files, most in
             seen.append(files)
             #expect(most == 200_000)

@@ -1,9 +1,9 @@
 import Foundation
 
-/// Draws the inputs of property tests. A run repeats itself; ARBUTUS_FUZZ_SEED gives other inputs, and
-/// ARBUTUS_FUZZ_SECONDS lets each test go on for so long.
+/// Generates reproducible random inputs for property tests. ARBUTUS_FUZZ_SEED selects other inputs, and
+/// ARBUTUS_FUZZ_SECONDS sets how long each test runs.
 public struct Fuzzer: RandomNumberGenerator {
-    /// Of this round: as ARBUTUS_FUZZ_SEED, it makes the round the first.
+    /// The seed of this round. Set ARBUTUS_FUZZ_SEED to it to replay the round first.
     public let seed: UInt64
     private var state: UInt64
 
@@ -39,10 +39,10 @@ public struct Fuzzer: RandomNumberGenerator {
     /// A number from 0 to one less than `count`.
     public mutating func below(_ count: Int) -> Int { Int.random(in: 0..<count, using: &self) }
 
-    /// One of some choices.
+    /// Returns a random element.
     public mutating func pick<T>(_ choices: [T]) -> T { choices[below(choices.count)] }
 
-    /// A copy with a few changes, among them words that mean something to the reader.
+    /// Returns a copy with a few random mutations, which may insert `words`, such as a parser's keywords.
     public mutating func damaged(_ bytes: [UInt8], words: [String] = []) -> [UInt8] {
         let words = words + "<>&\"',;{}[]()0-\n".map { String($0) } + ["1e999", "nan", "9223372036854775807"]
         var bytes = bytes
@@ -61,7 +61,7 @@ public struct Fuzzer: RandomNumberGenerator {
         return bytes
     }
 
-    /// The same for a text.
+    /// Returns a copy of a string with a few random mutations.
     public mutating func damaged(_ text: String, words: [String] = []) -> String {
         String(decoding: damaged(Array(text.utf8), words: words), as: UTF8.self)
     }

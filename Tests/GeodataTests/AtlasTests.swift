@@ -1,13 +1,13 @@
 import Foundation
 import Testing
 
+@testable import Basics
 @testable import Gazetteer
-@testable import Raster
 
-/// Borders, names and the search of places.
+/// Tests the base map's borders, label positions and place name search.
 struct AtlasTests {
-    private func polygon(_ corners: [(Int, Int)]) -> MapPolygon {
-        let ring = corners + [corners[0]]
+    private func polygon(_ vertices: [(Int, Int)]) -> MapPolygon {
+        let ring = vertices + [vertices[0]]
         return MapPolygon(rings: [.init(x: ring.map { $0.0 * 100_000 }, y: ring.map { $0.1 * 100_000 })])
     }
 
@@ -24,10 +24,10 @@ struct AtlasTests {
             ])
     }
 
-    /// The middle of a crescent's box lies outside it.
+    /// The centre of a crescent's bounding box lies outside the crescent.
     @Test func aNameLiesInsideItsCountry() {
         let crescent = polygon([(0, 0), (9, 0), (9, 1), (3, 1), (3, 5), (9, 5), (9, 6), (0, 6)])
-        #expect(crescent.middle.map { ($0 * 10).rounded() / 10 } == [1.5, 3])
+        #expect(crescent.labelPoint.map { ($0 * 10).rounded() / 10 } == [1.5, 3])
         #expect([crescent.west, crescent.south, crescent.east, crescent.north] == [0, 0, 9, 6])
         #expect(crescent.size == 30)
     }
@@ -62,9 +62,9 @@ struct AtlasTests {
     }
 
     @Test(
-        .enabled(if: FileManager.default.fileExists(atPath: WorldRegions.usualPath), "needs qgis-common"),
+        .enabled(if: FileManager.default.fileExists(atPath: WorldRegions.defaultPath), "needs qgis-common"),
         .enabled(
-            if: FileManager.default.fileExists(atPath: GeoNames.usualFolder), "needs libtimezonemap-data"))
+            if: FileManager.default.fileExists(atPath: GeoNames.defaultFolder), "needs libtimezonemap-data"))
     func theWorldHasItsCountriesProvincesAndCities() throws {
         let atlas = Atlas()
         #expect(atlas.notes.isEmpty)
@@ -78,11 +78,11 @@ struct AtlasTests {
         #expect(atlas.names.contains("province\tSteiermark\t") && atlas.names.contains("city\tGraz\t15.45\t"))
     }
 
-    @Test func thePictureOfTheWorldHasItsLand() {
+    @Test func theImageOfTheWorldHasItsLand() {
         let box: [Double] = [-10, 10, 30, 10, 30, 40, -10, 40]
         let speck = [1, 1, 1.1, 1, 1.1, 1.1]
         let coast = Coastline(rings: [.init(level: 1, points: box), .init(level: 1, points: speck)])
-        #expect(WorldPicture(coast).text.contains("d=\"M484 483l113 0 0 -95 -113 0z\""))
+        #expect(WorldImage(coast).text.contains("d=\"M484 483l113 0 0 -95 -113 0z\""))
     }
 
     @Test func missingDataAreNamed() {

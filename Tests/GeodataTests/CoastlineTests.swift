@@ -1,10 +1,10 @@
 import Foundation
 import Testing
 
+@testable import Basics
 @testable import Gazetteer
-@testable import Raster
 
-/// Rings from pieces, and the world as Debian's package has it.
+/// Tests joining shoreline segments into rings, and reading the world's coastlines from Debian's package.
 struct CoastlineTests {
     private typealias Segment = Coastline.Segment
 
@@ -15,7 +15,7 @@ struct CoastlineTests {
     @Test func piecesJoinWhereOneEndsAndTheNextBegins() {
         let west = segment(7, [(10, 1), (9, 2), (9, 4), (10, 5)])
         let east = segment(7, [(10, 5), (12, 5), (12, 1), (10, 1)])
-        // The same place, another shore.
+        // This segment starts at the same point but belongs to another shoreline.
         let lake = segment(8, [(10, 5), (11, 5), (11, 4)], level: 2)
         let rings = Coastline.join([west, lake, east])
         #expect(rings.count == 2)
@@ -23,8 +23,8 @@ struct CoastlineTests {
         #expect(rings.last == Coastline.Ring(level: 2, points: [10, 5, 11, 5, 11, 4]))
     }
 
-    /// Fiji: longitudes go on past 180 instead of jumping to −180.
-    @Test func aRingAcrossTheDateLineGoesOn() {
+    /// Around Fiji, longitudes continue past 180 instead of jumping to −180.
+    @Test func aRingAcrossTheDateLineIsContinuous() {
         let rings = Coastline.join([
             segment(1, [(170, -17), (180, -18)]), segment(1, [(-180, -18), (-178, -17), (-180, -16)]),
             segment(1, [(180, -16), (170, -17)]),
@@ -45,7 +45,7 @@ struct CoastlineTests {
             Coastline.join([segment(1, []), segment(2, [(1, 1)]), segment(3, [(1, 1), (2, 2)])]).isEmpty)
     }
 
-    @Test(.enabled(if: FileManager.default.fileExists(atPath: Coastline.usualPath), "needs gmt-gshhg-low"))
+    @Test(.enabled(if: FileManager.default.fileExists(atPath: Coastline.defaultPath), "needs gmt-gshhg-low"))
     func theWorldHasItsLandItsSeaAndItsLakes() throws {
         let world = try Coastline()
         func levels(_ x: Double, _ y: Double) -> [Int] {
@@ -63,7 +63,7 @@ struct CoastlineTests {
         #expect(world.bytes.count == world.rings.reduce(0) { $0 + 6 + $1.points.count * 4 })
     }
 
-    @Test func whatIsNoCoastlineIsNamed() throws {
+    @Test func invalidCoastlineIsNamed() throws {
         let path = NSTemporaryDirectory() + "coast-\(UUID().uuidString).nc"
         try Data("no netCDF".utf8).write(to: URL(fileURLWithPath: path))
         defer { unlink(path) }

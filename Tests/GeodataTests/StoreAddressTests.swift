@@ -1,10 +1,10 @@
 import Testing
 
 @testable import ObjectStorage
-@testable import Raster
 
+/// Tests parsing of object storage URLs (S3, Azure, Google) and their conversion to GDAL paths.
 @Suite struct StoreAddressTests {
-    /// Each as it is written, GDAL's path of a file in it, and that file's address.
+    /// Each case holds a folder as the user writes it, the GDAL path of a file in it, and that file's URL.
     @Test(arguments: [
         ["s3://bucket/mosaics", "/vsis3/bucket/mosaics/a.tif", "s3://bucket/mosaics/a.tif"],
         ["/vsis3/bucket/mosaics/", "/vsis3/bucket/mosaics/a.tif", "s3://bucket/mosaics/a.tif"],
@@ -30,7 +30,7 @@ import Testing
         "s3://bucket/../x",
         "/vsis3/bucket/%2e%2e/x", "/vsizip/vsis3/a.zip", "/vsicurl/http://a/b", "file:///",
     ])
-    func refusesOthersAndRepeatsNoPassword(_ text: String) {
+    func refusesInvalidURLsWithoutEchoingPasswords(_ text: String) {
         do {
             Issue.record("taken: \(try StoreAddress(text))")
         } catch {
@@ -38,7 +38,7 @@ import Testing
         }
     }
 
-    /// What others write in a database is opened below the store's folder only.
+    /// URLs that others write into a database are opened only if they are inside the store's folder.
     @Test(arguments: [
         "s3://bucket/other/a.tif", "s3://bucket/mosaics", "s3://bucket/mosaics/../other/a.tif",
         "s3://bucket/mosaics2/a.tif", "s3://another/mosaics/a.tif", "gs://bucket/mosaics/a.tif",
@@ -48,7 +48,7 @@ import Testing
         #expect(try StoreAddress("s3://bucket/mosaics").names(to: address) == nil)
     }
 
-    /// The store's words, the address, and what the sentence names.
+    /// Each case holds the store's error text, the URL, and what our error message must mention.
     @Test(arguments: [
         ["InvalidAccessKeyId", "s3://bucket/x", "AWS_ACCESS_KEY_ID"],
         ["AccessDenied", "s3://bucket/x", "grant s3:PutObject"],

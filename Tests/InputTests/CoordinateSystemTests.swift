@@ -1,8 +1,9 @@
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Projection
 
+/// Tests parsing and identifying coordinate reference systems (CRS).
 @Suite struct CoordinateSystemTests {
     @Test(arguments: [
         ("epsg:4326", "EPSG:4326"), (" EPSG:32633 ", "EPSG:32633"),
@@ -24,9 +25,10 @@ import Testing
         #expect(try CoordinateSystem(text: utm33WithoutCodes).crs == CRS("EPSG:32633"))
     }
 
-    @Test func aSystemThatNoRegisterKnowsKeepsItsWKT() throws {
-        let own = utm33WithoutCodes.replacing("\"central_meridian\",15", with: "\"central_meridian\",16.5")
-        let crs = try CoordinateSystem(text: own).crs
+    @Test func aCRSWithoutAnAuthorityCodeKeepsItsWKT() throws {
+        let customWKT = utm33WithoutCodes.replacing(
+            "\"central_meridian\",15", with: "\"central_meridian\",16.5")
+        let crs = try CoordinateSystem(text: customWKT).crs
         #expect(crs.name.hasPrefix("PROJCRS["))
         #expect(!crs.name.contains("\n"))
         #expect(try CoordinateSystem(crs).crs == crs)
@@ -36,13 +38,13 @@ import Testing
         "", "EPSG:999999", "EPSG:", "utm 33", "/etc/passwd", "https://host/crs.wkt", "EPSG:4979x",
         "WKT[\"x\"]", "a\nb:1",
     ])
-    func anythingElseEndsInASentence(_ text: String) {
+    func anythingElseEndsInAnError(_ text: String) {
         #expect {
             try CoordinateSystem(text: text)
         } throws: { "\($0)".hasPrefix("unknown coordinate reference system '") }
     }
 
-    @Test func aSystemWithoutAMapIsRefused() {
+    @Test func aCRSWithoutAMapIsRefused() {
         // EPSG:4978 is geocentric.
         #expect(throws: RasterError.self) { try CoordinateSystem(text: "EPSG:4978") }
     }
@@ -74,6 +76,7 @@ import Testing
     }
 }
 
+/// Tests transforming points and bounding boxes from one CRS to another.
 @Suite struct CoordinateTransformTests {
     @Test func pointsKeepTraditionalOrder() throws {
         let transform = try CoordinateTransform(from: .wgs84, to: CRS("EPSG:32633"))
@@ -139,9 +142,9 @@ import Testing
         #expect(area.south > 70 && area.south < 80)
     }
 
-    @Test func anAreaThatHasNoPlaceEndsInASentence() {
+    @Test func anAreaThatHasNoPlaceEndsInAnError() {
         #expect {
             try Area(west: -180, south: -90, east: 180, north: 90).bounds(in: CRS("EPSG:3413"))
-        } throws: { "\($0)".contains("cannot be shown in 'EPSG:3413'; choose a smaller area") }
+        } throws: { "\($0)".contains("cannot be reprojected to 'EPSG:3413'; choose a smaller area") }
     }
 }

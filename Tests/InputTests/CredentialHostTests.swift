@@ -1,7 +1,8 @@
 import Testing
 
-@testable import Raster
+@testable import Files
 
+/// Tests which server a URL or GDAL path contacts, and so whether a node may send its credentials there.
 @Suite struct CredentialHostTests {
     @Test(arguments: [
         "https://a.example/x.tif", "HTTPS://A.example:443?x", "/vsicurl/https://ann:word@a.example/x",

@@ -3,10 +3,9 @@ import Features
 import Foundation
 import Testing
 
-@testable import Raster
 @testable import Vectors
 
-/// GeoPackages and Shapefiles with places, as people have them.
+/// Tests reading map features from GeoPackages and Shapefiles.
 @Suite struct PlaceFileTests {
     private static let square = "POLYGON ((500000 5200000,501000 5200000,501000 5201000,500000 5200000))"
 
@@ -65,7 +64,7 @@ import Testing
         let (texts, warnings) = try read(bytes)
         #expect(texts.count == 2 && texts[0][0]?.contains("Polygon") == true && warnings == [])
         #expect(texts[1][0]?.contains("[1,2]") == true)
-        // As QGIS leaves it while it has the file open.
+        // QGIS leaves the header in WAL mode while it has the file open.
         bytes["gpkg"]?[18] = 2
         bytes["gpkg"]?[19] = 2
         let open = try read(bytes)

@@ -1,8 +1,9 @@
 import Foundation
 import Testing
 
-@testable import Raster
+@testable import Platform
 
+/// Tests reading files in `/proc`, which report no size and need several reads.
 @Suite struct ProcFileTests {
     @Test func filesOfManyPiecesAreReadWhole() throws {
         let text = ProcFile.text("/proc/self/maps")

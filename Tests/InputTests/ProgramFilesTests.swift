@@ -1,9 +1,10 @@
 import Foundation
 import Testing
 
-@testable import Raster
+@testable import Files
+@testable import Platform
 
-/// What a packaged program brings with it, wherever it lies.
+/// Tests how a packaged program finds its bundled data files, wherever it is installed.
 @Suite struct ProgramFilesTests {
     private func withFolder(_ body: (String) throws -> Void) throws {
         let folder = NSTemporaryDirectory() + "arbutus-share-" + UUID().uuidString
@@ -12,7 +13,7 @@ import Testing
         try body(folder)
     }
 
-    @Test func ownFilesComeFirst() throws {
+    @Test func bundledFilesTakePrecedence() throws {
         try withFolder { folder in
             #expect(ProgramFiles.path("proj", else: "/usr/share/proj", in: folder) == folder + "/proj")
             #expect(
@@ -26,12 +27,12 @@ import Testing
             #expect(
                 ProgramFiles.variables(foreign, in: folder) == [:], "the system's libraries know their own")
             try Data().write(to: URL(filePath: folder + "/proj/proj.db"))
-            let own = ProgramFiles.variables(foreign, in: folder)
-            #expect(own["PROJ_DATA"] == folder + "/proj" && own["GDAL_DATA"] == folder + "/gdal")
-            #expect(own["SSL_CERT_FILE"] == nil, "what the user named stays")
-            let isThere = FileManager.default.fileExists(atPath: ProgramFiles.trusted)
+            let variables = ProgramFiles.variables(foreign, in: folder)
+            #expect(variables["PROJ_DATA"] == folder + "/proj" && variables["GDAL_DATA"] == folder + "/gdal")
+            #expect(variables["SSL_CERT_FILE"] == nil, "what the user named stays")
+            let isThere = FileManager.default.fileExists(atPath: ProgramFiles.trustedCertificates)
             let found = ProgramFiles.variables([:], in: folder)["SSL_CERT_FILE"]
-            #expect(found == (isThere ? ProgramFiles.trusted : nil))
+            #expect(found == (isThere ? ProgramFiles.trustedCertificates : nil))
         }
     }
 

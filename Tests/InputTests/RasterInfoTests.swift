@@ -1,10 +1,14 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Formats
+@testable import Projection
 
+/// Tests reading a raster's grid, band metadata and pixel samples through GDAL.
 @Suite struct RasterInfoTests {
     /// Writes a GeoTIFF of 8 × 6 pixels in GDAL's memory file system.
     private func write(
@@ -20,8 +24,8 @@ import Testing
         var t = transform
         GDALSetGeoTransform(dataset, &t)
         if let crs {
-            let system = try CoordinateSystem(text: crs)
-            withExtendedLifetime(system) { _ = GDALSetSpatialRef(dataset, system.handle) }
+            let reference = try CoordinateSystem(text: crs)
+            withExtendedLifetime(reference) { _ = GDALSetSpatialRef(dataset, reference.handle) }
         }
         let first = GDALGetRasterBand(dataset, 1)
         if type == GDT_Int16 {
@@ -118,6 +122,7 @@ import Testing
     }
 }
 
+/// Tests the parsing of XML metadata.
 @Suite struct MetadataElementTests {
     private func parse(_ text: String) throws -> MetadataElement {
         try MetadataElement(parsing: Array(text.utf8), called: "test.xml")
@@ -136,7 +141,7 @@ import Testing
         #expect(root.first("Z") == nil)
     }
 
-    @Test func noXMLAndTooDeepXMLEndInASentence() {
+    @Test func noXMLAndTooDeepXMLEndInAnError() {
         #expect { try parse("") } throws: { "\($0)".contains("cannot read test.xml") }
         #expect { try parse("<a>") } throws: { "\($0)".contains("not valid XML") }
         #expect { try parse("hello") } throws: { "\($0)".contains("cannot read test.xml") }

@@ -1,8 +1,9 @@
 import CGDAL
 import Testing
 
-@testable import Raster
+@testable import Basics
 
+/// Tests sanitising text for messages: control characters, GDAL's wording and secrets in URLs.
 @Suite struct SafeTextTests {
     @Test func textFromFilesStaysOnItsLine() {
         #expect("a\nb\u{1B}[31m\u{202E}c\u{2028}d".onOneLine == "a?b?[31m?c?d")
@@ -10,17 +11,17 @@ import Testing
         #expect("a\"b".quoted == "'a\"b'")
     }
 
-    /// GDAL 3.6 and 3.10.
+    /// The messages come from GDAL 3.6 and 3.10.
     @Test(arguments: [
         "'a.tif' not recognized as a supported file format.",
         "'a.tif' not recognized as being in a supported file format.",
     ])
     func anUnknownFormatIsSaidInOurWords(_ words: String) {
         #expect(words.asReason == "not a raster that GDAL can read")
-        #expect(ReadFailure(number: CPLErrorNum(CPLE_OpenFailed), words: words) == .damaged)
+        #expect(ReadFailure(number: CPLErrorNum(CPLE_OpenFailed), message: words) == .damaged)
     }
 
-    /// Whoever reads a message or a mosaic's metadata must not be able to open what its maker could.
+    /// Messages and mosaic metadata must not leak passwords or URL signatures.
     @Test(arguments: [
         ("https://a.b/x.tif?X-Amz-Signature=S&b=1", "https://a.b/x.tif"),
         ("/vsicurl/http://me:word@a.b:80/x.tif", "/vsicurl/http://a.b:80/x.tif"),

@@ -1,11 +1,11 @@
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Projection
 @testable import Vectors
 
-/// Clips as people have them.
+/// Tests reading clip polygons from GeoJSON, GeoPackage, Shapefile and other vector formats.
 @Suite struct ClipFileTests {
     private let files: VectorFixture
     private let everywhere = Area(west: -180, south: -90, east: 180, north: 90)
@@ -13,14 +13,14 @@ import Testing
 
     init() throws { files = try VectorFixture() }
 
-    private func refusal(_ path: String) -> String {
+    private func errorMessage(_ path: String) -> String {
         do {
             return "read as \(try Clip.read(path, near: around).text)"
         } catch { return "\(error)" }
     }
 
-    private func polygon(_ corners: String) -> String {
-        "{\"type\":\"Polygon\",\"coordinates\":[[\(corners)]]}"
+    private func polygon(_ vertices: String) -> String {
+        "{\"type\":\"Polygon\",\"coordinates\":[[\(vertices)]]}"
     }
 
     /// A square of 2 km in UTM zone 33, east of its central meridian.
@@ -38,22 +38,22 @@ import Testing
         var expected = (x, y)
         transform.transform(x: &expected.0, y: &expected.1)
         if epsg == nil { (x, y) = expected }
-        let corners = zip(x, y).map { "\($0) \($1)" }.joined(separator: ",")
-        let path = try files.write(name, driver, epsg: epsg, [("fields", ["POLYGON((\(corners)))"])])
+        let vertices = zip(x, y).map { "\($0) \($1)" }.joined(separator: ",")
+        let path = try files.write(name, driver, epsg: epsg, [("fields", ["POLYGON((\(vertices)))"])])
         let clip = try Clip.read(path, near: around)
         let area = try #require(clip.area(within: around))
         for (found, wanted) in [
             (area.west, expected.0.min()!), (area.east, expected.0.max()!), (area.south, expected.1.min()!),
             (area.north, expected.1.max()!),
         ] { #expect(abs(found - wanted) < 2e-9) }
-        // What a plan carries says the same.
+        // The text form that a plan carries gives the same area.
         #expect(try Clip(text: clip.text).area(within: around) == area)
     }
 
     @Test func aGeometryNeedsNoFile() throws {
         let text = polygon("[15.0,46.9],[15.1,46.9],[15.1,47.0],[15.0,46.9]")
         #expect(try Clip.read(text, near: around).text == text)
-        #expect(refusal("{\"type\":\"Point\",\"coordinates\":[15,47]}").contains("no polygon"))
+        #expect(errorMessage("{\"type\":\"Point\",\"coordinates\":[15,47]}").contains("no polygon"))
     }
 
     /// Task keys are made of the text.
@@ -83,12 +83,12 @@ import Testing
         let broken = polygon("[15.0,46.9],\(corner),[15.1,47.0],[15.0,46.9]")
         let features = [sound, broken].map { "{\"type\":\"Feature\",\"properties\":{},\"geometry\":\($0)}" }
         let text = "{\"type\":\"FeatureCollection\",\"features\":[\(features.joined(separator: ","))]}"
-        let sentence = refusal(try files.file("a.geojson", text))
+        let sentence = errorMessage(try files.file("a.geojson", text))
         #expect(sentence.hasPrefix("feature 2 of the file: its polygon has \(shown) instead"), "\(sentence)")
     }
 
     /// The older GeoJSON of 2008, as QGIS and ogr2ogr still write it.
-    @Test func theSystemOfGeoJSONCounts() throws {
+    @Test func theCRSOfGeoJSONCounts() throws {
         let text =
             "{\"type\":\"FeatureCollection\",\"crs\":{\"type\":\"name\",\"properties\":"
             + "{\"name\":\"urn:ogc:def:crs:EPSG::32633\"}},\"features\":[{\"type\":\"Feature\","
@@ -100,22 +100,22 @@ import Testing
         #expect(area.west == 15 && area.east > 15.13 && area.east < 15.14)
     }
 
-    @Test func metresWithoutASystemAreRefused() throws {
+    @Test func metresWithoutACRSAreRefused() throws {
         let metres = "[501000,5197000],[503000,5197000],[503000,5199000],[501000,5197000]"
-        let text = refusal(try files.file("a.geojson", polygon(metres)))
+        let text = errorMessage(try files.file("a.geojson", polygon(metres)))
         #expect(
             text.contains("501000.0,5197000.0 is not a longitude and latitude")
                 && text.contains("-a_srs EPSG:n")
         )
     }
 
-    @Test func whatHoldsNoPolygonIsASentence() throws {
+    @Test func whatHoldsNoPolygonIsAnError() throws {
         let line = try files.write("a.gpkg", "GPKG", epsg: 4326, [("empty", [])])
-        #expect(refusal(line).contains("has no polygon"))
+        #expect(errorMessage(line).contains("has no polygon"))
         #expect(
-            refusal(try files.file("a.txt", "hello")).contains(
+            errorMessage(try files.file("a.txt", "hello")).contains(
                 "no column has coordinates (hello)"))
-        #expect(refusal(files.folder).contains("it is a folder"))
+        #expect(errorMessage(files.folder).contains("it is a folder"))
     }
 
     /// Fiji on a raster around the globe: its halves lie at either end of the longitudes.

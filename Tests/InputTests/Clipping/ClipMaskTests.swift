@@ -1,25 +1,26 @@
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Projection
 
+/// Tests rasterising a clip polygon into a pixel mask.
 @Suite struct ClipMaskTests {
-    /// A star with a hole and 20,000 corners, which winds in and out of every window.
+    /// Returns a star with a hole and 20,000 vertices per ring, which winds in and out of every window.
     private func star() -> String {
         let rings = [0.4, 0.1].map { radius in
-            let corners = (0...20_000).map { step -> String in
+            let vertices = (0...20_000).map { step -> String in
                 let turn = Double(step % 20_000) / 20_000 * 2 * Double.pi
                 let reach = radius * (1 + 0.3 * sin(40 * turn))
                 return "[\(15 + reach * cos(turn)),\(47 + reach * sin(turn))]"
             }
-            return "[" + corners.joined(separator: ",") + "]"
+            return "[" + vertices.joined(separator: ",") + "]"
         }
         return "{\"type\":\"Polygon\",\"coordinates\":[\(rings.joined(separator: ","))]}"
     }
 
-    /// What is left out of a border for a window must not change a pixel of it.
-    @Test(arguments: ["EPSG:4326", "EPSG:32633"]) func windowsShowWhatTheWholeShows(crs: String) throws {
+    /// Skipping the edges outside a window must not change any pixel in it.
+    @Test(arguments: ["EPSG:4326", "EPSG:32633"]) func windowsMatchTheFullMask(crs: String) throws {
         let isInDegrees = crs == "EPSG:4326"
         let grid = Grid(
             crs: CRS(crs), originX: isInDegrees ? 14.4 : 455_000, originY: isInDegrees ? 47.6 : 5_270_000,

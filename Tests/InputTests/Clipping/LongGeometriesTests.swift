@@ -1,11 +1,12 @@
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Projection
 @testable import Vectors
 
-/// Polygons of many corners come out as GDAL would have read them.
+/// Tests the separate parser for GeoJSON polygons with many vertices, whose results must equal GDAL's.
 @Suite struct LongGeometriesTests {
     private static let circle = (0...5000).map { step in
         let angle = Double(step % 5000) / 5000 * 2 * .pi
@@ -19,7 +20,7 @@ import Testing
         #"{"type":"Feature","properties":{"name":"\#(name)"},"geometry":\#(geometry)}"#
     }
 
-    @Test(arguments: 0..<3) func theyAreTakenOutAndPutBack(form: Int) throws {
+    @Test(arguments: 0..<3) func longCoordinateListsAreExtractedAndRestored(form: Int) throws {
         let text = [
             Self.polygon, Self.feature(Self.polygon, "a"),
             #"{"type":"MultiPolygon","coordinates":[[\#(Self.ring),\#(Self.hole)]]}"#,
@@ -49,6 +50,6 @@ import Testing
         let text = Self.polygon.replacing("[15.01,47]", with: "[15.01,\"north\"]")
         #expect {
             try Clip.read(text, near: Area(west: 14, south: 46, east: 16, north: 48))
-        } throws: { "\($0)".contains("[15.01, \"north\"] instead of a corner") }
+        } throws: { "\($0)".contains("[15.01, \"north\"] instead of a vertex") }
     }
 }

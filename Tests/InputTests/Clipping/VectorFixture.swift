@@ -2,10 +2,9 @@ import CGDAL
 import Foundation
 import Testing
 
-@testable import Mosaic
-@testable import Raster
+@testable import Files
 
-/// A folder with vector files that a test writes; it vanishes with the value.
+/// A temporary folder in which tests write vector files. It is deleted on deinitialisation.
 final class VectorFixture {
     let folder = NSTemporaryDirectory() + "arbutus-vectors-" + UUID().uuidString
 
@@ -25,9 +24,9 @@ final class VectorFixture {
         return "\(folder)/\(name)"
     }
 
-    /// Writes WKT geometries by one of GDAL's drivers.
+    /// Writes WKT geometries with a GDAL driver.
     ///
-    /// - Parameter layers: geometries by layer; all in the system `epsg`, or in none.
+    /// - Parameter layers: the geometries of each layer, in the CRS `epsg` if one is given.
     func write(_ name: String, _ driver: String, epsg: Int32?, _ layers: [(String, [String])]) throws
         -> String
     {

@@ -1,10 +1,11 @@
-import Mosaic
+import Plans
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
 @testable import Vectors
 
-/// Fields as files have them, and as a request carries them to the nodes.
+/// Tests reading fields (polygons for zonal statistics) from files, and embedding them in a request.
 @Suite struct FieldFileTests {
     private static func text(_ features: [(String, String)]) -> String {
         let all = features.map { properties, geometry in
@@ -14,8 +15,8 @@ import Testing
             + #""features":[\#(all.joined(separator: ","))]}"#
     }
 
-    private static func polygon(_ corners: String) -> String {
-        #"{"type":"Polygon","coordinates":[[\#(corners)]]}"#
+    private static func polygon(_ vertices: String) -> String {
+        #"{"type":"Polygon","coordinates":[[\#(vertices)]]}"#
     }
 
     private static let square = polygon("[0,0],[30,0],[30,30],[0,30],[0,0]")
@@ -28,14 +29,14 @@ import Testing
         return try FieldFile.read(SourceAccess(text), FieldColumns(id: column)).outlines(on: Self.grid).names
     }
 
-    @Test func theFirstColumnWithDifferentValuesNamesThem() throws {
+    @Test func theFirstColumnWithUniqueValuesNamesTheFields() throws {
         #expect(
             try names([#""fid":1,"farm":"x","plot":"a""#, #""fid":2,"farm":"x","plot":"b""#]) == ["a", "b"])
         #expect(try names([#""fid":1,"farm":"x""#, #""fid":2,"farm":"x""#]) == ["1", "2"])
         #expect(try names([#""farm":"x","Plot":7"#, #""farm":"y","Plot":8"#], naming: "plot") == ["7", "8"])
     }
 
-    @Test func whatARequestCarriesIsTheSame() throws {
+    @Test func embeddedFieldsEqualThoseOfTheFile() throws {
         let file = try FieldFile.read(
             SourceAccess(
                 Self.text([
@@ -48,12 +49,12 @@ import Testing
                             + "[[[10,0],[30,0],[30,20],[10,20],[10,0]]]]}"
                     ),
                 ])))
-        let own = try file.outlines(on: Self.grid)
+        let original = try file.outlines(on: Self.grid)
         let carried = try FieldFile.read(SourceAccess(try file.geoJSON())).outlines(
             on: Self.grid)
-        #expect(carried == own)
-        #expect(own.names == ["a \"b\"", "bow", "none", "twice"])
+        #expect(carried == original)
+        #expect(original.names == ["a \"b\"", "bow", "none", "twice"])
         // What two parts of a field cover counts once.
-        #expect(own.areas.dropFirst().map { ($0 * 1e6).rounded() / 1e6 } == [4.5, 0, 6])
+        #expect(original.areas.dropFirst().map { ($0 * 1e6).rounded() / 1e6 } == [4.5, 0, 6])
     }
 }

@@ -1,26 +1,29 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Synchronization
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Formats
 
-/// Serves a folder of this machine as if it were another node's, and counts the questions.
+/// Serves a local folder as if it were on another node and records the reads, for the tests of the GDAL
+/// virtual file system that reads files from peers.
 final class FolderSource: PeerFileSource {
-    private struct Questions {
+    private struct State {
         var reads: [(offset: Int, count: Int)] = []
         var failure: RasterError?
     }
 
     private let root: String
-    private let questions = Mutex(Questions())
+    private let state = Mutex(State())
 
     init(root: String) { self.root = root }
 
-    var reads: [(offset: Int, count: Int)] { questions.withLock { $0.reads } }
+    var reads: [(offset: Int, count: Int)] { state.withLock { $0.reads } }
 
-    func fail(_ reason: String) { questions.withLock { $0.failure = RasterError(reason) } }
+    func fail(_ reason: String) { state.withLock { $0.failure = RasterError(reason) } }
 
     func status(node: String, path: String) throws -> PeerFileStatus? {
         guard let found = VirtualFile.status(root + path) else { return nil }
@@ -33,7 +36,7 @@ final class FolderSource: PeerFileSource {
         node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
     ) throws -> Int {
         let count = target.count
-        let failure = questions.withLock {
+        let failure = state.withLock {
             $0.reads.append((offset, count))
             return $0.failure
         }
@@ -45,8 +48,9 @@ final class FolderSource: PeerFileSource {
     func list(node: String, path: String) throws -> [String] { try VirtualFile.list(root + path) }
 }
 
+/// Tests reading rasters on other nodes through `PeerFileSystem`.
 @Suite struct PeerFileSystemTests {
-    /// Each test is a node of its own: GDAL's file systems are the whole process's.
+    /// Each test uses a unique node ID, because GDAL's file systems are global to the process.
     private let node = UUID().uuidString
     private let source: FolderSource
     private var folder: String { "/vsimem/peer-\(node)" }
@@ -141,7 +145,7 @@ final class FolderSource: PeerFileSource {
         #expect(Set(blocks).count == blocks.count)
     }
 
-    @Test func anOwnerThatSendsTooLittleIsNotBelieved() throws {
+    @Test func aShortReadFromAProviderIsAnError() throws {
         try write("s.tif", driver: "GTiff", options: [])
         let size = try #require(VirtualFile.status(folder + "/data/s.tif")).size
         let status = PeerFileStatus(size: size + 997, modified: 0, isFolder: false, version: 1)
@@ -164,7 +168,7 @@ final class FolderSource: PeerFileSource {
         #expect(String(describing: direct) == String(describing: TiffLayout.known(file)))
     }
 
-    @Test func foldersAreListedAndNothingIsNothing() throws {
+    @Test func foldersAreListedAndMissingPathsAreAbsent() throws {
         try write("a.tif", driver: "GTiff", options: [])
         let data = PeerFileSystem.address(node: node, path: "/data")
         #expect(try VirtualFile.list(data) == ["a.tif"])
@@ -177,7 +181,7 @@ final class FolderSource: PeerFileSource {
         #expect(GDALRuntime.capturing { VSIFOpenL(data + "/a.tif", "wb") }.value == nil)
     }
 
-    @Test func aFailureBecomesGDALsErrorWithItsSentence() throws {
+    @Test func aFailureBecomesGDALsErrorWithItsMessage() throws {
         try write("f.tif", driver: "GTiff", options: [])
         source.fail("cannot read /data/f.tif of node 5f1c: the node does not answer; start it again")
         let opened = GDALRuntime.capturing { () -> Int in

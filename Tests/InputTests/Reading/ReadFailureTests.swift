@@ -1,58 +1,61 @@
 import CGDAL
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Formats
 
+/// Tests the classification of GDAL errors into kinds of read failure, transient or permanent.
 @Suite struct ReadFailureTests {
     @Test(arguments: [
-        (403, ReadFailure.refused(status: 403), false, false), (404, .absent, false, false),
-        (410, .absent, false, false), (429, .unreachable, true, true), (503, .unreachable, true, true),
+        (403, ReadFailure.refused(status: 403), false), (404, .absent, false),
+        (410, .absent, false), (429, .unreachable, true), (503, .unreachable, true),
     ])
-    func aServersAnswerDecidesWhatFollows(status: Int, failure: ReadFailure, passes: Bool, isTriedAgain: Bool)
-    {
-        let heard = GDALRuntime.capturing { complain(CPLE_HttpResponse, "HTTP response code: \(status)") }
-        #expect(heard.failure == failure)
-        #expect(heard.failure?.passes == passes && heard.failure?.isWorthAnotherTry == isTriedAgain)
+    func theHTTPStatusDeterminesTheFailure(status: Int, failure: ReadFailure, isTransient: Bool) {
+        let captured = GDALRuntime.capturing {
+            raiseGDALError(CPLE_HttpResponse, "HTTP response code: \(status)")
+        }
+        #expect(captured.failure == failure)
+        #expect(captured.failure?.isTransient == isTransient)
     }
 
-    @Test func theFirstComplaintThatTellsWhyCounts() {
-        let heard = GDALRuntime.capturing {
-            complain(CPLE_AppDefined, "TIFFReadDirectory: something")
-            complain(CPLE_AWSAccessDenied, "no")
-            complain(CPLE_AppDefined, "TIFFFillTile: Read error at row 0")
+    @Test func theFirstErrorWithAKnownCauseCounts() {
+        let captured = GDALRuntime.capturing {
+            raiseGDALError(CPLE_AppDefined, "TIFFReadDirectory: something")
+            raiseGDALError(CPLE_AWSAccessDenied, "no")
+            raiseGDALError(CPLE_AppDefined, "TIFFFillTile: Read error at row 0")
         }
-        #expect(heard.failure == .refused(status: 403) && heard.message == "no")
-        let vague = GDALRuntime.capturing { complain(CPLE_AppDefined, "TIFFFillTile: Read error") }
+        #expect(captured.failure == .refused(status: 403) && captured.message == "no")
+        let vague = GDALRuntime.capturing { raiseGDALError(CPLE_AppDefined, "TIFFFillTile: Read error") }
         #expect(vague.failure == nil && vague.message == "TIFFFillTile: Read error")
         #expect(GDALRuntime.capturing {}.message == nil)
     }
 
-    /// What GDAL has got over is no error.
-    @Test func whatGDALTakesBackIsForgotten() {
-        let heard = GDALRuntime.capturing {
-            complain(CPLE_AppDefined, "first try")
+    /// An error from which GDAL has recovered is not reported.
+    @Test func errorsThatGDALResetsAreForgotten() {
+        let captured = GDALRuntime.capturing {
+            raiseGDALError(CPLE_AppDefined, "first try")
             CPLErrorReset()
         }
-        #expect(heard.message == nil && heard.failure == nil)
+        #expect(captured.message == nil && captured.failure == nil)
     }
 
     @Test(arguments: [ReadFailure.absent, .refused(status: 403), .changed, .damaged, .unreachable])
     func aPeersFailureGoesThroughGDAL(_ failure: ReadFailure) {
         let error = RasterError("cannot read /data/a.tif of node 5f1c: why; do this", failure)
-        let heard = GDALRuntime.capturing {
-            PluginFile.say(error)
-            complain(CPLE_OpenFailed, "`/vsipeer/5f1c@2/data/a.tif' does not exist in the file system")
+        let captured = GDALRuntime.capturing {
+            PluginFile.report(error)
+            raiseGDALError(CPLE_OpenFailed, "`/vsipeer/5f1c@2/data/a.tif' does not exist in the file system")
         }
-        #expect(heard.carried == error)
+        #expect(captured.pluginError == error)
     }
 
     @Test func messagesNameAPeersFileByItsOwnAddress() {
-        let heard = GDALRuntime.capturing {
-            complain(CPLE_OpenFailed, "/vsizip//vsipeer/5f1c@2/data/a.zip/B04.tif: no such tile")
+        let captured = GDALRuntime.capturing {
+            raiseGDALError(CPLE_OpenFailed, "/vsizip//vsipeer/5f1c@2/data/a.zip/B04.tif: no such tile")
         }
-        #expect(heard.message == "/vsizip//data/a.zip/B04.tif: no such tile")
+        #expect(captured.message == "/vsizip//data/a.zip/B04.tif: no such tile")
     }
 
     @Test func filesOnDisksFailByTheirState() throws {
@@ -65,7 +68,7 @@ import Testing
         #expect(damaged?.failure == .damaged)
     }
 
-    private func complain(_ number: Int32, _ words: String) {
+    private func raiseGDALError(_ number: Int32, _ words: String) {
         words.withCString { text in
             withVaList([text]) { CPLErrorV(CE_Failure, CPLErrorNum(number), "%s", $0) }
         }

@@ -2,9 +2,10 @@ import CGDAL
 import Foundation
 import Testing
 
-@testable import Archives
-@testable import Raster
+@testable import Basics
+@testable import Files
 
+/// Tests that damage to the central directory of a zip file is detected.
 @Suite struct ZipDirectoryTests {
     private static let names = ["B04.tif", "B08.tif", "SCL.tif"]
 
@@ -23,15 +24,15 @@ import Testing
         let bytes = try Data(contentsOf: whole)
         let start = try #require(bytes.firstRange(of: [0x50, 0x4b, 1, 2])).lowerBound
         var refused = 0
-        for place in start..<bytes.count {
+        for offset in start..<bytes.count {
             var damaged = bytes
-            damaged[place] ^= 1
-            // GDAL remembers the directories of files that it knows.
-            let path = folder.appending(path: "\(place).zip")
+            damaged[offset] ^= 1
+            // Each case needs a new path, because GDAL caches zip directories.
+            let path = folder.appending(path: "\(offset).zip")
             try damaged.write(to: path)
             do {
                 try ZipDirectory.check(path.path)
-                #expect(try VirtualFile.list("/vsizip/\(path.path)") == Self.names, "byte \(place)")
+                #expect(try VirtualFile.list("/vsizip/\(path.path)") == Self.names, "byte \(offset)")
             } catch {
                 refused += 1
                 #expect("\(error)".contains("cannot read \(path.path): "))
@@ -40,7 +41,7 @@ import Testing
         #expect(refused > 3 * 20)
     }
 
-    @Test func whatIsNoZipIsRefused() throws {
+    @Test func invalidZipIsRefused() throws {
         let error = #expect(throws: RasterError.self) { try ZipDirectory.check("/proc/self/cmdline") }
         #expect("\(error!)".contains("the zip file is incomplete"))
     }

@@ -1,29 +1,31 @@
 import Testing
 
-@testable import Raster
+@testable import Files
 
+/// Tests the adaptive limit on concurrent requests to a host, which falls on throttling and recovers on
+/// success.
 @Suite struct HostLimitTests {
-    @Test func aBurstOfRefusalsLeavesWhatTheHostAnswers() {
+    @Test func throttlingLowersTheLimitToWhatTheHostAccepts() {
         var limit = HostLimit(32)
-        // It takes 6 of 32; the refused ones wait for room.
-        for refused in 0..<26 { limit.refused(underWay: 32 - refused) }
+        // The host accepts 6 of 32 requests; the refused ones wait for a free slot.
+        for refused in 0..<26 { limit.recordThrottling(inFlight: 32 - refused) }
         #expect(limit.current == 6)
     }
 
-    @Test func aLimitThatWasNotUsedFallsToNearWhatWas() {
+    @Test func anUnreachedLimitFallsToNearTheActualConcurrency() {
         var limit = HostLimit(32)
-        limit.refused(underWay: 3)
+        limit.recordThrottling(inFlight: 3)
         #expect(limit.current == 5)
-        for _ in 0..<10 { limit.refused(underWay: 1) }
+        for _ in 0..<10 { limit.recordThrottling(inFlight: 1) }
         #expect(limit.current == 1)
     }
 
-    @Test func answersBringItBackToTheSettingAndNoFurther() {
+    @Test func successesRestoreTheConfiguredLimit() {
         var limit = HostLimit(4)
-        limit.refused(underWay: 4)
-        for _ in 1..<3 * HostLimit.calmRounds { limit.answered() }
+        limit.recordThrottling(inFlight: 4)
+        for _ in 1..<3 * HostLimit.roundsBeforeIncrease { limit.recordResponse() }
         #expect(limit.current == 3)
-        for _ in 0..<1000 { limit.answered() }
+        for _ in 0..<1000 { limit.recordResponse() }
         #expect(limit.current == 4)
     }
 }

@@ -1,7 +1,9 @@
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
 
+/// Tests merging nearby byte ranges of a remote file into single HTTP requests.
 @Suite struct ServerRangeTests {
     private func part(_ bytes: Range<Int>, of name: String = "a") -> ServerRange {
         ServerRange(access: SourceAccess("/vsicurl/https://example.org/\(name).tif"), bytes: bytes)
@@ -13,16 +15,16 @@ import Testing
                 == [part(100..<9000), part(0..<10, of: "b")])
     }
 
-    /// Writers put a few bytes between blocks; more would be fetched for nothing.
-    @Test func whatLiesFarApartIsNot() {
-        let (gap, end) = (ServerRange.gap, 100 + ServerRange.gap)
+    /// Writers leave a few bytes between blocks. Bridging larger gaps would waste bandwidth.
+    @Test func distantRangesAreNotMerged() {
+        let (gap, end) = (ServerRange.maxGap, 100 + ServerRange.maxGap)
         #expect(ServerRange.joined([part(0..<100), part(end..<end + 50)]) == [part(0..<end + 50)])
         let far = [part(0..<100), part(end + 1..<end + 50 + gap)]
         #expect(ServerRange.joined(far) == far)
     }
 
     @Test func aRequestHasABound() {
-        let half = ServerRange.longest / 2
+        let half = ServerRange.maxMergedBytes / 2
         let blocks = (0..<4).map { part($0 * half..<($0 + 1) * half) }
         #expect(ServerRange.joined(blocks) == [part(0..<2 * half), part(2 * half..<4 * half)])
         let large = [part(0..<5 * half)]
@@ -34,10 +36,10 @@ import Testing
         ("/vsicurl/http://127.0.0.1:8080/a.tif", "127.0.0.1:8080"), ("/vsis3/bucket/a/b.tif", "vsis3/bucket"),
     ])
     func aPathTellsItsHost(path: String, host: String) {
-        #expect(ServerPath.host(of: path) == host)
-        #expect(ServerRange.isAtServer(path))
+        #expect(Location(path).host == host)
+        #expect(Location(path).isAtServer)
     }
 
     @Test(arguments: ["/data/a.tif", "a.tif", "/vsipeer/5f1c/data/a.tif", "/vsizip//data/a.zip/b.tif"])
-    func aFileOnADiskIsAtNoServer(path: String) { #expect(!ServerRange.isAtServer(path)) }
+    func aFileOnADiskIsAtNoServer(path: String) { #expect(!Location(path).isAtServer) }
 }

@@ -1,7 +1,8 @@
 import Testing
 
-@testable import Raster
+@testable import Files
 
+/// Tests translating the environment variables for an S3 endpoint into GDAL options.
 @Suite struct StoreEndpointTests {
     @Test(arguments: [
         ([:], [:]),
@@ -18,7 +19,7 @@ import Testing
         (["AWS_S3_ENDPOINT": "10.0.0.7:9000"], ["AWS_VIRTUAL_HOSTING": "FALSE"]),
         (["AWS_S3_ENDPOINT": "10.0.0.7:9000", "AWS_VIRTUAL_HOSTING": "TRUE"], [:]),
     ])
-    func aStoreIsFoundAsItsUsersWriteIt(_ variables: [String: String], _ options: [String: String]) {
+    func commonEndpointSpellingsAreAccepted(_ variables: [String: String], _ options: [String: String]) {
         #expect(StoreEndpoint.options(variables) == options)
     }
 }

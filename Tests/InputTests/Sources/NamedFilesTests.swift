@@ -1,12 +1,14 @@
 import CGDAL
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Formats
 @testable import Vectors
 
-/// A file inside the roots is no way to one outside.
+/// Tests that a file in the allowed folders (scene roots) cannot give access to files outside them, for
+/// example through a VRT source or a sidecar link.
 @Suite struct NamedFilesTests {
     private let (inside, outside): (VectorFixture, VectorFixture)
     private var fence: SceneFence { SceneFence([inside.folder]) }
@@ -19,7 +21,7 @@ import Testing
         }
     }
 
-    private func refusal(_ read: () throws -> Any) -> String {
+    private func errorMessage(_ read: () throws -> Any) -> String {
         do { return "read as \(type(of: try read()))" } catch { return "\(error)" }
     }
 
@@ -51,7 +53,8 @@ import Testing
         let paths = try sources.enumerated().map { try vrt("\($0).vrt", source: $1) }
         for path in paths + [try vrt("masked.vrt", source: "a.tif", mask: secret)] {
             #expect(
-                refusal { try Dataset(opening: fence.access(to: path)) }.contains("scene_roots"), "\(path)")
+                errorMessage { try Dataset(opening: fence.access(to: path)) }.contains("scene_roots"),
+                "\(path)")
         }
         _ = try vrt("inner.vrt", source: "a.tif")
         #expect(try Dataset(opening: fence.access(to: vrt("outer.vrt", source: "inner.vrt"))).bandCount == 1)
@@ -66,10 +69,10 @@ import Testing
                 ? try Dataset(opening: fence.access(to: inside.folder + "/a.tif"))
                 : try FieldFile.read(fence.access(to: shapes))
         }
-        #expect(refusal(read).hasPrefix("read as"))
+        #expect(errorMessage(read).hasPrefix("read as"))
         unlink("\(inside.folder)/\(name)")
         #expect(symlink(outside.folder + (isThere ? "/a.tif" : "/absent"), "\(inside.folder)/\(name)") == 0)
-        #expect(refusal(read).contains("\(name), which is outside"))
+        #expect(errorMessage(read).contains("\(name), which is outside"))
     }
 
     @Test func aCoordinateSystemNamesNoFile() throws {

@@ -1,9 +1,9 @@
 import Foundation
 import Testing
 
-@testable import Raster
+@testable import Files
 
-/// Which addresses lead out of the folders that a node shares.
+/// Tests the check that confines file access to the folders that a node shares.
 @Suite struct SceneFenceTests {
     private func inFolder(_ body: (String) throws -> Void) throws {
         let folder = NSTemporaryDirectory() + "arbutus-fence-" + UUID().uuidString
@@ -18,7 +18,7 @@ import Testing
         try body(folder)
     }
 
-    @Test func whatCountsIsWhereAnAddressLeads() throws {
+    @Test func pathsAreCheckedAfterResolvingLinks() throws {
         try inFolder { folder in
             let fence = SceneFence([folder + "/roots"])
             let inside = [
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test func otherNamesOfAFileAreNoWayOut() throws {
+    @Test func alternativeSpellingsCannotEscape() throws {
         try inFolder { folder in
             let fence = SceneFence([folder + "/roots"])
             let secret = "\(folder)/private/scene/B04.tif"

@@ -1,10 +1,12 @@
 import Foundation
-import Mosaic
+import Requests
 import Synchronization
 import Testing
 
-@testable import Raster
+@testable import Files
+@testable import Formats
 
+/// Tests mapping a source file's stable address to the path that opens it, on a peer or with a signed URL.
 @Suite struct SourceOpenerTests {
     private let disk = PeerDisk(node: "5f1c", source: 3)
 
@@ -36,7 +38,7 @@ import Testing
         #expect(access.address == address && access.path == path)
     }
 
-    /// An archive is given by its own address, and its members are found by theirs.
+    /// The request signs the archive's URL, but members are looked up by their own paths.
     @Test func theMembersOfASignedArchiveHaveItsSignature() {
         var places = SourceLocations()
         _ = places.take("/vsicurl/https://h/a.zip?sig=1")
@@ -69,14 +71,14 @@ import Testing
 
     @Test func anAccessIsAskedForOnceUntilItIsRefusedOrEnds() throws {
         let file = SourceFile(address: "/vsicurl/https://h/a.tif")
-        let lasting = RememberedAccesses(Signer(seconds: 3600))
+        let lasting = CachingSourceOpener(Signer(seconds: 3600))
         let first = try lasting.access(to: file)
         #expect(try lasting.access(to: file) == first)
         let second = try lasting.access(to: file, insteadOf: first)
         #expect(second.path.hasSuffix("sig=2"))
         // Another thread is refused with the first one, too.
         #expect(try lasting.access(to: file, insteadOf: first) == second)
-        let ending = RememberedAccesses(Signer(seconds: 30))
+        let ending = CachingSourceOpener(Signer(seconds: 30))
         _ = try ending.access(to: file)
         #expect(try ending.access(to: file).path.hasSuffix("sig=2"))
     }
