@@ -5,8 +5,8 @@ import Testing
 
 @testable import Journals
 
-/// A journal in a folder of its own, which vanishes with the value.
-private final class Place {
+/// A temporary folder for a journal, which is removed with this object.
+private final class JournalFolder {
     let folder = NSTemporaryDirectory() + "arbutus-journal-" + UUID().uuidString
     var path: String { folder + "/journal.sqlite" }
 
@@ -19,10 +19,11 @@ private final class Place {
     }
 }
 
+/// Tests that a node's SQLite journal stores its state across restarts, and recovers from damage.
 @Suite struct JournalTests {
     @Test func remembersAcrossStarts() throws {
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         #expect(try journal.value("epoch") == nil)
         try journal.setValue("epoch", [0, 0, 0, 7])
         try journal.setValue("epoch", [0, 0, 0, 8])
@@ -36,7 +37,7 @@ private final class Place {
         try journal.addResults(
             [.init(task: 4, digest: [44]), .init(task: 2, digest: [22])], plan: [6], of: [9])
         try journal.close()
-        let again = try Journal(path: place.path)
+        let again = try Journal(path: temporary.path)
         #expect(again.recovery == nil)
         #expect(try again.value("epoch") == [0, 0, 0, 8])
         #expect(try again.peers() == [[10], [20]])
@@ -49,44 +50,45 @@ private final class Place {
 
     /// A journal holds the cluster's keys.
     @Test func nobodyElseMayReadIt() throws {
-        let place = try Place()
+        let temporary = try JournalFolder()
         func modes() throws -> Set<Int> {
             Set(
-                try FileManager.default.contentsOfDirectory(atPath: place.folder).map { name in
-                    let facts = try FileManager.default.attributesOfItem(atPath: "\(place.folder)/\(name)")
-                    return facts[.posixPermissions] as? Int ?? -1
+                try FileManager.default.contentsOfDirectory(atPath: temporary.folder).map { name in
+                    let attributes = try FileManager.default.attributesOfItem(
+                        atPath: "\(temporary.folder)/\(name)")
+                    return attributes[.posixPermissions] as? Int ?? -1
                 })
         }
-        let journal = try Journal(path: place.path)
+        let journal = try Journal(path: temporary.path)
         try journal.setValue("keys", [1])
         #expect(journal.exposed == [])
         #expect(try modes() == [0o600])
         try journal.close()
-        // As earlier versions left it, with a damaged one beside it.
-        for name in [place.path, place.path + ".damaged-1"] {
+        // Earlier releases left the journal, and damaged ones beside it, readable by others.
+        for name in [temporary.path, temporary.path + ".damaged-1"] {
             try Data().write(to: URL(filePath: name + "-note"))
-            if name != place.path { try Data().write(to: URL(filePath: name)) }
+            if name != temporary.path { try Data().write(to: URL(filePath: name)) }
             chmod(name, 0o644)
         }
-        let again = try Journal(path: place.path)
-        #expect(again.exposed.contains(place.path))
+        let again = try Journal(path: temporary.path)
+        #expect(again.exposed.contains(temporary.path))
         #expect(try again.value("keys") == [1])
         #expect(try modes() == [0o600])
     }
 
-    @Test func aFactIsNeverReplacedByAnother() throws {
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+    @Test func aResultIsNeverReplaced() throws {
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         try journal.addResults([.init(task: 1, digest: [1])], plan: [6], of: [9])
         try journal.addResults([.init(task: 1, digest: [2])], plan: [6], of: [9])
         #expect(try journal.results(plan: [6]) == [.init(task: 1, digest: [1])])
     }
 
-    /// Threads whose writes are committed together.
+    /// The writes of concurrent threads are committed together.
     @Test func aWriteThatFailsTakesNoOtherWithIt() throws {
         struct Refusal: Error {}
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         let commits = JournalCommits(journal.database)
         let refused = Mutex<Set<Int>>([])
         DispatchQueue.concurrentPerform(iterations: 60) { number in
@@ -106,8 +108,8 @@ private final class Place {
     }
 
     @Test func forgetsPeersAfterThirtyDays() throws {
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         try journal.setPeer([1], [10], now: 0)
         try journal.setPeer([2], [20], now: 30 * 86_400)
         #expect(try journal.peers() == [[10], [20]])
@@ -116,8 +118,8 @@ private final class Place {
     }
 
     @Test func erasesAllOfAJobButItsHeader() throws {
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         for id in [UInt8(1), 2] {
             try journal.setJob(
                 Journal.Job(id: [id], header: [id], finished: nil), contents: [([5], [50]), ([id], [id])])
@@ -135,8 +137,8 @@ private final class Place {
     }
 
     @Test func keepsTheHeaderOfADeletedJobAndWhatOthersNeedOfIt() throws {
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         for id in [UInt8(1), 2] {
             try journal.setJob(Journal.Job(id: [id], header: [id], finished: 5))
         }
@@ -149,28 +151,28 @@ private final class Place {
         #expect(try journal.contents(of: [2]) == [[10]])
         #expect(try journal.content([11]) == nil)
         #expect(try journal.results(plan: [10]).count == 1)
-        // At the next start the same again, later.
+        // Erasing the job again after a restart keeps the time of the first deletion.
         try journal.eraseJob([1], header: ([9], 90), heirs: [])
         #expect(try journal.jobs().first == deleted)
     }
 
     @Test func aJournalThatIsNoDatabaseIsSetAside() throws {
-        let place = try Place()
+        let temporary = try JournalFolder()
         try Data("not a database at all, but long enough to be looked at".utf8).write(
-            to: URL(fileURLWithPath: place.path))
-        let journal = try Journal(path: place.path)
-        let sentence = try #require(journal.recovery)
-        #expect(sentence.contains("is damaged"))
+            to: URL(fileURLWithPath: temporary.path))
+        let journal = try Journal(path: temporary.path)
+        let message = try #require(journal.recovery)
+        #expect(message.contains("is damaged"))
         try journal.setValue("epoch", [1])
         #expect(
-            try FileManager.default.contentsOfDirectory(atPath: place.folder).contains {
+            try FileManager.default.contentsOfDirectory(atPath: temporary.folder).contains {
                 $0.contains("damaged")
             })
     }
 
     @Test func savesWhatCanBeReadOfADamagedJournal() throws {
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         try journal.setValue("epoch", [7])
         for task in 0..<200 {
             try journal.setJob(
@@ -178,42 +180,42 @@ private final class Place {
         }
         try journal.close()
         // A page in the middle of the file is overwritten.
-        let file = try FileHandle(forUpdating: URL(fileURLWithPath: place.path))
+        let file = try FileHandle(forUpdating: URL(fileURLWithPath: temporary.path))
         let size = try file.seekToEnd()
         try file.seek(toOffset: size / 2 / 4096 * 4096)
         try file.write(contentsOf: Data(repeating: 0xA5, count: 4096))
         try file.close()
-        let again = try Journal(path: place.path)
+        let again = try Journal(path: temporary.path)
         #expect(again.recovery != nil)
         #expect(try again.value("epoch") == [7])
         let saved = try again.jobs().count
         #expect(saved > 0 && saved < 200)
     }
 
-    @Test(arguments: [0.9, 0.7, 0.5]) func savesWhatIsLeftOfATornJournal(_ share: Double) throws {
-        let place = try Place()
-        let journal = try Journal(path: place.path)
+    @Test(arguments: [0.9, 0.7, 0.5]) func savesWhatIsLeftOfATornJournal(_ fraction: Double) throws {
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path)
         try journal.setValue("epoch", [7])
         for task in 0..<200 {
             try journal.setJob(
                 Journal.Job(id: [UInt8(task)], header: [UInt8](repeating: 1, count: 500), finished: nil))
         }
         try journal.close()
-        let file = try FileHandle(forUpdating: URL(fileURLWithPath: place.path))
-        try file.truncate(atOffset: UInt64(Double(try file.seekToEnd()) * share))
+        let file = try FileHandle(forUpdating: URL(fileURLWithPath: temporary.path))
+        try file.truncate(atOffset: UInt64(Double(try file.seekToEnd()) * fraction))
         try file.close()
-        let again = try Journal(path: place.path)
+        let again = try Journal(path: temporary.path)
         #expect(again.recovery?.contains("is damaged") == true)
         #expect(try again.value("epoch") == [7])
         let saved = try again.jobs()
         #expect(saved.count > 0 && saved.count < 200)
         #expect(saved.allSatisfy { $0.header == [UInt8](repeating: 1, count: 500) })
-        // The damaged file stays as it was, and no copy of it.
-        let names = try FileManager.default.contentsOfDirectory(atPath: place.folder)
+        // The temporary copy of the damaged file is removed.
+        let names = try FileManager.default.contentsOfDirectory(atPath: temporary.folder)
         #expect(!names.contains { $0.contains("rescue") })
     }
 
-    @Test func aFolderThatIsMissingIsSaidSo() {
+    @Test func aMissingFolderGivesAClearError() {
         #expect {
             try Journal(path: "/nonexistent/journal.sqlite")
         } throws: { error in

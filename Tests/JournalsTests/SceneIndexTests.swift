@@ -3,6 +3,8 @@ import Testing
 
 @testable import Journals
 
+/// Tests that the on-disk cache of scene metadata survives a restart, and is reset if it is damaged or
+/// outdated.
 @Suite final class SceneIndexTests {
     private let path = NSTemporaryDirectory() + "arbutus-shelf-" + UUID().uuidString
 
@@ -13,24 +15,24 @@ import Testing
     }
 
     private func known(form: Int = 1) throws -> [String: Data] {
-        let shelf = try SceneIndex(path: path, form: form)
+        let index = try SceneIndex(path: path, form: form)
         var known: [String: Data] = [:]
-        try shelf.load { known[$0] = $1 }
-        try shelf.close()
+        try index.load { known[$0] = $1 }
+        try index.close()
         return known
     }
 
-    @Test func whatWasReadIsThereAfterAStart() throws {
-        let shelf = try SceneIndex(path: path, form: 1)
-        try shelf.write(["/a": Data([1]), "/b": Data([2])], removing: [])
-        try shelf.write(["/a": Data([3]), "/c": Data()], removing: ["/b"])
-        try shelf.close()
+    @Test func entriesSurviveReopening() throws {
+        let index = try SceneIndex(path: path, form: 1)
+        try index.write(["/a": Data([1]), "/b": Data([2])], removing: [])
+        try index.write(["/a": Data([3]), "/c": Data()], removing: ["/b"])
+        try index.close()
         #expect(try known() == ["/a": Data([3]), "/c": Data()])
         #expect(try known(form: 2) == [:])
         #expect(try known(form: 2) == [:])
     }
 
-    @Test func aDamagedFileBeginsAnew() throws {
+    @Test func aDamagedFileIsReset() throws {
         try Data(repeating: 7, count: 10_000).write(to: URL(filePath: path))
         #expect(try known() == [:])
     }

@@ -1,7 +1,9 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
+/// Tests formatting of bounding boxes, and the suggestions for coordinates typed in the wrong order.
 @Suite struct AreaTextTests {
     @Test func areasAsPeopleReadThem() {
         #expect(

@@ -1,7 +1,9 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
+/// Tests the precedence of band metadata from options, product profiles, STAC items, files and file names.
 @Suite struct BandDescriptionTests {
     @Test func eachFieldComesFromTheFirstSourceThatHasIt() {
         let order: [FactOrigin] = [.option, .userProfile, .correction, .item, .file, .profile, .name]
@@ -16,7 +18,7 @@ import Testing
     }
 
     @Test(arguments: [(0.002, 0.49), (0.01, nil)] as [(Double, Double?)])
-    func anOffsetStandsWhereTheScalesAgree(scale: Double, offset: Double?) {
+    func theFilesOffsetIsKeptOnlyIfTheScalesAgree(scale: Double, offset: Double?) {
         let file = BandFacts(scale: Double(Float(0.002)), offset: 0.49)
         let merged = BandDescription(merging: [.item: BandFacts(scale: scale), .file: file], of: .uint8)
         #expect(merged.scale == Fact(scale, .item) && merged.offset?.value == offset)
@@ -28,9 +30,11 @@ import Testing
             (.option, [0], -9999, [0, -9999]),
             (.option, [], -9999, []), (.profile, [1], 255, [255]),
         ] as [(FactOrigin, [Double], Double, [Double])])
-    func theFillOfAFileSurvivesOtherSources(origin: FactOrigin, own: [Double], file: Double, all: [Double]) {
+    func theFillOfAFileSurvivesOtherSources(
+        origin: FactOrigin, declared: [Double], file: Double, all: [Double]
+    ) {
         let merged = BandDescription(
-            merging: [origin: BandFacts(nodata: own), .file: BandFacts(nodata: [file])], of: .int16)
+            merging: [origin: BandFacts(nodata: declared), .file: BandFacts(nodata: [file])], of: .int16)
         #expect(merged.nodata?.value == all && !merged.assumesFill)
     }
 

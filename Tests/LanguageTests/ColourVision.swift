@@ -1,9 +1,10 @@
 import Foundation
 
-@testable import Mosaic
+@testable import Requests
 
-/// How people see colours: G. M. Machado, M. M. Oliveira, L. A. F. Fernandes, "A Physiologically-based Model
-/// for Simulation of Color Vision Deficiency", IEEE TVCG 15 (2009), severity 1.
+/// Simulates colour blindness for the palette tests, after G. M. Machado, M. M. Oliveira, L. A. F. Fernandes,
+/// "A Physiologically-based Model for Simulation of Color Vision Deficiency", IEEE TVCG 15 (2009), severity
+/// 1.
 enum ColourVision: CaseIterable {
     case usual, protanopia, deuteranopia, tritanopia
 

@@ -1,9 +1,12 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
-@Suite struct OwnIndexTests {
+/// Tests custom indices, which a request defines as `name = formula`.
+@Suite struct CustomIndexTests {
     private func request(_ indices: [String] = [], _ expressions: [String] = [], _ json: String = "") throws
         -> MosaicRequest
     {
@@ -18,11 +21,11 @@ import Testing
             "", #""step": "year", "select": "max""#, #""each": "month", "fill": "linear:60""#,
             #""select": "geomedian""#, #""step": "month", "select": "medoid""#,
         ])
-    func itCompilesAsABuiltInOne(name: String, options: String) throws {
+    func aCustomIndexCompilesLikeABuiltInOne(name: String, options: String) throws {
         let formula = try #require(BuiltInIndex.named(name)).formula
-        let own = try request(["mine = \(formula)"], ["a = mean(mine)", "b = mine > blue"], options)
-        let known = try request([name], ["a = mean(\(name))", "b = \(name) > blue"], options)
-        for (a, b) in try zip(SpectralIndex.resolve(own), SpectralIndex.resolve(known)) {
+        let custom = try request(["mine = \(formula)"], ["a = mean(mine)", "b = mine > blue"], options)
+        let builtIn = try request([name], ["a = mean(\(name))", "b = \(name) > blue"], options)
+        for (a, b) in try zip(OutputLayer.resolve(custom), OutputLayer.resolve(builtIn)) {
             #expect(
                 (a.formula.overTime?.nodes).map { $0 == b.formula.overTime?.nodes }
                     ?? (a.formula == b.formula))
@@ -30,28 +33,28 @@ import Testing
         }
     }
 
-    @Test func itKeepsItsBandsInsideAnother() throws {
-        let formula = try SpectralIndex.resolve(request(["a = 2 * ndvi", "b = a + blue"]))[1].formula
+    @Test func aNestedIndexKeepsItsBands() throws {
+        let formula = try OutputLayer.resolve(request(["a = 2 * ndvi", "b = a + blue"]))[1].formula
         guard case .program(let program) = formula else { throw RequestError("\(formula)") }
         #expect(program.value([0.125, 0.75, 0.25]) == 1.125)
     }
 
-    @Test func commasOfAFormulaSplitNoList() {
+    @Test func commasInAFormulaDoNotSplitTheList() {
         #expect(ArgumentText.indices("ndvi, a = max(red, nir),evi") == ["ndvi", "a = max(red, nir)", "evi"])
     }
 
     @Test(arguments: [
-        ("ndvi = red", "is taken"), ("nir = red", "is taken"), ("a-b = red", "cannot stand"),
+        ("ndvi = red", "is taken"), ("nir = red", "is taken"), ("a-b = red", "cannot be used"),
         ("a = mean(red)", "single scene"), ("a = doy", "single scene"),
     ])
     func wrongOnesAreRefused(text: String, words: String) {
-        let error = #expect(throws: RequestError.self) { try SpectralIndex.resolve(request([text])) }
+        let error = #expect(throws: RequestError.self) { try OutputLayer.resolve(request([text])) }
         #expect(error?.description.contains(words) == true)
     }
 
     @Test func nestedOnesCannotGrowWithoutBound() {
         let indices = ["a0 = red"] + (1..<40).map { "a\($0) = a\($0 - 1) * a\($0 - 1)" }
-        #expect(throws: RequestError.self) { try SpectralIndex.resolve(request(indices)) }
+        #expect(throws: RequestError.self) { try OutputLayer.resolve(request(indices)) }
     }
 
     @Test func anExpressionWithTheTextOfAnIndexHasOtherKeys() throws {

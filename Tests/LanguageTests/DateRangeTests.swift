@@ -1,7 +1,8 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
 
+/// Tests parsing of dates and date ranges, and the error messages for invalid ones.
 @Suite struct DateRangeTests {
     @Test(arguments: [
         ("2024-07", "2024-07-01T00:00:00Z/2024-07-31T23:59:59Z"),
@@ -22,11 +23,11 @@ import Testing
         ("1.7.2024", "use 2024-07-01"), ("31. 12. 2024", "use 2024-12-31"),
         ("07/01/2024", "use 2024-07-01, 2024-07, or a period such as 2024-07-01/2024-07-31"),
         ("2024-13", "use 2024-07-01, 2024-07, or a period such as 2024-07-01/2024-07-31"),
-        ("2024-02-30", "2024-02 has 29 days; use 2024-02 for all of them"),
+        ("2024-02-30", "2024-02 has 29 days; use 2024-02 for the whole month"),
         ("../..", "use 2024-07-01, 2024-07, or a period such as 2024-07-01/2024-07-31"),
         ("", "use 2024-07-01, 2024-07, or a period such as 2024-07-01/2024-07-31"),
     ])
-    func othersAreRefusedWithTheRightForm(_ text: String, _ remedy: String) {
+    func invalidDatesAreRefusedWithARemedy(_ text: String, _ remedy: String) {
         #expect(throws: RequestError("\"\(text)\" is not a date or period; \(remedy)")) {
             try DateRange(text)
         }
@@ -36,7 +37,7 @@ import Testing
         #expect(throws: RequestError.self) { try DateRange("2024-08/2024-07") }
     }
 
-    @Test func theLastSecondBelongsToIt() throws {
+    @Test func aRangeIncludesItsLastSecond() throws {
         let july = try DateRange("2024-07")
         let end = try #require(Timestamp.seconds("2024-08-01T00:00:00Z"))
         #expect(july.contains(end - 0.5))

@@ -1,9 +1,11 @@
 import Fuzzing
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
-/// Random formulas mean what their trees mean, and damaged ones are read or refused.
+/// Fuzzes the expression parser. Random formulas must evaluate like the syntax trees they were generated
+/// from, and corrupted ones must be parsed or refused without a crash.
 @Suite struct ExpressionFuzzTests {
     private static let bands: [String: Float] = ["red": 0.125, "nir": 0.4, "green": 0]
 
@@ -11,10 +13,10 @@ import Testing
     private struct Term {
         let text: String
         let value: Float
-        /// 0 for a sum, 1 a product, 2 a negation, 3 what needs none.
-        var binding = 3
+        /// The precedence: 0 for a sum, 1 for a product, 2 for a negation, 3 if parentheses are never needed.
+        var precedence = 3
 
-        func text(within least: Int) -> String { binding < least ? "(\(text))" : text }
+        func text(within least: Int) -> String { precedence < least ? "(\(text))" : text }
     }
 
     private static func term(_ depth: Int, _ fuzzer: inout Fuzzer) -> Term {
@@ -28,9 +30,9 @@ import Testing
         }
         let (a, b) = (term(depth - 1, &fuzzer), term(fuzzer.below(depth), &fuzzer))
         let gap = fuzzer.pick(["", " "])
-        func joined(_ sign: String, _ value: Float, _ binding: Int) -> Term {
-            let text = a.text(within: binding) + gap + sign + gap + b.text(within: binding + 1)
-            return Term(text: text, value: value, binding: binding)
+        func joined(_ sign: String, _ value: Float, _ precedence: Int) -> Term {
+            let text = a.text(within: precedence) + gap + sign + gap + b.text(within: precedence + 1)
+            return Term(text: text, value: value, precedence: precedence)
         }
         let hasGap = a.value.isNaN || b.value.isNaN
         switch fuzzer.below(9) {
@@ -38,7 +40,7 @@ import Testing
         case 1: return joined("-", a.value - b.value, 0)
         case 2: return joined("*", a.value * b.value, 1)
         case 3: return joined("/", b.value == 0 ? .nan : a.value / b.value, 1)
-        case 4: return Term(text: "-" + a.text(within: 2), value: -a.value, binding: 2)
+        case 4: return Term(text: "-" + a.text(within: 2), value: -a.value, precedence: 2)
         case 5:
             return Term(text: "min(\(a.text),\(gap)\(b.text))", value: hasGap ? .nan : min(a.value, b.value))
         case 6:
@@ -51,7 +53,7 @@ import Testing
     @Test func aFormulaMeansWhatItsTreeMeans() throws {
         try Fuzzer.rounds(1000) { fuzzer in
             let term = Self.term(fuzzer.below(6), &fuzzer)
-            let formula = try Mosaic.Expression.parse("nir + (\(term.text))")
+            let formula = try Requests.Expression.parse("nir + (\(term.text))")
             guard case .program(let program) = formula else { throw RequestError(term.text) }
             let (found, wanted) = (program.value(program.bands.map { Self.bands[$0]! }), 0.4 + term.value)
             #expect(found == wanted || found.isNaN && wanted.isNaN, "seed \(fuzzer.seed): \(term.text)")
@@ -65,7 +67,7 @@ import Testing
             let text = fuzzer.damaged(Self.term(fuzzer.below(5), &fuzzer).text, words: words)
             do {
                 if case .program(let program) = try Expression.parse(text) {
-                    // The kernels trust the depth, and that one value is left.
+                    // The kernels rely on the declared stack depth, and on exactly one value remaining.
                     var (depth, deepest) = (0, 0)
                     for step in program.operations {
                         #expect(depth >= step.operands, "seed \(fuzzer.seed): \(text)")

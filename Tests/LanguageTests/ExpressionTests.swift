@@ -1,8 +1,10 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
+/// Tests parsing and evaluation of band arithmetic expressions, and their error messages.
 @Suite struct ExpressionTests {
     private func program(_ text: String) throws -> IndexProgram {
         guard case .program(let program) = try Expression.parse(text) else {
@@ -11,7 +13,7 @@ import Testing
         return program
     }
 
-    private func refusal(_ text: String) -> String {
+    private func errorMessage(_ text: String) -> String {
         do {
             _ = try Expression.parse(text)
             return "no error"
@@ -31,7 +33,7 @@ import Testing
     @Test(arguments: [
         "(nir - red) / (nir + green)", "(red - nir) / (nir - red)", "(nir + red) / (nir - red)",
     ])
-    func otherQuotientsStayPrograms(text: String) throws {
+    func otherQuotientsCompileToGeneralPrograms(text: String) throws {
         _ = try program(text)
     }
 
@@ -62,7 +64,7 @@ import Testing
         #expect(try program("- -nir").value([2]) == 2)
     }
 
-    /// As Python, R and mathematics have it.
+    /// Powers bind as in Python, R and mathematics.
     @Test(arguments: [
         ("nir^2", 9), ("nir**2", 9), ("nir²", 9), ("nir³", 27), ("pow(nir, 2)", 9), ("-nir^2", -9),
         ("(-nir)^2", 9), ("2^nir^2", 512), ("2*nir**2/6", 3), ("nir^-1", 1 / 3), ("nir^-nir", 1 / 27),
@@ -75,7 +77,9 @@ import Testing
     @Test func powersThatAreNoNumbersAreUndefined() throws {
         #expect(try program("(0-nir)^0.3").value([2]).isNaN)
         #expect(try !program("(nir-2)^-1").value([2]).isFinite)
-        #expect(refusal("nir * * 2").hasSuffix("at character 7: expected a band, a number or (, found \"*\""))
+        #expect(
+            errorMessage("nir * * 2").hasSuffix("at character 7: expected a band, a number or (, found \"*\"")
+        )
     }
 
     @Test func powersAreRoundedAsTheyShould() {
@@ -90,7 +94,7 @@ import Testing
         }
     }
 
-    @Test func signsOfPapersAreUnderstood() throws {
+    @Test func typographicOperatorsAreUnderstood() throws {
         let plain = try Expression.parse("(nir-red)/(nir+red)")
         #expect(try Expression.parse("(nir − red) ÷ (nir + red)") == plain)
         #expect(try Expression.parse("(nir – red)\u{A0}∕\u{2009}(nir + red)") == plain)
@@ -105,7 +109,7 @@ import Testing
         #expect(try program("SQRT(nir)").value([-1]).isNaN)
     }
 
-    @Test func whatIsNotANumberStaysSo() throws {
+    @Test func nanPropagates() throws {
         #expect(try program("min(1, nir / red)").value([1, 0]).isNaN)
         #expect(try program("max(nir / red, 1)").value([1, 0]).isNaN)
     }
@@ -154,12 +158,12 @@ import Testing
         ),
     ])
     func aRefusalNamesThePlace(text: String, sentence: String) {
-        #expect(refusal(text) == sentence)
+        #expect(errorMessage(text) == sentence)
     }
 
     @Test func unknownBandsAreListed() {
         #expect(
-            refusal("nir - scl")
+            errorMessage("nir - scl")
                 == "cannot read expression \"nir - scl\" at character 7: unknown band \"scl\"; "
                 + "use coastal, blue, green, red, rededge1, rededge2, rededge3, nir, nir08, "
                 + "nir09, cirrus, swir16, swir22, or sensor names such as B04 or SR_B4, or ndvi, ndsi, ndwi, "
@@ -169,20 +173,24 @@ import Testing
     @Test func lengthAndDepthAreBounded() throws {
         let deep = { (n: Int) in String(repeating: "(", count: n) + "nir" + String(repeating: ")", count: n) }
         _ = try Expression.parse(deep(64))
-        #expect(refusal(deep(65)).hasSuffix("is nested more than 64 deep; simplify it"))
-        #expect(refusal(String(repeating: "-", count: 4000) + "nir").contains("nested more than 64 deep"))
+        #expect(errorMessage(deep(65)).hasSuffix("is nested more than 64 levels deep; simplify it"))
         #expect(
-            refusal(String(repeating: "nir+", count: 1024) + "r").hasPrefix("expression of 4097 bytes is too")
+            errorMessage(String(repeating: "-", count: 4000) + "nir").contains(
+                "nested more than 64 levels deep"))
+        #expect(
+            errorMessage(String(repeating: "nir+", count: 1024) + "r").hasPrefix(
+                "expression of 4097 bytes is too")
         )
         let long = String(repeating: "nir+", count: 1023) + "nir"
         #expect(try program(long).stackDepth == 2)
         // Every level of a + b·(…) leaves two values on the stack: 33 levels need 66.
         let tall = String(repeating: "nir+red*(", count: 33) + "nir" + String(repeating: ")", count: 33)
-        #expect(refusal(tall).contains("nested more than 64 deep"))
+        #expect(errorMessage(tall).contains("nested more than 64 levels deep"))
     }
 
     @Test func errorsCannotForgeLines() {
         #expect(
-            refusal("nir\u{1B}[2J\u{202E}").hasPrefix("cannot read expression \"nir?[2J?\" at character 4"))
+            errorMessage("nir\u{1B}[2J\u{202E}").hasPrefix(
+                "cannot read expression \"nir?[2J?\" at character 4"))
     }
 }

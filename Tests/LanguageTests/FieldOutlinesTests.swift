@@ -1,9 +1,11 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
-/// What a plan carries of the fields that its tables are about.
+/// Tests `FieldOutlines`, the polygons in pixel coordinates that a plan carries for zonal statistics.
 @Suite struct FieldOutlinesTests {
     private static func square(_ x: Double, _ y: Double, _ side: Double) -> FieldOutlines.Ring {
         .init(x: [x, x + side, x + side, x, x], y: [y, y, y + side, y + side, y])
@@ -14,7 +16,7 @@ import Testing
         return .init(x: ring.x.reversed(), y: ring.y.reversed())
     }
 
-    /// A ring with a hole, two far parts, one outside the grid, and nothing.
+    /// Four fields: one with a hole, one with two distant parts, one outside the grid and an empty one.
     private static var fields: FieldOutlines {
         var fields = FieldOutlines(columns: 3000, rows: 2000)
         fields.add("ring", [[square(10.25, 20.5, 4), hole(11, 21, 1)]])
@@ -42,12 +44,12 @@ import Testing
         #expect(fields.window(of: 2).isEmpty && fields.window(of: 3).isEmpty)
     }
 
-    @Test func aPlanBringsThemWhole() throws {
+    @Test func outlinesSurviveEncoding() throws {
         let fields = Self.fields
         let bytes = try JSONEncoder().encode(fields)
         let read = try JSONDecoder().decode(FieldOutlines.self, from: bytes)
         #expect(read == fields && read.names == ["ring", "parts", "beside", "empty"])
-        let corners = read.withCorners(of: 0) { x, _, ends in ((0..<10).map { x[$0] }, Array(ends)) }
+        let corners = read.withVertices(of: 0) { x, _, ends in ((0..<10).map { x[$0] }, Array(ends)) }
         #expect(
             corners.0 == [10.25, 14.25, 14.25, 10.25, 10.25, 11, 11, 12, 12, 11] && corners.1 == [5, 10])
         let text = String(decoding: bytes, as: UTF8.self)
@@ -61,7 +63,7 @@ import Testing
         }
     }
 
-    @Test func packedNumbersComeBack() {
+    @Test func packedNumbersRoundTrip() {
         let numbers = [0, 1, -1, 15, -16, 16, 1 << 40, -(1 << 61), 4_000_000_000]
         var bytes: [UInt8] = []
         for number in numbers { PackedNumbers.put(number, &bytes) }
@@ -71,7 +73,7 @@ import Testing
     }
 
     @Test func aTableNeedsNothingOfARaster() {
-        func refusal(_ change: (inout MosaicRequest) -> Void) -> String {
+        func errorMessage(_ change: (inout MosaicRequest) -> Void) -> String {
             var request = MosaicRequest()
             request.scenes = ["a.tif"]
             request.fields = "parcels.gpkg"
@@ -79,11 +81,12 @@ import Testing
             do { try request.validate() } catch { return "\(error)" }
             return ""
         }
-        #expect(refusal { _ in } == "")
-        #expect(refusal { $0.provenance = true }.hasPrefix("`provenance` belongs to a raster"))
-        #expect(refusal { $0.overlay = true }.hasPrefix("`overlay` belongs to a raster"))
+        #expect(errorMessage { _ in } == "")
         #expect(
-            refusal {
+            errorMessage { $0.provenance = true }.hasPrefix("`provenance` applies only to raster outputs"))
+        #expect(errorMessage { $0.overlay = true }.hasPrefix("`overlay` applies only to raster outputs"))
+        #expect(
+            errorMessage {
                 $0.fields = nil
                 $0.fieldID = "id"
             }.contains("add `fields=FILE`"))

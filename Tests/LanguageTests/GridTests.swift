@@ -1,7 +1,8 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
 
+/// Tests pixel windows, alignment of pixel grids, and bounding boxes given by two corners.
 @Suite struct GridTests {
     private let utm33 = Grid(
         crs: CRS("EPSG:32633"), originX: 499980, originY: 5_200_020, pixelWidth: 120, pixelHeight: 120,
@@ -12,11 +13,11 @@ import Testing
         #expect(utm33.windowCovering(area) == PixelWindow(x: 0, y: 0, width: 2, height: 3))
     }
 
-    @Test func anEdgeOnALatticeLineAddsNoRow() {
+    @Test func anEdgeOnAGridLineAddsNoRow() {
         #expect(utm33.windowCovering(utm33.bounds) == utm33.window)
     }
 
-    @Test func halfAPixelApartIsAnotherLattice() {
+    @Test func halfAPixelApartIsAnotherGrid() {
         var shifted = utm33
         shifted.originY -= 60
         #expect(shifted.offset(in: utm33) == nil)

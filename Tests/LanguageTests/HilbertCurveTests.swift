@@ -1,16 +1,18 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
 
+/// Tests that the Hilbert curve, which orders tasks, visits each cell once and moves only between neighbours.
 @Suite struct HilbertCurveTests {
     @Test(arguments: [1, 2, 4, 8, 32, 64])
-    func everyCellHasItsOwnPlaceAndNeighboursFollow(side: Int) {
+    func visitsEveryCellOnceInAdjacentSteps(side: Int) {
         var cells = [(x: Int, y: Int)?](repeating: nil, count: side * side)
         for y in 0..<side {
             for x in 0..<side {
-                let place = HilbertCurve.distance(x: x, y: y, side: side)
-                #expect(cells.indices.contains(place) && cells[place] == nil, "(\(x), \(y)) at \(place)")
-                cells[place] = (x, y)
+                let position = HilbertCurve.distance(x: x, y: y, side: side)
+                #expect(
+                    cells.indices.contains(position) && cells[position] == nil, "(\(x), \(y)) at \(position)")
+                cells[position] = (x, y)
             }
         }
         let steps = zip(cells, cells.dropFirst()).map { abs($0!.x - $1!.x) + abs($0!.y - $1!.y) }

@@ -1,13 +1,15 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
+/// Tests parsing of CQL2 text filters and their evaluation on the properties of a STAC item.
 @Suite struct ItemFilterTests {
     private let item: [String: ItemFilter.Value] = [
         "platform": .text("terra"), "eo:cloud_cover": .number(12.5), "name": .text("d'Or_1"),
         "row": .text("027"),
         "datetime": .text("2024-07-03T10:00:00.000Z"), "bands": .list([.text("VV"), .text("VH")]),
-        "note": .truth(true),
+        "note": .truth(true), "geometry": .text(#"{"type": "Point", "coordinates": [15, 47]}"#),
     ]
 
     @Test(
@@ -24,7 +26,14 @@ import Testing
             ("DATE('2024-07-03') < datetime", false),
             ("row = 1 AND row = 2 OR row = 27", true), ("row = 1 AND (row = 2 OR row = 27)", false),
             ("gone IS NULL", true), ("NOT gone = 1", nil), ("gone = 1 OR row = 27", true),
-            ("platform > 3", nil),
+            ("platform > 3", nil), ("row NOT = 27", false), ("row=27AND row BETWEEN-1 AND+30", true),
+            ("name = 'd\\'Or_1'", true), ("name = 'C:\\'", false), ("NOT NOT not-cloudy IS NULL", true),
+            ("S_INTERSECTS(geometry, BBOX(14, 46, 16, 48))", true),
+            ("S_DISJOINT(geometry, MULTIPOINT((1 2), (15 47)))", false),
+            ("T_INTERSECTS(datetime, INTERVAL('2024-07-01', '..'))", true),
+            ("T_BEFORE(gone, DATE('2024-07-01'))", nil),
+            (#"{"op": "=", "args": [{"property": "bands"}, ["VV", "VH"]]}"#, true),
+            (#"{"op": "=", "args": [{"property": "bands"}, ["VV"]]}"#, false),
         ] as [(String, Bool?)])
     func conditionsHoldAsInSQL(text: String, holds: Bool?) throws {
         #expect(try ItemFilter(text).holds(for: item) == holds)
@@ -33,7 +42,8 @@ import Testing
     @Test(arguments: [
         ("", "character 1: expected a property"), ("a = 'b", "the closing '"), ("a = 1 b = 2", "character 7"),
         ("a = null", "IS NULL"), ("datetime > 2024-07-01", "single quotes"),
-        ("S_INTERSECTS(geometry, x)", "`bbox`"),
+        ("S_INTERSECTS(geometry, x)", "POINT(15 47)"), ("{", "not valid JSON"),
+        ("upper(a) = 1", "unknown function"),
         (String(repeating: "(", count: 9000), "nested"), ("a > DATE('July')", "DATE('2024"),
     ])
     func aMistakeIsPointedAt(text: String, words: String) {

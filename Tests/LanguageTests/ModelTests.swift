@@ -1,11 +1,12 @@
 import CKernels
 import Fuzzing
-import Mosaic
+import Requests
 import Testing
 
 @testable import Models
 
-/// These models are written field by field. `test_models.py` tests the models of real converters.
+/// Tests reading and evaluating ONNX models, which are encoded here by hand as Protocol Buffers.
+/// `test_models.py` tests the models of real converters.
 @Suite struct ModelTests {
     typealias Bytes = [UInt8]
 
@@ -26,7 +27,7 @@ import Testing
         field(5, text(1, name), field(7, all.withUnsafeBytes(Array.init)))
     }
 
-    /// One question about the first of two features: the class 7 for yes, and 9 for no.
+    /// Encodes a decision tree with one split on the first of two features: class 7 if true, 9 if false.
     static func tree(
         _ mode: String = "LEQ", yes: Int = 1, feature: Int = 0, name: String = "TreeEnsembleClassifier"
     ) -> Bytes {
@@ -55,14 +56,14 @@ import Testing
 
     static func results(_ bytes: Bytes, of values: [Float]) throws -> [Float] {
         let model = try bytes.withUnsafeBytes(Model.init)
-        var own = values
-        own.withUnsafeMutableBufferPointer {
+        var buffer = values
+        buffer.withUnsafeMutableBufferPointer {
             let plane = $0.baseAddress!
             model.evaluate(
                 Array(repeating: UnsafePointer(plane), count: model.signature.arguments), into: [(0, plane)],
                 count: values.count)
         }
-        return own
+        return buffer
     }
 
     @Test(arguments: ["LEQ 7779", "LT 7999", "GTE 9777", "GT 9997", "EQ 9779", "NEQ 7997"])
@@ -73,7 +74,7 @@ import Testing
         #expect(found.map { $0.isNaN ? "-" : "\(Int($0))" }.joined() == row.suffix(4) + "--")
     }
 
-    @Test func aWrongFileGetsASentence() {
+    @Test func aWrongFileGetsAnError() {
         let files = [
             "cycle": Self.file(Self.tree(yes: 0)), "node 3": Self.file(Self.tree(yes: 3)),
             "node -1": Self.file(Self.tree(yes: -1)),

@@ -1,8 +1,11 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
+/// Tests the grouping of scenes into calendar periods, such as days or months, each of which gets a mosaic.
 @Suite struct MosaicPeriodTests {
     private static func seconds(_ text: String) throws -> Double {
         try Date(text, strategy: .iso8601).timeIntervalSince1970
@@ -25,7 +28,7 @@ import Testing
     @Test func datesAreThoseOfTheCalendar() throws {
         var calendar = Calendar(identifier: .gregorian)
         calendar.timeZone = try #require(TimeZone(secondsFromGMT: 0))
-        // Each 97th day from 1583 to 2500, a second before midnight and at it.
+        // Checks every 97th day from 1583 to 2500, at midnight and one second before.
         for day in stride(from: -141_000.0, to: 193_000, by: 97) {
             for seconds in [day * 86_400 - 1, day * 86_400] {
                 let parts = calendar.dateComponents(
@@ -90,9 +93,9 @@ import Testing
         #expect(try periods(.year) == ["2023": [3], "2024": [0, 1, 2, 4]])
     }
 
-    @Test func whatCannotBeIsASentence() throws {
+    @Test func impossibleInputIsAnError() throws {
         let grid = TinyPlan.grid(8, 8)
-        func refusal(_ scenes: [Scene], indices: Int = 1) -> String {
+        func errorMessage(_ scenes: [Scene], indices: Int = 1) -> String {
             do {
                 _ = try MosaicPeriod.all(of: scenes, each: .date, indices: indices)
                 return ""
@@ -100,15 +103,15 @@ import Testing
         }
         let dated = try scene("a", "2024-07-31T00:00:00Z", grid)
         #expect(
-            refusal([dated, TinyPlan.scene("bare", grid)])
+            errorMessage([dated, TinyPlan.scene("bare", grid)])
                 == "cannot make a mosaic for each date: scene bare has no acquisition date; "
-                + "remove it, put its STAC item beside it, or leave out `each`" + BandWords.pointer)
-        #expect(refusal([dated], indices: 10001).contains("would make 10001 mosaics"))
-        #expect(refusal([dated], indices: 2000) == "")
+                + "remove it, put its STAC item beside it, or leave out `each`" + FormulaNames.inspectHint)
+        #expect(errorMessage([dated], indices: 10001).contains("would make 10001 mosaics"))
+        #expect(errorMessage([dated], indices: 2000) == "")
     }
 
     /// A period's tasks are those of a job of its scenes alone: their results are shared.
-    @Test func aPeriodIsAsAJobOfItsOwn() throws {
+    @Test func aPeriodHasTheTasksOfASeparateJob() throws {
         let grid = TinyPlan.grid(1100, 700)
         let small = TinyPlan.grid(600, 500)
         let scenes = [
@@ -148,7 +151,7 @@ import Testing
         #expect(throws: PlanError.self) { try months.check(answering: request) }
         let written = try JSONEncoder().encode(months)
         #expect(try JSONDecoder().decode(MosaicPlan.self, from: written) == months)
-        // What earlier nodes wrote and read knows no periods.
+        // A plan without periods omits the field, which older nodes do not know.
         #expect(!String(decoding: try JSONEncoder().encode(one), as: UTF8.self).contains("periods"))
     }
 }

@@ -1,9 +1,12 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
+/// Tests how a plan divides the output grid into tasks and assigns scenes to them.
 @Suite struct MosaicPlanTests {
-    @Test func tasksCoverTheGridOnceAndFollowTheCurve() throws {
+    @Test func tasksCoverTheGridOnceInHilbertOrder() throws {
         let grid = TinyPlan.grid(1100, 700)
         let plan = try TinyPlan.plan(grid, [TinyPlan.scene("a", grid)])
         #expect(plan.tasks.map(\.number) == Array(0..<6))
@@ -21,7 +24,7 @@ import Testing
     @Test func aTaskNamesTheScenesThatTouchItAndEmptyCellsHaveNone() throws {
         let grid = TinyPlan.grid(1024, 1024)
         let left = TinyPlan.grid(512, 512)
-        // One pixel beyond the middle line.
+        // This scene extends one pixel into the second task.
         let wide = TinyPlan.grid(513, 512)
         let plan = try TinyPlan.plan(grid, [TinyPlan.scene("l", left), TinyPlan.scene("w", wide)])
         #expect(plan.tasks.map(\.scenes) == [[0, 1], [1]])
@@ -34,6 +37,7 @@ import Testing
     }
 }
 
+/// Tests how the planner chooses the output grid and the task size.
 @Suite struct PlannerTests {
     private let crs = TinyPlan.crs
 
@@ -45,7 +49,7 @@ import Testing
         return try Planner.grid(request: request, crs: crs, placements: placements, area: area)
     }
 
-    @Test func theFirstSceneGivesThePhase() throws {
+    @Test func theFirstSceneSetsTheGridAlignment() throws {
         let first = TinyPlan.grid(8, 8, left: 600_003, top: 5_100_007)
         let second = TinyPlan.grid(8, 8, left: 600_040, top: 5_100_000)
         // The second reaches to x 600120: 11.7 pixels of 10 m from 600003, so 12; down to 5099920: 8.7, so 9.
@@ -54,7 +58,7 @@ import Testing
                 == TinyPlan.grid(12, 9, left: 600_003, top: 5_100_007))
     }
 
-    @Test func anAreaIsExtendedOutwardOnThatPhase() throws {
+    @Test func anAreaIsExtendedOutwardToWholePixels() throws {
         let scene = TinyPlan.grid(100, 100, left: 600_005, top: 5_100_005)
         let area = Bounds(left: 600_020, bottom: 5_099_950, right: 600_041, top: 5_099_991)
         // Columns from (20 − 5) / 10 = 1.5 → 1 to 3.6 → 4; rows from 1.4 → 1 to 5.5 → 6.
@@ -78,7 +82,7 @@ import Testing
         #expect(try grid([coarse, fine].map(TinyPlan.placement)) == TinyPlan.grid(8, 8))
     }
 
-    @Test func anAreaOutsideAllScenesAndAbsurdSizesAreSentences() {
+    @Test func anAreaOutsideAllScenesAndAbsurdSizesAreErrors() {
         let scene = TinyPlan.placement(TinyPlan.grid(8, 8))
         let beside = Bounds(left: 600_080, bottom: 5_099_900, right: 600_200, top: 5_100_000)
         #expect { try grid([scene], area: beside) } throws: {
@@ -98,6 +102,7 @@ import Testing
     }
 }
 
+/// Tests the order of scenes under each compositing method.
 @Suite struct SelectionOrderTests {
     private func scene(_ id: String, day: Double? = nil, cloud: Double? = nil) -> Scene {
         var scene = TinyPlan.scene(id, TinyPlan.grid(1, 1))

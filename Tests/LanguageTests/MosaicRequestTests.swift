@@ -1,10 +1,12 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
+/// Tests validation and JSON coding of `MosaicRequest`.
 @Suite struct MosaicRequestTests {
-    private func refusal(_ change: (inout MosaicRequest) -> Void) -> String {
+    private func errorMessage(_ change: (inout MosaicRequest) -> Void) -> String {
         var request = MosaicRequest()
         request.scenes = ["A.SAFE"]
         change(&request)
@@ -20,7 +22,7 @@ import Testing
         try JSONDecoder().decode(MosaicRequest.self, from: Data(json.utf8))
     }
 
-    private func unreadable(_ json: String) -> String {
+    private func decodingError(_ json: String) -> String {
         do {
             _ = try decode(json)
             return "no error"
@@ -30,28 +32,28 @@ import Testing
     }
 
     @Test func aSensibleRequestIsAccepted() {
-        #expect(refusal { _ in } == "no error")
-        #expect(refusal { $0.area = Area(west: 179, south: -17, east: -179, north: -16) } == "no error")
-        #expect(refusal { $0.area = Area(west: -180, south: -90, east: 180, north: 90) } == "no error")
-        #expect(refusal { $0.offset = -1000 } == "no error")
+        #expect(errorMessage { _ in } == "no error")
+        #expect(errorMessage { $0.area = Area(west: 179, south: -17, east: -179, north: -16) } == "no error")
+        #expect(errorMessage { $0.area = Area(west: -180, south: -90, east: 180, north: 90) } == "no error")
+        #expect(errorMessage { $0.offset = -1000 } == "no error")
     }
 
     @Test func absurdNumbersAreRefused() {
         #expect(
-            refusal { $0.maskBuffer = -1 } == "`mask_buffer` -1 is out of range; use 0 to 10000 metres")
-        #expect(refusal { $0.maskBuffer = .nan }.hasPrefix("`mask_buffer` nan is out of range"))
-        #expect(refusal { $0.offset = .infinity }.hasPrefix("`offset` inf is out of range"))
+            errorMessage { $0.maskBuffer = -1 } == "`mask_buffer` -1 is out of range; use 0 to 10000 metres")
+        #expect(errorMessage { $0.maskBuffer = .nan }.hasPrefix("`mask_buffer` nan is out of range"))
+        #expect(errorMessage { $0.offset = .infinity }.hasPrefix("`offset` inf is out of range"))
         for (bad, shown) in [(0, "0"), (-10, "-10"), (.nan, "nan"), (2e6, "2000000")] as [(Double, String)] {
-            #expect(refusal { $0.resolution = bad }.hasPrefix("`resolution` \(shown) is out of range"))
+            #expect(errorMessage { $0.resolution = bad }.hasPrefix("`resolution` \(shown) is out of range"))
         }
         for (low, high) in [(1, 1), (2, 1), (.nan, 1), (0, .infinity)] as [(Double, Double)] {
-            #expect(refusal { $0.range = ValueRange(low: low, high: high) }.contains("is empty"))
+            #expect(errorMessage { $0.range = ValueRange(low: low, high: high) }.contains("is empty"))
         }
     }
 
     @Test func absurdAreasAreRefused() {
         let area = { (w: Double, s: Double, e: Double, n: Double) in
-            refusal { $0.area = Area(west: w, south: s, east: e, north: n) }
+            errorMessage { $0.area = Area(west: w, south: s, east: e, north: n) }
         }
         #expect(
             area(0, 2, 1, 1) == "area 0,2,1,1 is empty: south is not below north (order: W,S,E,N)")
@@ -64,17 +66,19 @@ import Testing
 
     @Test func namesAreChecked() {
         #expect(
-            refusal { $0.scenes = [] }
+            errorMessage { $0.scenes = [] }
                 == "the request has no scenes; give SAFE folders or files, such as `scenes=PATH`")
-        #expect(refusal { $0.scenes = ["a", "a"] } == "scene \"a\" is given twice; remove one")
-        #expect(refusal { $0.scenes = [""] } == "the path of a scene is empty; give its path")
-        #expect(refusal { $0.scenes = ["a\0b"] }.contains("invalid path"))
-        #expect(refusal { $0.title = "a\nb" } == "the title \"a?b\" contains control characters; remove them")
-        #expect(refusal { $0.title = String(repeating: "x", count: 201) }.contains("at most 200"))
-        #expect(refusal { $0.bands = ["a b": 1] }.hasPrefix("`bands` has "))
-        #expect(refusal { $0.bands = ["red": 0] }.hasPrefix("`bands` red=0 is invalid"))
-        #expect(refusal { $0.mask = .classes([38]) }.hasPrefix("mask class 38 does not exist"))
-        #expect(refusal { $0.indices = ["f/o"] }.hasPrefix("unknown index \"f/o\""))
+        #expect(errorMessage { $0.scenes = ["a", "a"] } == "scene \"a\" is given twice; remove one")
+        #expect(errorMessage { $0.scenes = [""] } == "the path of a scene is empty; give its path")
+        #expect(errorMessage { $0.scenes = ["a\0b"] }.contains("invalid path"))
+        #expect(
+            errorMessage { $0.title = "a\nb" } == "the title \"a?b\" contains control characters; remove them"
+        )
+        #expect(errorMessage { $0.title = String(repeating: "x", count: 201) }.contains("at most 200"))
+        #expect(errorMessage { $0.bands = ["a b": 1] }.hasPrefix("`bands` has "))
+        #expect(errorMessage { $0.bands = ["red": 0] }.hasPrefix("`bands` red=0 is invalid"))
+        #expect(errorMessage { $0.mask = .classes([38]) }.hasPrefix("mask class 38 does not exist"))
+        #expect(errorMessage { $0.indices = ["f/o"] }.hasPrefix("unknown index \"f/o\""))
     }
 
     @Test func missingKeysTakeTheDefaults() throws {
@@ -125,6 +129,14 @@ import Testing
         (request.lets, request.models) = ([NamedExpression(name: "a", formula: "red")], ["m": "m.onnx"])
         (request.rgb, request.columns, request.by) = (["nir", "red", "green"], ["area"], "cover")
         request.sheet = SheetPart(plan: "0a", window: PixelWindow(x: 0, y: 0, width: 9, height: 9), side: 512)
+        (request.function, request.functionCode, request.margin) = ("m.py:f", "e30=", 1)
+        (request.functionArguments, request.functionFiles) = (["a": "1"], ["w": "w.bin"])
+        (request.functionMemory, request.functionTimeout) = (100, 10)
+        let probe = """
+            {"outputs": [], "imports": [], "python": "3.11", "localModules": "", "baseBytes": 0,
+            "bytesPerPixel": 0}
+            """
+        request.functionProbe = try JSONDecoder().decode(FunctionProbe.self, from: Data(probe.utf8))
         let written = try JSONEncoder().encode(request)
         #expect(try JSONDecoder().decode(MosaicRequest.self, from: written) == request)
         let keys = try #require(try JSONSerialization.jsonObject(with: written) as? [String: Any]).keys
@@ -137,7 +149,8 @@ import Testing
         #expect(try decode(#"{"clip": \#(area)}"#).clip == area)
         let name = #"{"geometry":null,"properties":{"a \"\\\u0007":true},"type":"Feature"}"#
         #expect(try decode(#"{"clip": \#(name)}"#).clip == name)
-        #expect(unreadable(#"{"clip": [1, 2]}"#).hasPrefix("`clip` must be the path of a file, or GeoJSON"))
+        #expect(
+            decodingError(#"{"clip": [1, 2]}"#).hasPrefix("`clip` must be the path of a file, or GeoJSON"))
     }
 
     @Test func masksInEveryWrittenForm() throws {
@@ -145,8 +158,8 @@ import Testing
         #expect(try decode(#"{"mask": "none"}"#).mask == MaskRule.none)
         #expect(try decode(#"{"mask": "0,1, 3"}"#).mask == .classes([0, 1, 3]))
         #expect(try decode(#"{"mask": [0, 1, 3]}"#).mask == .classes([0, 1, 3]))
-        #expect(unreadable(#"{"mask": "clouds"}"#).hasPrefix("invalid mask \"clouds\""))
-        #expect(unreadable(#"{"mask": "3,3"}"#) == "the mask has a class twice; name each once")
+        #expect(decodingError(#"{"mask": "clouds"}"#).hasPrefix("invalid mask \"clouds\""))
+        #expect(decodingError(#"{"mask": "3,3"}"#) == "the mask lists a class twice; name each once")
         let encoded = try [MaskRule.automatic, .none, .classes([1])].map {
             String(decoding: try JSONEncoder().encode($0), as: UTF8.self)
         }
@@ -155,7 +168,7 @@ import Testing
 
     @Test func unknownKeysAndWordsAreNamed() {
         #expect(
-            unreadable(#"{"indexes": ["ndvi"]}"#)
+            decodingError(#"{"indexes": ["ndvi"]}"#)
                 == "the request has an unknown key \"indexes\"; use title, indices, expressions, "
                 + "lets, models, rgb, "
                 + "bands, product, filter, scenes, items, search, found, datetime, max_cloud, bbox, clip, "
@@ -164,22 +177,26 @@ import Testing
                 + "radius, pixels, keep, columns, by, select, each, mask, mask_file, "
                 + "mask_kind, mask_buffer, offset, scale, nodata, valid, clamp, resampling, averaging, "
                 + "on_error, months, "
-                + "where, step, fill, layers, colormap, range, png, overlay, provenance, sheets, sheet")
+                + "where, step, fill, layers, function, margin, function_args, function_files, "
+                + "function_memory, function_timeout, function_code, function_probe, "
+                + "colormap, range, png, overlay, provenance, sheets, sheet")
         #expect(
-            unreadable(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)
+            decodingError(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)
                 == "an expression has an unknown key \"unit\"; use name, formula")
         #expect(
-            unreadable(#"{"select": "frist"}"#)
+            decodingError(#"{"select": "frist"}"#)
                 == "invalid value \"frist\" for select: use one of first, last, newest, least-cloud, mean, "
                 + "median, quartile, medoid, min, max, count, sum, std, earliest, latest, slope, sen, "
                 + "kendall, geomedian, mode, p1 to p99, max:INDEX, min:INDEX")
         #expect(
-            unreadable(#"{"bbox": [1, 2, 3]}"#) == "bbox has 3 numbers; use four: [west, south, east, north]"
+            decodingError(#"{"bbox": [1, 2, 3]}"#)
+                == "bbox has 3 numbers; use four: [west, south, east, north]"
         )
-        #expect(unreadable(#"{"range": [1]}"#) == "range has 1 numbers; use two: [low, high]")
+        #expect(decodingError(#"{"range": [1]}"#) == "range has 1 numbers; use two: [low, high]")
     }
 }
 
+/// Tests the JSON form of the pixel counts per reason (valid, masked, nodata and so on).
 @Suite struct ReasonCountsTests {
     @Test func countsAreWrittenByName() throws {
         var counts = ReasonCounts()

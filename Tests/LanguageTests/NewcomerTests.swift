@@ -1,8 +1,10 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
-/// What people get who come with the habits of other tools.
+/// Tests the hints, warnings and captions that help new users, such as those who write numpy syntax in
+/// formulas.
 @Suite struct NewcomerTests {
     private func request(_ formula: String, months: String? = nil) throws -> MosaicRequest {
         var request = MosaicRequest()
@@ -20,12 +22,12 @@ import Testing
         ["meidan(ndvi)", "did you mean median"],
         ["mean(ndvi[2016-2020])", "use 2016/2020"], ["mean(ndvi['2020-6':'2020-8'])", "use 2020-06/2020-08"],
         ["mean(ndvi[20200601])", "use 2020-06-01"], ["mean(ndvi[2020-06-01/2020-06-31])", "has 30 days"],
-    ]) func aHabitGetsItsRemedy(pair: [String]) {
-        let error = #expect(throws: RequestError.self) { try SpectralIndex.resolve(request(pair[0])) }
+    ]) func foreignSyntaxGetsAHint(pair: [String]) {
+        let error = #expect(throws: RequestError.self) { try OutputLayer.resolve(request(pair[0])) }
         #expect(error.map { "\($0)" }?.contains(pair[1]) == true, "\(String(describing: error))")
     }
 
-    @Test func aCaptionKnowsWhereItIsSummer() throws {
+    @Test func captionsNameTheSeasonByHemisphere() throws {
         let change = try request("median(ndvi[2020]) - median(ndvi[2016])", months: "6-8")
         #expect(change.captions(latitude: 45)["x"] == "NDVI, summer 2020 minus summer 2016")
         #expect(change.captions(latitude: -35)["x"] == "NDVI, winter 2020 minus winter 2016")

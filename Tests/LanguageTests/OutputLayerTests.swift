@@ -1,15 +1,18 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
-@Suite struct SpectralIndexTests {
-    private func refusal(_ change: (inout MosaicRequest) -> Void) -> String {
+/// Tests how a request's indices, bands and expressions are resolved into output layers.
+@Suite struct OutputLayerTests {
+    private func errorMessage(_ change: (inout MosaicRequest) -> Void) -> String {
         var request = MosaicRequest()
-        request.words.known = []
+        request.formulaNames.sceneBands = []
         change(&request)
         do {
-            _ = try SpectralIndex.resolve(request)
+            _ = try OutputLayer.resolve(request)
             return "no error"
         } catch {
             return "\(error)"
@@ -18,8 +21,8 @@ import Testing
 
     @Test func everyBuiltInIndexResolves() throws {
         var request = MosaicRequest()
-        request.indices = SpectralIndex.builtInNames
-        let indices = try SpectralIndex.resolve(request)
+        request.indices = OutputLayer.builtInNames
+        let indices = try OutputLayer.resolve(request)
         #expect(indices.map(\.name) == ["ndvi", "ndsi", "ndwi", "ndmi", "nbr", "evi", "savi"])
         #expect(
             indices.prefix(5).map(\.formula) == [
@@ -34,33 +37,33 @@ import Testing
         #expect(indices.allSatisfy { $0.range == ValueRange(low: -1, high: 1) })
     }
 
-    /// A node from before the map `water` decodes the plan and compares it with what it would make itself.
+    /// An older node, which lacks the colour map `water`, decodes the plan and compares it with its own.
     @Test func aPlanNamesOnlyColourMapsThatEveryNodeKnows() throws {
         var request = MosaicRequest()
         request.scenes = ["/a"]
         request.indices = ["ndwi"]
         let grid = TinyPlan.grid(600, 500)
         var plan = try TinyPlan.plan(grid, [TinyPlan.scene("a", grid)])
-        plan.indices = try SpectralIndex.resolve(request)
+        plan.indices = try OutputLayer.resolve(request)
         let text = String(decoding: try JSONEncoder().encode(plan), as: UTF8.self)
         #expect(text.contains(#""colormap":"rdylgn""#) && text.contains(#""ownColormap":"water""#))
         #expect(try JSONDecoder().decode(MosaicPlan.self, from: Data(text.utf8)).indices == plan.indices)
 
-        // What such a node planned still answers its request, in the colours of its picture.
+        // The plan of such a node still matches its request, and keeps the colours of its image.
         let former = text.replacingOccurrences(of: #""ownColormap":"water""#, with: #""unknown":0"#)
         let old = try JSONDecoder().decode(MosaicPlan.self, from: Data(former.utf8))
         try old.check(answering: request)
         #expect(old.indices.map(\.colormap) == [.rdylgn])
         request.colormap = .rdylgn
-        #expect(try SpectralIndex.resolve(request) == old.indices)
+        #expect(try OutputLayer.resolve(request) == old.indices)
     }
 
     @Test func ndviIsTheDefaultOnlyWhenNothingIsAskedFor() throws {
-        #expect(try SpectralIndex.resolve(MosaicRequest()).map(\.name) == ["ndvi"])
+        #expect(try OutputLayer.resolve(MosaicRequest()).map(\.name) == ["ndvi"])
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "ratio", formula: "nir / red")]
         request.range = ValueRange(low: 0, high: 10)
-        #expect(try SpectralIndex.resolve(request).map(\.name) == ["ratio"])
+        #expect(try OutputLayer.resolve(request).map(\.name) == ["ratio"])
     }
 
     @Test func theOrderIsTheRequestsOrder() throws {
@@ -71,41 +74,43 @@ import Testing
         ]
         request.range = ValueRange(low: 0, high: 1)
         request.colormap = .viridis
-        let indices = try SpectralIndex.resolve(request)
+        let indices = try OutputLayer.resolve(request)
         #expect(indices.map(\.name) == ["ndsi", "ndvi", "x", "a"])
         #expect(indices.allSatisfy { $0.colormap == .viridis })
         // The range that expressions must have is not that of the others.
         #expect(indices.map(\.range.low) == [-1, -1, 0, 0])
         request.expressions = []
-        #expect(try SpectralIndex.resolve(request).map(\.range.low) == [0, 0])
+        #expect(try OutputLayer.resolve(request).map(\.range.low) == [0, 0])
     }
 
     @Test func namesAreChecked() {
         #expect(
-            refusal { $0.indices = ["ndv"] }
+            errorMessage { $0.indices = ["ndv"] }
                 == "unknown index \"ndv\"; use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
                 + "truecolor, a band by its common name (coastal, blue, green, red, rededge1, rededge2, "
                 + "rededge3, nir, nir08, nir09, cirrus, swir16, swir22), or define your own: "
-                + "`indices=NAME=EXPR`" + BandWords.pointer)
-        #expect(refusal { $0.indices = ["ndvi", "NDVI"] } == "index ndvi is given twice; remove one")
+                + "`indices=NAME=EXPR`" + FormulaNames.inspectHint)
+        #expect(errorMessage { $0.indices = ["ndvi", "NDVI"] } == "index ndvi is given twice; remove one")
         for name in ["", "../x", "NDX", "a b", "ä", String(repeating: "a", count: 41)] {
-            let sentence = refusal { $0.expressions = [NamedExpression(name: name, formula: "nir")] }
-            #expect(sentence.hasSuffix("cannot be a file name; use 1 to 40 of a-z, 0-9, _ and -"), "\(name)")
+            let sentence = errorMessage { $0.expressions = [NamedExpression(name: name, formula: "nir")] }
+            #expect(
+                sentence.hasSuffix("cannot be a file name; use 1 to 40 characters from a-z, 0-9, _ and -"),
+                "\(name)")
         }
         #expect(
-            refusal { $0.expressions = [NamedExpression(name: "ndvi", formula: "nir")] }
+            errorMessage { $0.expressions = [NamedExpression(name: "ndvi", formula: "nir")] }
                 == "expression name ndvi is reserved; choose another, such as my-ndvi")
         #expect(
-            refusal { $0.indices = Array(repeating: "ndvi", count: 513) }
+            errorMessage { $0.indices = Array(repeating: "ndvi", count: 513) }
                 == "a job can have at most 512 indices, not 513")
     }
 
     @Test func bandsAndTrueColourAreReflectance() throws {
         var request = MosaicRequest()
         (request.indices, request.select) = (["NIR08", "truecolor", "ndvi"], .max)
-        #expect(throws: RequestError.self) { try SpectralIndex.resolve(request) }
+        #expect(throws: RequestError.self) { try OutputLayer.resolve(request) }
         request.select = .highest("ndvi")
-        let indices = try SpectralIndex.resolve(request)
+        let indices = try OutputLayer.resolve(request)
         #expect(indices.map(\.name) == ["nir08", "truecolor", "ndvi"])
         #expect(indices.map(\.bands) == [["nir08"], ["blue", "green", "red"], ["nir", "red"]])
         #expect(indices.map(\.isTrueColour) == [false, true, false])
@@ -113,15 +118,17 @@ import Testing
         #expect(try request.neededBands() == ["blue", "green", "red", "nir", "nir08"])
     }
 
-    @Test func theIndexThatChoosesMayBeTheRequestsOwn() throws {
+    @Test func theSelectingIndexMayBeACustomOne() throws {
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "red", formula: "red - nir")]
         request.select = .lowest("red")
         #expect(try GuideIndex(of: request)?.text == "red - nir")
         request.expressions = []
         #expect(try GuideIndex(of: request)?.formula == .reflectance(["red"]))
-        request.words.known = []
-        for (name, problem) in [("ndvii", "unknown index"), ("truecolor", "truecolor has no order")] {
+        request.formulaNames.sceneBands = []
+        for (name, problem) in [
+            ("ndvii", "unknown index"), ("truecolor", "truecolor cannot be used to rank scenes"),
+        ] {
             request.select = .highest(name)
             let error = #expect(throws: RequestError.self) { try GuideIndex(of: request) }
             #expect(error?.description.hasPrefix("`select=max:\(name)`: \(problem)") == true)
@@ -131,32 +138,32 @@ import Testing
     @Test func theRangeOfCountsIsThePlans() throws {
         var request = MosaicRequest()
         request.select = .count
-        #expect(try SpectralIndex.unranged(request).map(\.kind) == [.count])
+        #expect(try OutputLayer.unranged(request).map(\.kind) == [.count])
     }
 
-    /// The planner's, where the request gives none; a range of the request is stronger.
+    /// The planner's range applies only if the request gives none.
     @Test func expressionsTakeTheRangeThatThePlanChose() throws {
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "r", formula: "nir/red")]
         let chosen = ["r": ValueRange(low: 0, high: 9)]
-        #expect(try SpectralIndex.resolve(request).map(\.range) == [ValueRange(low: -1, high: 1)])
-        #expect(try SpectralIndex.resolve(request, ranges: chosen).map(\.range) == [chosen["r"]])
+        #expect(try OutputLayer.resolve(request).map(\.range) == [ValueRange(low: -1, high: 1)])
+        #expect(try OutputLayer.resolve(request, ranges: chosen).map(\.range) == [chosen["r"]])
         request.range = ValueRange(low: 1, high: 2)
-        #expect(try SpectralIndex.resolve(request, ranges: chosen).map(\.range) == [request.range])
+        #expect(try OutputLayer.resolve(request, ranges: chosen).map(\.range) == [request.range])
     }
 
     @Test func masks() throws {
         var request = MosaicRequest()
         request.indices = ["ndvi", "ndsi"]
-        let indices = try SpectralIndex.resolve(request)
+        let indices = try OutputLayer.resolve(request)
         let standard = try #require(CloudMask(.automatic, for: indices[0]))
         #expect(standard.table.count == 256)
-        #expect((0...12).filter { standard.hides(UInt8($0)) } == [0, 1, 3, 8, 9, 10, 12])
-        #expect(standard.hides(255))
+        #expect((0...12).filter { standard.isMasked(UInt8($0)) } == [0, 1, 3, 8, 9, 10, 12])
+        #expect(standard.isMasked(255))
         #expect(CloudMask(.none, for: indices[0]) == nil)
         let snowy = try #require(CloudMask(.classes([8, 11]), for: indices[0]))
-        #expect((0...12).filter { snowy.hides(UInt8($0)) } == [8, 11, 12])
+        #expect((0...12).filter { snowy.isMasked(UInt8($0)) } == [8, 11, 12])
         let snowIndex = try #require(CloudMask(.classes([8, 11]), for: indices[1]))
-        #expect((0...12).filter { snowIndex.hides(UInt8($0)) } == [8, 12])
+        #expect((0...12).filter { snowIndex.isMasked(UInt8($0)) } == [8, 12])
     }
 }

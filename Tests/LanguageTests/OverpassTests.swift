@@ -1,8 +1,10 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
-/// Compositing.md, Passes.
+/// Tests the grouping of scenes by satellite overpass (Compositing.md, Passes).
 @Suite struct OverpassTests {
     private static let day = 18_000.0 * 86_400
 
@@ -14,7 +16,7 @@ import Testing
         return scene
     }
 
-    /// For each scene the place of the first one of its pass.
+    /// Returns, for each scene, the index of the first scene of its overpass.
     private func passes(_ scenes: [Scene]) -> [Int] {
         let numbers = Overpasses(scenes).numbers
         return numbers.map { number in numbers.firstIndex(of: number)! }
@@ -24,7 +26,7 @@ import Testing
         let scenes = [
             scene("S2A_33TWM_20200805_0_L2A", .sentinel2, at: 36_370),
             scene("S2A_33TXM_20200805_0_L2A", .sentinel2, at: 36_384),
-            // The next orbit, the other satellite in formation, another day.
+            // These scenes come from the next orbit, another satellite in formation, and another day.
             scene("S2A_33TWN_20200805_0_L2A", .sentinel2, at: 36_370 + 98 * 60),
             scene("S2C_33TWM_20200805_0_L2A", .sentinel2, at: 36_400),
             scene("S2A_33TWM_20200815_0_L2A", .sentinel2, at: 36_370 + 10 * 86_400),
@@ -37,7 +39,7 @@ import Testing
         let scenes = [
             scene("LC08_L2SP_191027_20200805_20200812_02_T1", .landsat, at: 0),
             scene("LC08_L2SP_191028_20200805_20200812_02_T1", .landsat, at: 0),
-            // It knows the time, and the others the day.
+            // This scene has a time of day; the others have only a date.
             scene("LC81910292020218LGN00", .landsat, at: 35_900),
             scene("LC09_L2SP_191028_20200805_20200812_02_T1", .landsat, at: 0),
             scene("LC08_L2SP_191027_20200821_20200828_02_T1", .landsat, at: 16 * 86_400),
@@ -57,7 +59,7 @@ import Testing
         #expect(passes(scenes) == [0, 1, 1, 0, 0, 0, 1, 7])
     }
 
-    /// Pictures of one place that follow each other in minutes are no tiles.
+    /// Images of one place taken minutes apart are not tiles of one overpass.
     @Test func scenesOfUnknownSatellitesStandAlone() {
         let scenes = [
             scene("flight-1", .plain, at: 36_000), scene("flight-2", .plain, at: 36_000),
@@ -84,7 +86,7 @@ import Testing
         }
     }
 
-    /// What counts once is part of a task's key, and changes no other key.
+    /// The grouping is part of a task's key only where it affects the result.
     @Test func passesAreDescribedWhereTheyDecide() throws {
         let one = [scene("S2A_1", .sentinel2, at: 36_000), scene("S2A_2", .sentinel2, at: 36_010)]
         let two = [scene("S2A_1", .sentinel2, at: 36_000), scene("S2A_2", .sentinel2, at: 90_000_000)]

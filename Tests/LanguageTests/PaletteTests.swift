@@ -1,8 +1,9 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Requests
 
+/// Tests the 256-entry colour palettes, which are interpolated between anchor colours.
 @Suite struct PaletteTests {
     @Test(arguments: Colormap.allCases) func everyPaletteHas256EntriesAndItsAnchors(colormap: Colormap) {
         let palette = colormap.palette

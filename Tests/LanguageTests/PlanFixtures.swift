@@ -1,6 +1,8 @@
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
-/// Scenes and plans without files.
+/// Builds small grids, scenes and plans for tests, without any files.
 enum TinyPlan {
     static let crs = CRS("EPSG:32633")
 
@@ -27,14 +29,14 @@ enum TinyPlan {
             classification: band("/\(id)/SCL.tif", grid))
     }
 
-    /// NDVI of scenes on grids of `crs`; the job grid is `grid`.
+    /// Plans the NDVI of scenes on the output grid `grid`. All grids must be in `crs`.
     static func plan(_ grid: Grid, _ scenes: [Scene], edge: Int = 512) throws -> MosaicPlan {
         MosaicPlan(
             grid: grid, scenes: scenes, extents: scenes.map { $0.bands["red"]!.grid.bounds },
-            indices: try SpectralIndex.resolve(MosaicRequest()), rules: RenderRules(), taskEdge: edge)
+            indices: try OutputLayer.resolve(MosaicRequest()), rules: RenderRules(), taskEdge: edge)
     }
 
-    /// The plan of a request over scenes of these times, each a pass of its own.
+    /// Plans a request over scenes acquired at the given times, each from a separate overpass.
     static func plan(
         _ request: MosaicRequest, times: [Double], on grid: Grid = grid(1024, 1024), edge: Int = 1024
     ) throws -> MosaicPlan {
@@ -44,7 +46,7 @@ enum TinyPlan {
             return scene
         }
         var rules = RenderRules(select: request.select)
-        let indices = try SpectralIndex.resolve(request)
+        let indices = try OutputLayer.resolve(request)
         rules.time = request.timeRules(for: indices)
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: scenes.map { _ in grid.bounds }, indices: indices,
@@ -52,7 +54,7 @@ enum TinyPlan {
             taskEdge: edge, periods: try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices))
     }
 
-    /// The first output of a request that names bands, from their series.
+    /// Evaluates the first output of a request on the given time series of its bands.
     static func evaluate(
         _ request: MosaicRequest, times: [Double], values: (_ band: String, _ date: Int) -> [Float]
     ) throws -> [Float] {
@@ -73,8 +75,8 @@ enum TinyPlan {
         let blank = values("red", 0).map { _ in Float(-7) }
         let results = sweep.stage.targets.map { _ in plane(blank) }
         sweep.stage.compute(blank.indices, from: rows, into: results)
-        let own = results[sweep.stage.targets.firstIndex(of: sweep.graph.outputs[0].planes[0])!]
-        return blank.indices.map { own[$0] }
+        let output = results[sweep.stage.targets.firstIndex(of: sweep.graph.outputs[0].planes[0])!]
+        return blank.indices.map { output[$0] }
     }
 
     static func placement(_ grid: Grid) -> Placement {

@@ -2,18 +2,21 @@ import Foundation
 import Fuzzing
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
-/// Draws expressions and series with gaps, and compares the evaluator with arithmetic on plain lists.
+/// Tests the evaluator of temporal expressions against plain array arithmetic, using random expressions and
+/// random time series with gaps.
 @Suite struct RandomTimeExpressionTests {
-    /// One pixel: the time of each date, and what red and nir have then.
+    /// The time series of one pixel: the acquisition times, and the red and nir values at each.
     private struct Pixel {
         var times: [Double]
         var bands: [String: [Float]]
     }
 
-    /// A text, and its values for a pixel: one for each date, or one.
-    private struct Drawn {
+    /// A generated formula and its reference implementation, which returns one value per date or a single
+    /// one.
+    private struct RandomFormula {
         let text: String
         let values: (Pixel) -> [Float]
     }
@@ -58,8 +61,10 @@ import Testing
         }
     }
 
-    private static func combined(_ text: String, _ step: IndexOperation, _ parts: [Drawn]) -> Drawn {
-        Drawn(text: text) { pixel in
+    private static func combined(_ text: String, _ step: IndexOperation, _ parts: [RandomFormula])
+        -> RandomFormula
+    {
+        RandomFormula(text: text) { pixel in
             let given = parts.map { $0.values(pixel) }
             return (0..<given.map(\.count).max()!).map { date in
                 let value = step.value(of: given.map { $0[$0.count == 1 ? 0 : date] })
@@ -68,32 +73,35 @@ import Testing
         }
     }
 
-    private static func draw(isSeries: Bool, depth: Int, _ chance: inout Fuzzer) -> Drawn {
-        func other(_ isSeries: Bool) -> Drawn { draw(isSeries: isSeries, depth: depth - 1, &chance) }
-        let kind = depth <= 0 ? 0 : Int.random(in: 0..<6, using: &chance)
+    private static func draw(isSeries: Bool, depth: Int, _ generator: inout Fuzzer) -> RandomFormula {
+        func other(_ isSeries: Bool) -> RandomFormula {
+            draw(isSeries: isSeries, depth: depth - 1, &generator)
+        }
+        let kind = depth <= 0 ? 0 : Int.random(in: 0..<6, using: &generator)
         if kind == 0, isSeries {
-            let band = ["red", "nir"].randomElement(using: &chance)!
-            return Drawn(text: band) { $0.bands[band]! }
+            let band = ["red", "nir"].randomElement(using: &generator)!
+            return RandomFormula(text: band) { $0.bands[band]! }
         }
         if kind <= 2, !isSeries {
             let names = "mean median min max sum std count earliest latest p1 p37 p90 slope sen".split(
                 separator: " ")
-            let (name, inner) = (String(names.randomElement(using: &chance)!), other(true))
-            let dates = [nil, nil, "2018", "2018-06/2019-02"].randomElement(using: &chance)!.map {
+            let (name, inner) = (String(names.randomElement(using: &generator)!), other(true))
+            let dates = [nil, nil, "2018", "2018-06/2019-02"].randomElement(using: &generator)!.map {
                 try! DateRange($0)
             }
-            return Drawn(text: "\(name)((\(inner.text))\(dates.map { "[\($0.text)]" } ?? ""))") { pixel in
+            return RandomFormula(text: "\(name)((\(inner.text))\(dates.map { "[\($0.text)]" } ?? ""))") {
+                pixel in
                 let chosen = zip(inner.values(pixel), pixel.times).map {
                     dates?.contains($1) == false ? .nan : $0
                 }
                 return [statistic(name, chosen, pixel.times)]
             }
         }
-        let number = Float(Int.random(in: 0...8, using: &chance)) / 8
+        let number = Float(Int.random(in: 0...8, using: &generator)) / 8
         let first = other(isSeries)
         let second =
-            Bool.random(using: &chance)
-            ? Drawn(text: "\(number)") { _ in [number] } : other(isSeries && kind % 2 == 0)
+            Bool.random(using: &generator)
+            ? RandomFormula(text: "\(number)") { _ in [number] } : other(isSeries && kind % 2 == 0)
         if kind == 5 {
             let third = other(isSeries)
             return combined(
@@ -104,7 +112,7 @@ import Testing
             (">=", .greaterOrEqual),
             ("!=", .notEqual), ("and", .and), ("or", .or), ("where", .keep),
         ]
-        let (mark, step) = marks.randomElement(using: &chance)!
+        let (mark, step) = marks.randomElement(using: &generator)!
         return combined("(\(first.text)) \(mark) (\(second.text))", step, [first, second])
     }
 
@@ -118,23 +126,24 @@ import Testing
 
     @Test func theEvaluatorAgreesWithPlainArithmetic() throws {
         let seed = Fuzzer.seed(otherwise: 57)
-        var chance = Fuzzer(seed: seed)
+        var generator = Fuzzer(seed: seed)
         var known = 0
         for _ in 0..<150 {
-            let days = Array(0..<730).shuffled(using: &chance).prefix(.random(in: 2...24, using: &chance))
+            let days = Array(0..<730).shuffled(using: &generator).prefix(
+                .random(in: 2...24, using: &generator))
             let pixels = (0..<19).map { _ in
-                let gaps = Double.random(in: 0...1, using: &chance)
+                let gaps = Double.random(in: 0...1, using: &generator)
                 func series() -> [Float] {
                     days.map { _ in
-                        Double.random(in: 0...1, using: &chance) < gaps * gaps
-                            ? .nan : Float(Int.random(in: -8...64, using: &chance)) / 64
+                        Double.random(in: 0...1, using: &generator) < gaps * gaps
+                            ? .nan : Float(Int.random(in: -8...64, using: &generator)) / 64
                     }
                 }
                 return Pixel(
                     times: days.map { Self.start + 86_400 * Double($0) },
                     bands: ["red": series(), "nir": series()])
             }
-            let drawn = Self.draw(isSeries: false, depth: 3, &chance)
+            let drawn = Self.draw(isSeries: false, depth: 3, &generator)
             for (pixel, found) in zip(pixels, try Self.evaluate(drawn.text, pixels)) {
                 let wanted = drawn.values(pixel)[0]
                 known += wanted.isNaN ? 0 : 1
@@ -146,9 +155,9 @@ import Testing
     }
 
     @Test func percentilesOfLongSeriesAreThoseOfSortedLists() throws {
-        var chance = Fuzzer(seed: 3)
+        var generator = Fuzzer(seed: 3)
         for count in [31, 32, 33, 73, 257, 1000] {
-            let values = (0..<count).map { _ in Float.random(in: -1...1, using: &chance) }
+            let values = (0..<count).map { _ in Float.random(in: -1...1, using: &generator) }
             let pixel = Pixel(
                 times: values.indices.map { Self.start + 86_400 * Double($0) }, bands: ["red": values])
             for percent in [1, 10, 50, 77, 99] {

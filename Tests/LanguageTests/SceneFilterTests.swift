@@ -1,7 +1,9 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
+/// Tests how search results are filtered by date and area, and how duplicates of an acquisition are dropped.
 @Suite struct SceneFilterTests {
     private func scene(
         _ id: String, _ time: String, tile: String = "33TWM", cloud: Double? = 10, baseline: Double? = 5.09,
@@ -14,8 +16,8 @@ import Testing
         return scene
     }
 
-    /// Halves of a granule are two items of one acquisition, and an older processing is a copy of it.
-    @Test func ofAnAcquisitionAllPiecesOfTheBestProcessingStay() {
+    /// The two halves of a granule belong to one acquisition, and an older processing is a duplicate.
+    @Test func keepsAllPiecesOfTheBestProcessing() {
         let scenes = [
             scene("old", "2024-07-03T10:07:35Z", baseline: 5.0), scene("west", "2024-07-03T10:07:35Z"),
             scene("east", "2024-07-03T10:07:50Z"), scene("next", "2024-07-08T10:07:35Z"),
@@ -27,6 +29,26 @@ import Testing
         #expect(filter.choose(scenes).map(\.id) == ["next"])
         filter.dates = DateRange(from: nil, to: Timestamp.seconds("2024-07-05"))
         #expect(filter.choose(scenes).map(\.id) == ["west", "east"])
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func aMissingHalfComesFromAnotherProcessing(hasStrips: Bool, isCollection: Bool) {
+        func half(_ id: String, south: Double, isPreferred: Bool = false) -> FoundScene {
+            var half = scene(
+                id, "2024-07-03T10:07:35Z", baseline: isPreferred && !isCollection ? 5.1 : 4,
+                collection: isPreferred && isCollection ? "new" : "old")
+            half.strip = hasStrips ? "\(south)" : nil
+            half.footprint = Footprint(Area(west: 179.5, south: south, east: -179.5, north: south + 0.5))
+            return half
+        }
+        var filter = SceneFilter()
+        filter.collections = ["new", "old"]
+        let others = [half("north", south: 46.5), half("south", south: 46)]
+        // The second has another outline and another strip, as after reprocessing.
+        for best in [46.5, 46.52].map({ half("best", south: $0, isPreferred: true) }) {
+            #expect(filter.choose(others + [best]).map(\.id) == ["best", "south"])
+            #expect(SceneFilter.newScenes(others, besides: [best]).map(\.id) == ["south"])
+        }
     }
 
     @Test func thePreferredCollectionComesBeforeAHigherBaseline() {
@@ -61,7 +83,7 @@ import Testing
     }
 
     @Test func footprintsAcross180TouchWhatTheyCover() {
-        // As catalogues write a granule of the Fiji islands: corners at both ends of the map.
+        // Catalogues give a granule over Fiji vertices on both sides of 180°.
         let fiji = Footprint([[[179.2, -17], [-179.8, -17], [-179.8, -18], [179.2, -18]]])
         #expect(fiji.touches(Area(west: 179.5, south: -17.6, east: -179.9, north: -17.5)))
         #expect(fiji.touches(Area(west: -179.95, south: -17.6, east: -179.9, north: -17.5)))
@@ -69,7 +91,7 @@ import Testing
         #expect(!fiji.touches(Area(west: -179.7, south: -17.6, east: -179, north: -17.5)))
     }
 
-    /// The rectangle around a half-empty granule says more than there is.
+    /// The bounding box of a half-empty granule overstates its coverage.
     @Test func onlyTheOutlineCounts() {
         let triangle = Footprint([[[15, 46], [16, 46], [15, 47]]])
         #expect(triangle.touches(Area(west: 15.1, south: 46.1, east: 15.2, north: 46.2)))

@@ -1,14 +1,16 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Requests
 
+/// Tests validation and JSON coding of a request's catalogue search and of the scenes that it found.
 @Suite struct SceneQueryTests {
     private func request(_ json: String) throws -> MosaicRequest {
         try JSONDecoder().decode(MosaicRequest.self, from: Data(json.utf8))
     }
 
-    @Test func aSearchStandsInARequestAndComesBackAsItWas() throws {
+    @Test func aSearchSurvivesAJSONRoundTrip() throws {
         let written = try request(
             """
             {"bbox": [15, 46, 16, 47], "search": {"stac": "earth-search", "collections": ["sentinel-2-l2a"],
@@ -20,8 +22,8 @@ import Testing
         #expect(again == written)
     }
 
-    /// Nodes of the version before refuse keys that they do not know.
-    @Test func requestsWithoutASearchSayNothingOfOne() throws {
+    /// Nodes of the previous release refuse unknown keys.
+    @Test func requestsWithoutASearchOmitItsKeys() throws {
         let text = String(decoding: try JSONEncoder().encode(request(#"{"scenes": ["a"]}"#)), as: UTF8.self)
         #expect(!text.contains("search") && !text.contains("found"))
     }
@@ -37,7 +39,7 @@ import Testing
         ),
         (
             #"{"bbox": [15, 46, 16, 47], "search": {"stac": "x", "limit": 0}}"#,
-            "a limit of 0 leaves no scenes; use the maximum acquisitions per tile, from 1"
+            "a limit of 0 leaves no scenes; give the maximum number of acquisitions per tile, at least 1"
         ),
     ])
     func searchesThatCannotBeAreRefused(_ json: String, _ sentence: String) throws {
@@ -62,7 +64,7 @@ import Testing
         try request.validate()
     }
 
-    /// What lies on the nodes' disks is named by their own lists, and by no service.
+    /// Only the nodes' scene lists may name local paths; a catalogue may not.
     @Test func onlyTheNodesOwnScenesHaveAPath() throws {
         var request = MosaicRequest()
         request.area = Area(west: 15, south: 46, east: 16, north: 47)
@@ -74,7 +76,8 @@ import Testing
             #expect {
                 try request.validate()
             } throws: {
-                "\($0)".hasPrefix("the item \"S2\" has the path \"/data/S2.SAFE\", which only scenes found")
+                "\($0)".hasPrefix(
+                    "the item \"S2\" has the path \"/data/S2.SAFE\", but only items from a search")
             }
         }
         request.search = SceneQuery(stac: "nodes")

@@ -1,7 +1,10 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
+/// Tests splitting a large mosaic into map sheets, each of which has a plan for its window of the grid.
 @Suite struct SheetPartTests {
     /// A mosaic of 1,100 × 700 pixels, with a scene in its left part and one in the right.
     private func whole() throws -> MosaicPlan {

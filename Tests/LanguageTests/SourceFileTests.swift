@@ -1,11 +1,12 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Requests
 
+/// Tests that the signature of a signed URL is stripped from the identity of a source file.
 @Suite struct SourceFileTests {
     @Test(arguments: [
-        // Azure, as Planetary Computer signs.
+        // This is an Azure signature, as Planetary Computer issues it.
         "st=2026-12-20T22%3A05%3A10Z&se=2026-12-21T22%3A50%3A10Z&sp=rl&sv=2024-05-04&sr=c&skoid=9c&sktid=72"
             + "&skt=2026-12-21T00%3A00%3A00Z&ske=2026-12-28T00%3A00%3A00Z&sks=b&skv=2024-05-04&sig=a/b%3D",
         "X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=K%2F20261221&X-Amz-Date=20261221T000000Z"
@@ -15,7 +16,7 @@ import Testing
         "X-Goog-Algorithm=GOOG4-RSA-SHA256&X-Goog-Expires=900&X-Goog-Signature=0f",
         "GoogleAccessId=a%40b&Expires=1798000000&Signature=s",
     ])
-    func aSignatureIsNoPartOfAFile(_ query: String) {
+    func signatureParametersAreStripped(_ query: String) {
         let plain = "/vsicurl/https://host/a/B04.tif"
         #expect(SourceFile(address: "\(plain)?\(query)").address == plain)
         #expect(SourceFile(address: "\(plain)?id=7&\(query)&v=2").address == "\(plain)?id=7&v=2")
@@ -24,7 +25,7 @@ import Testing
                 == "/vsizip/{/vsicurl/https://host/a.zip}/B04.jp2")
     }
 
-    /// Two files must never become one.
+    /// Stripping any other parameter could give two different files the same identity.
     @Test(arguments: [
         "/vsicurl/https://host/get?sr=7&st=2", "/vsicurl/https://host/get?Expires=5&Policy=free",
         "/vsicurl/https://host/get?X-Amz-Date=1", "/vsicurl/https://host/get?signal=5&name=a%26sig%3D1",

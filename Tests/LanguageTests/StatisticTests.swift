@@ -1,11 +1,11 @@
 import Fuzzing
 import Testing
 
-@testable import Mosaic
+@testable import Requests
 
-/// A new statistic needs one line in `expected`; the rest holds for all.
+/// Tests every statistic over time on one short series. A new statistic needs one entry in `expected`.
 @Suite struct StatisticTests {
-    /// In plan order. The clouds of these scenes are 5, 1, 4, 0, 3 and 6 %.
+    /// One value per scene, in plan order. The scenes' cloud cover is 5, 1, 4, 0, 3 and 6 %.
     private static let values: [Float] = [2, 8, .nan, 4, 1, 10]
     private static let years: [Double] = [1, 5, 4, 2, 0, 3]
     private static let expected: [String: Float] = [
@@ -14,11 +14,13 @@ import Testing
         "slope": 25 / 14.8, "sen": 1.5, "geomedian": 4, "p90": 9.2, "kendall": 0.0864, "mode": 1,
     ]
 
-    @Test(arguments: Statistic.all.map(\.name) + ["p90"]) func itsValueAndThatOfNothing(name: String) throws {
+    @Test(arguments: Statistic.all.map(\.name) + ["p90"]) func valueOfASeriesAndOfAnEmptyOne(name: String)
+        throws
+    {
         let statistic = try #require(Statistic.named(name))
         var request = MosaicRequest()
         request.indices = ["red"]
-        // Beside another rule, it orders the scenes itself.
+        // With a second method (p1) in the request, the statistic has to order the scenes itself.
         request.select = try #require(SelectionRule(rawValue: statistic.givesBands ? name : name + ",p1"))
         let found = try TinyPlan.evaluate(request, times: Self.years.map { $0 * 365.25 * 86_400 }) {
             [Self.values[$1], .nan]
@@ -28,7 +30,7 @@ import Testing
     }
 
     @Test(arguments: Statistic.all.filter { $0.running != nil }.map(\.name))
-    func runningGivesTheBitsOfTheKernel(name: String) throws {
+    func incrementalAndBatchResultsAreIdentical(name: String) throws {
         let statistic = try #require(Statistic.named(name))
         let running = try #require(statistic.running)
         var chance = Fuzzer(seed: Fuzzer.seed(otherwise: 70))
@@ -46,19 +48,19 @@ import Testing
             memory[place] = Bool.random(using: &chance) ? .nan : value
         }
         let planes = (0..<dates + 3).map { memory + $0 * pixels }
-        let own: Statistic.Running.Memory = (
+        let accumulator: Statistic.Running.Memory = (
             planes[dates + 1], UnsafeMutableRawPointer(planes[dates + 2]), pixels
         )
-        own.result.update(repeating: running.start, count: pixels)
+        accumulator.result.update(repeating: running.start, count: pixels)
         for date in running.isOrdered ? Array(0..<dates) : (0..<dates).shuffled(using: &chance) {
-            running.add(planes[date], Float(date + 1), own)
+            running.add(planes[date], Float(date + 1), accumulator)
         }
-        running.finish(own)
+        running.finish(accumulator)
         statistic.kernel(
             Statistic.Call(
                 values: planes.prefix(dates).map { UnsafePointer($0) }, others: [], years: [],
                 results: [planes[dates]],
-                chosen: chosen, scratch: own.state, pixels: pixels))
-        #expect((0..<pixels).allSatisfy { planes[dates][$0].bitPattern == own.result[$0].bitPattern })
+                chosen: chosen, scratch: accumulator.state, pixels: pixels))
+        #expect((0..<pixels).allSatisfy { planes[dates][$0].bitPattern == accumulator.result[$0].bitPattern })
     }
 }

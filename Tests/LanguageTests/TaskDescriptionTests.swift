@@ -1,9 +1,12 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
+/// Tests `CanonicalBytes`, the unambiguous serialisation from which the cache keys of tasks are hashed.
 @Suite struct CanonicalBytesTests {
-    @Test func sequencesOfOtherValuesHaveOtherBytes() {
+    @Test func differentValuesGiveDifferentBytes() {
         func bytes(_ body: (inout CanonicalBytes) -> Void) -> [UInt8] {
             var made = CanonicalBytes("k")
             body(&made)
@@ -37,11 +40,11 @@ import Testing
     }
 }
 
-/// A task's description changes exactly with what decides its bytes.
+/// Tests that a task's cache key changes exactly when something that affects its output changes.
 @Suite struct TaskDescriptionTests {
     private let grid = TinyPlan.grid(1024, 512)
     private let plan: MosaicPlan
-    /// The left task's, which scene `a` alone touches.
+    /// The description of the left task, which only scene `a` touches.
     private let left: [UInt8]
 
     init() throws {
@@ -79,16 +82,16 @@ import Testing
         for (what, change) in same { #expect(changed(change) == left, "\(what)") }
         var shown = MosaicRequest()
         shown.colormap = .viridis
-        let colours = try SpectralIndex.resolve(shown)
+        let colours = try OutputLayer.resolve(shown)
         #expect(changed { $0.indices = colours } == left, "colours are the assembler's")
     }
 
     @Test func whatDecidesAByteChangesTheKey() throws {
         var request = MosaicRequest()
         request.range = ValueRange(low: 0, high: 1)
-        let ranged = try SpectralIndex.resolve(request)
+        let ranged = try OutputLayer.resolve(request)
         request.indices = ["ndvi", "ndwi"]
-        let two = try SpectralIndex.resolve(request)
+        let two = try OutputLayer.resolve(request)
         var different: [(String, (inout MosaicPlan) -> Void)] = [
             ("origin", { $0.grid.originX += 1 }), ("pixel", { $0.grid.pixelHeight *= 2 }),
             ("CRS", { $0.grid.crs = CRS("EPSG:32634") }), ("window", { $0.tasks[0].window.width -= 1 }),
@@ -106,15 +109,16 @@ import Testing
             ("address", { $0.file.address = "/x" }), ("size", { $0.file.size = 1001 }),
             ("unknown size", { $0.file.size = nil }), ("version", { $0.file.version = "2" }),
             ("number", { $0.number = 2 }), ("grid", { $0.grid.columns += 1 }),
-            ("sample", { $0.sample = .int16 }), ("nodata", { $0.nodata = 0 }),
-            ("zeros", { $0.zero = .value }), ("dark zeros", { $0.zero = .dark }),
+            ("sample", { $0.sample = .int16 }), ("nodata", { $0.nodata.value = 0 }),
+            ("zeros", { $0.nodata.zero = .value }), ("dark zeros", { $0.nodata.zero = .dark }),
             ("scale", { $0.radiometry.scale = 1 }), ("offset", { $0.radiometry.offset = 0 }),
         ]
         for (what, change) in ofBand {
             different.append(("nir's \(what)", { change(&$0.scenes[0].bands["nir"]!) }))
         }
         different.append(("SCL's file", { $0.scenes[0].classification!.file.version = "9" }))
-        different.append(("flags", { $0.scenes[0].classification!.flags = .qaPixel }))
+        different.append(
+            ("flags", { $0.scenes[0].classification!.decoding = .flags(QualityFlags.qaPixel.coding) }))
         var seen: [[UInt8]: String] = [left: "unchanged"]
         for (what, change) in different {
             let bytes = changed(change)
@@ -123,8 +127,7 @@ import Testing
         }
     }
 
-    /// Pixels in the corner of a warped scene had no value once: their tasks have other keys now, and no
-    /// others have.
+    /// Older releases left the corner pixels of warped scenes nodata, so only those tasks need other keys.
     @Test func cornersOfWarpedScenesChangeTheKey() throws {
         func marks(_ scene: Grid, _ resampling: Resampling = .bilinear) throws -> [Bool] {
             var plan = try TinyPlan.plan(TinyPlan.grid(1536, 512), [TinyPlan.scene("a", scene)])
@@ -149,7 +152,7 @@ import Testing
         #expect(one == changed { $0.rules.mask = .classes([3, 9]) })
     }
 
-    /// A list stands with its length, so that no number behind it can be taken for a member.
+    /// A list is encoded with its length, so that a following number cannot be mistaken for an element.
     @Test func aListOfClassesHasALength() {
         let short = changed { $0.rules.mask = .classes([0]) }
         let long = changed { $0.rules.mask = .classes([0, 1]) }

@@ -1,7 +1,10 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
+/// Tests the computation graph of a task: the memory for its time series, its size, and opening stored plans.
 @Suite struct TaskGraphTests {
     private static let blocks = TinyPlan.grid(1024, 1024).window.blocks
 
@@ -25,7 +28,7 @@ import Testing
             "latest(doy where ndvi > 0.4)",
         ],
         [SelectionRule.first, .max, .count])
-    func whatNeedsNoSeriesKeepsNone(formula: String, rule: SelectionRule) throws {
+    func incrementalStatisticsStoreNoSeries(formula: String, rule: SelectionRule) throws {
         #expect(try memory(request(formula, select: rule)).seriesBytes == 0)
     }
 
@@ -34,7 +37,7 @@ import Testing
             try memory(request("p90(ndvi) - std(ndvi) + mean(red)", select: .median)).seriesBytes == 4 * 365)
     }
 
-    @Test func stepsKeepTheDatesOfOneStep() throws {
+    @Test func temporalResamplingStoresOneIntervalAtATime() throws {
         var request = request("sen(ndvi)", select: .median)
         request.step = .month
         let memory = try memory(request)

@@ -1,7 +1,10 @@
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
 
+/// Tests the choice of task order (rows, columns or Hilbert curve), which keeps tasks that share source
+/// blocks close together.
 @Suite struct TaskOrderTests {
     private func grid(_ x: Double, _ y: Double, pixel: Double = 10, zone: Int = 32610) -> Grid {
         Grid(
@@ -10,20 +13,21 @@ import Testing
             rows: 10_980)
     }
 
-    /// Granules of one row of Sentinel-2's tiling lie 10,002 px apart: their blocks end within tasks from
-    /// left to right only. (All figures by hand: 1024 px of 10 m are 10,240 m.)
-    @Test func rowsWhereBlocksAreSharedAcross() {
-        let home = grid(399_960, 5_600_040)
-        func order(_ sources: Grid...) -> TaskOrder { TaskOrder(home, sources: sources, edge: 1024) }
-        #expect(order(home, grid(499_980, 5_600_040)) == .rows)
-        #expect(order(home, grid(399_960, 5_500_020)) == .columns)
-        #expect(order(home, grid(499_980, 5_500_020)) == .hilbert)
-        #expect(order(home, grid(399_960 + 10_240, 5_600_040 - 20_480)) == .hilbert, "nothing is shared")
-        #expect(order(home, grid(499_980, 5_600_040), grid(399_960, 5_600_040, pixel: 20)) == .hilbert)
-        #expect(order(home, grid(499_980, 5_600_040, zone: 32611)) == .hilbert)
+    /// Sentinel-2 granules in one row are 10,002 px apart, so only horizontally adjacent tasks share their
+    /// blocks. The figures are computed by hand: 1024 px of 10 m are 10,240 m.
+    @Test func theOrderFollowsTheDirectionOfSharedBlocks() {
+        let outputGrid = grid(399_960, 5_600_040)
+        func order(_ sources: Grid...) -> TaskOrder { TaskOrder(outputGrid, sources: sources, edge: 1024) }
+        #expect(order(outputGrid, grid(499_980, 5_600_040)) == .rows)
+        #expect(order(outputGrid, grid(399_960, 5_500_020)) == .columns)
+        #expect(order(outputGrid, grid(499_980, 5_500_020)) == .hilbert)
+        #expect(
+            order(outputGrid, grid(399_960 + 10_240, 5_600_040 - 20_480)) == .hilbert, "nothing is shared")
+        #expect(order(outputGrid, grid(499_980, 5_600_040), grid(399_960, 5_600_040, pixel: 20)) == .hilbert)
+        #expect(order(outputGrid, grid(499_980, 5_600_040, zone: 32611)) == .hilbert)
     }
 
-    @Test func everyCellHasItsOwnPlace() {
+    @Test func everyCellHasAUniquePosition() {
         for order in [TaskOrder.rows, .columns, .hilbert] {
             let places = (0..<15).map { order.place(column: $0 % 5, row: $0 / 5, columns: 5, rows: 3) }
             #expect(Set(places).count == 15)

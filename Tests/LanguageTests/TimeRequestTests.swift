@@ -1,9 +1,11 @@
 import Foundation
 import Testing
 
-@testable import Mosaic
+@testable import Basics
+@testable import Plans
+@testable import Requests
 
-/// What the words about time mean, and what is refused.
+/// Tests the conditions, temporal expressions and time options of a request, and their error messages.
 @Suite struct TimeRequestTests {
     private func request(_ json: String) throws -> MosaicRequest {
         let request = try JSONDecoder().decode(
@@ -12,10 +14,10 @@ import Testing
         return request
     }
 
-    private func output(_ formula: String) throws -> SpectralIndex {
+    private func output(_ formula: String) throws -> OutputLayer {
         var request = try request(#""expressions": [{"name": "x", "formula": "\#(formula)"}]"#)
-        request.words.known = []
-        return try SpectralIndex.resolve(request)[0]
+        request.formulaNames.sceneBands = []
+        return try OutputLayer.resolve(request)[0]
     }
 
     @Test(
@@ -26,18 +28,20 @@ import Testing
             ("exp(log(nir))", 0.5), ("ndvi == (nir - red) / (nir + red)", 1), ("max(red, nir)", 0.5),
         ] as [(String, Float)])
     func conditionsAndFunctions(text: String, wanted: Float) throws {
-        guard case .program(let program) = try Mosaic.Expression.parse(text) else { throw RequestError(text) }
+        guard case .program(let program) = try Requests.Expression.parse(text) else {
+            throw RequestError(text)
+        }
         #expect(program.value(program.bands.map { $0 == "red" ? 0.25 : 0.5 }) == wanted)
     }
 
     @Test(arguments: [
-        ("ndvi[2024] - ndvi[2023]", "character 5: a period chooses dates for a statistic"),
-        ("mean(ndvi)[2024]", "character 11: this has no dates"),
-        ("ndvi - mean(ndvi)", "character 1: this has a value for each date"),
+        ("ndvi[2024] - ndvi[2023]", "character 5: a period in brackets is only valid inside a statistic"),
+        ("mean(ndvi)[2024]", "character 11: a period in brackets must follow a time series"),
+        ("ndvi - mean(ndvi)", "character 1: this term has one value per date"),
         ("0 < ndvi < 1", "cannot be chained"), ("meen(ndvi)", "did you mean mean?"),
         ("mean(ndiv)", "character 6: unknown band \"ndiv\"; did you mean ndvi?"), ("ndvi = 1", "write =="),
         ("ndvi > 0 & red > 0", "write and"), ("mean(ndvi[2024-13])", "is not a date or period"),
-        ("mean(ndvi[2024)", "expected ]"), ("mean(1)", "needs something that changes with time"),
+        ("mean(ndvi[2024)", "expected ]"), ("mean(1)", "needs a time series"),
         ("p100(ndvi)", "unknown function"), ("mean(ndvi, red)", "expected )"),
     ])
     func mistakesArePointedAt(text: String, words: String) {
@@ -46,15 +50,19 @@ import Testing
     }
 
     @Test(arguments: [
-        (#""step": "year", "select": "p10,p90""#, "several rules"), (#""fill": "linear:60""#, "`fill` needs"),
+        (#""step": "year", "select": "p10,p90""#, "several compositing methods"),
+        (#""fill": "linear:60""#, "`fill` needs"),
         (#""fill": "cubic:3", "each": "month""#, "use linear:DAYS"), (#""months": "0-3""#, "from 1 to 12"),
         (#""step": "year", "each": "month""#, "longer than"),
         (#""select": "median,geomedian""#, "invalid value"),
         (#""select": "p10,p10""#, "invalid value"), (#""layers": {"ndvi": "a"}"#, "is taken"),
         (#""layers": {"b4": "a"}"#, "is taken"), (#""like": "a", "crs": "EPSG:3035""#, "leave out `crs`"),
         (#""where": "mean(ndvi) > 0""#, "before any statistic"),
-        (#""select": "std", "indices": ["truecolor"]"#, "no true colour"),
-        (#""select": "p10,p90", "expressions": [{"name": "x", "formula": "mean(red)"}]"#, "of its own"),
+        (#""select": "std", "indices": ["truecolor"]"#, "cannot make true colour"),
+        (
+            #""select": "p10,p90", "expressions": [{"name": "x", "formula": "mean(red)"}]"#,
+            "its own statistic"
+        ),
     ])
     func optionsThatDoNotGoTogether(json: String, words: String) {
         let error = #expect(throws: RequestError.self) { try request(json) }
@@ -66,8 +74,8 @@ import Testing
         request.expressions = (0..<60).map {
             NamedExpression(name: "e\($0)", formula: $0 == 0 ? "red" : "e\($0 - 1) + e\($0 - 1)")
         }
-        let error = #expect(throws: RequestError.self) { try SpectralIndex.resolve(request) }
-        #expect("\(error.map { "\($0)" } ?? "")".contains("more than 8192 steps"))
+        let error = #expect(throws: RequestError.self) { try OutputLayer.resolve(request) }
+        #expect("\(error.map { "\($0)" } ?? "")".contains("more than 8192 operations"))
     }
 
     @Test func monthsAreReadAsPeopleWriteThem() throws {
@@ -80,10 +88,10 @@ import Testing
     }
 
     @Test func severalRulesNameTheirFilesAndShareTheirInputs() throws {
-        let indices = try SpectralIndex.resolve(request(#""select": "p10, median,std""#))
+        let indices = try OutputLayer.resolve(request(#""select": "p10, median,std""#))
         #expect(indices.map(\.name) == ["ndvi_p10", "ndvi_median", "ndvi_std"])
         #expect(SceneChoices(indices, pick: nil, guide: nil).all.count == 1)
-        #expect(try SpectralIndex.resolve(request(#""select": "p90""#)).map(\.name) == ["ndvi"])
+        #expect(try OutputLayer.resolve(request(#""select": "p90""#)).map(\.name) == ["ndvi"])
         #expect(try request(#""step": "year""#).select == .median)
     }
 

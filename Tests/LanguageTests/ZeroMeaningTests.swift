@@ -1,8 +1,8 @@
 import Testing
 
-@testable import Mosaic
+@testable import Requests
 
-/// Radiometry.md, No data and zero: where 0 is a value.
+/// Tests when a sample of 0 is a valid value and when it is nodata (Radiometry.md, No data and zero).
 @Suite struct ZeroMeaningTests {
     private func meaning(
         _ sensor: Scene.Sensor, _ sample: SampleType, nodata: Double? = nil, hasMask: Bool = false,
@@ -13,12 +13,12 @@ import Testing
             hasMask: hasMask, bandCount: bands)
     }
 
-    @Test func sentinel2HasNoZeroWhateverTheFileSays() {
+    @Test func sentinel2IgnoresTheFilesNodataForZero() {
         #expect(meaning(.sentinel2, .uint16, nodata: 7) == nil)
         #expect(meaning(.sentinel2, .uint16, hasMask: true) == nil)
         #expect(meaning(.sentinel2, .uint16, nodata: 65_535, isOffsetTaken: true) == .dark)
         #expect(meaning(.earthDaily, .uint16, nodata: 7) == nil)
-        // Harmonised and atmospherically corrected by others.
+        // This case is Sentinel-2 data that a third party harmonised and atmospherically corrected.
         #expect(meaning(.sentinel2, .int16, nodata: -9999) == .value)
     }
 
@@ -40,13 +40,14 @@ import Testing
 
     @Test func aBandListsWhatIsNoData() {
         var band = TinyPlan.band("/a", TinyPlan.grid(1, 1))
-        band.nodata = 7
+        band.nodata.value = 7
         #expect(band.missing == [0, 7, 65_535])
-        band.zero = .value
+        band.nodata.zero = .value
         #expect(band.missing == [7])
     }
 }
 
+/// Tests the mapping of quality flags to Sentinel-2 scene classes.
 @Suite struct QualityFlagsTests {
 
     /// Values as the USGS guide lists them for Landsat 8 and 9.

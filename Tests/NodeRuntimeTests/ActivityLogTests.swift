@@ -3,6 +3,7 @@ import Testing
 
 @testable import NodeRuntime
 
+/// Tests that a node's cumulative CPU and network counters are turned into recent rates.
 @Suite struct ActivityLogTests {
     @Test func totalsBecomeTheRatesOfTheLastFiveMinutes() {
         var totals = ActivityLog.Totals()

@@ -1,0 +1,16 @@
+import Requests
+import Testing
+
+/// Tests decoding of `mosaic.json`, the STAC item that describes a job's outputs.
+@Suite struct ResultItemTests {
+    @Test func onlyAssetsAreRequired() throws {
+        let text = #"{"assets": {"a": {"href": "./a.tif", "file:size": 5000000000}}}"#
+        let item = try #require(ResultItem(parsing: text.utf8))
+        #expect(item.assets["a"]?.file == "a.tif")
+        #expect(item.assets["a"]?.size == 5_000_000_000)
+        #expect(!item.isFromArbutus && item.sideFiles == nil && item.grid == nil)
+    }
+
+    @Test(arguments: ["", "[]", "{}", #"{"assets": {"a": {}}}"#])
+    func otherDocumentsAreRefused(text: String) { #expect(ResultItem(parsing: text.utf8) == nil) }
+}
