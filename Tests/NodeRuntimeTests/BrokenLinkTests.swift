@@ -9,15 +9,18 @@ import Testing
 import Transport
 import Wire
 
-@testable import NodeRuntime
+@testable import NodeDisk
+@testable import NodeState
+@testable import Transfers
 
-/// A copy goes on where its link broke: over real sockets, through a relay that cuts them.
+/// Tests that a file transfer between nodes resumes after its connection breaks. It uses real sockets and a
+/// proxy that cuts them.
 @Suite(.tags(.sockets), .serialized) final class BrokenLinkTests {
     private let folder = NSTemporaryDirectory() + "arbutus-links-" + UUID().uuidString
     private let bytes: [UInt8]
     private let digest: ContentHash
     private static let size = 12 << 20
-    /// A frame that was on its way at each cut, and what links say beside the bytes.
+    /// The allowance for protocol overhead and for the frame in flight at each cut.
     private static let slack = 1 << 20
 
     init() throws {
@@ -32,66 +35,66 @@ import Wire
         do { try FileManager.default.removeItem(atPath: folder) } catch { print("left \(folder): \(error)") }
     }
 
-    /// One node's bulk links, with an output file to give if it has one.
-    private func end(
+    /// Creates one node's transfer endpoint, which can serve the test file.
+    private func endpoint(
         _ name: String, isOld: Bool = false, limits: LinkLimits = LinkLimits()
-    ) async throws -> BulkEnd {
-        let place = "\(folder)/\(name)"
-        try FileManager.default.createDirectory(atPath: place, withIntermediateDirectories: true)
-        let outputs = try OutputStore(folder: place + "/mosaics", node: name)
+    ) async throws -> BulkEndpoint {
+        let nodeFolder = "\(folder)/\(name)"
+        try FileManager.default.createDirectory(atPath: nodeFolder, withIntermediateDirectories: true)
+        let outputs = try OutputStore(folder: nodeFolder + "/mosaics", node: name)
         try Data(bytes).write(to: URL(filePath: outputs.path(of: digest)))
         let items = LocalItems(
-            journal: try Journal(path: place + "/journal.sqlite"),
-            store: try BlobStore(folder: place + "/store", limit: 1 << 30), outputs: outputs,
+            journal: try Journal(path: nodeFolder + "/journal.sqlite"),
+            store: try BlobStore(folder: nodeFolder + "/store", limit: 1 << 30), outputs: outputs,
             roots: SceneRoots([]), answer: { _ in nil })
-        return try await BulkEnd(key: place + "/node.key", items, isOld: isOld, limits: limits)
+        return try await BulkEndpoint(key: nodeFolder + "/node.key", items, isOld: isOld, limits: limits)
     }
 
     private struct Copied: Sendable {
         var bytes: [UInt8] = []
-        var givers: [NodeID] = []
+        var senders: [NodeID] = []
 
         init(_ digest: ContentHash, from nodes: [NodeID], by client: BulkClient) throws {
             var bytes: [UInt8] = []
-            givers = try client.copy(.output(Digest(digest)), from: nodes, limit: BrokenLinkTests.size) {
+            senders = try client.copy(.output(Digest(digest)), from: nodes, limit: BrokenLinkTests.size) {
                 bytes.append(contentsOf: $0)
             }
             self.bytes = bytes
         }
     }
 
-    /// Copies the file on a thread that may wait.
-    private func copy(to reader: BulkEnd, from nodes: [BulkEnd]) async throws -> Copied {
+    /// Copies the file on a thread that may block.
+    private func copy(to reader: BulkEndpoint, from nodes: [BulkEndpoint]) async throws -> Copied {
         let (client, ids, digest) = (reader.client, nodes.map(\.id), digest)
         return try await Task.detached { try Copied(digest, from: ids, by: client) }.value
     }
 
-    @Test(.timeLimit(.minutes(1))) func whatCameBeforeTheCutIsNotSentAgain() async throws {
-        let (owner, reader) = (try await end("owner"), try await end("reader"))
-        let relay = try LinkRelay(to: owner.port, [.cut(after: 5 << 20), .cut(after: 4 << 20)])
-        reader.knows(owner.id, at: relay.port)
-        let copied = try await copy(to: reader, from: [owner])
+    @Test(.timeLimit(.minutes(1))) func aTransferResumesAtTheCut() async throws {
+        let (provider, reader) = (try await endpoint("owner"), try await endpoint("reader"))
+        let relay = try LinkRelay(to: provider.port, [.cut(after: 5 << 20), .cut(after: 4 << 20)])
+        reader.knows(provider.id, at: relay.port)
+        let copied = try await copy(to: reader, from: [provider])
         #expect(copied.bytes == bytes)
         #expect(reader.dials == 3)
-        #expect(relay.handedOn < Self.size + Self.slack)
-        await BulkEnd.shutDown([owner, reader])
+        #expect(relay.forwardedBytes < Self.size + Self.slack)
+        await BulkEndpoint.shutDown([provider, reader])
     }
 
     @Test(.timeLimit(.minutes(1))) func aLinkThatFallsSilentInAFrameIsReplaced() async throws {
         var limits = LinkLimits()
-        // The limit for whole links is out of the way.
+        // Raise the idle timeout of the link, so that only the timeout within a frame applies.
         (limits.standstill, limits.bulkSilence) = (0.5, 3600)
-        let (owner, reader) = (try await end("owner"), try await end("reader", limits: limits))
-        let relay = try LinkRelay(to: owner.port, [.silence(after: 5 << 20)])
-        reader.knows(owner.id, at: relay.port)
-        #expect(try await copy(to: reader, from: [owner]).bytes == bytes)
-        #expect(relay.handedOn < Self.size + Self.slack)
-        await BulkEnd.shutDown([owner, reader])
+        let (provider, reader) = (try await endpoint("owner"), try await endpoint("reader", limits: limits))
+        let relay = try LinkRelay(to: provider.port, [.silence(after: 5 << 20)])
+        reader.knows(provider.id, at: relay.port)
+        #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
+        #expect(relay.forwardedBytes < Self.size + Self.slack)
+        await BulkEndpoint.shutDown([provider, reader])
     }
 
-    @Test(.timeLimit(.minutes(1))) func anotherHolderSendsTheRest() async throws {
-        let (first, second) = (try await end("first"), try await end("second"))
-        let reader = try await end("reader")
+    @Test(.timeLimit(.minutes(1))) func anotherProviderSendsTheRest() async throws {
+        let (first, second) = (try await endpoint("first"), try await endpoint("second"))
+        let reader = try await endpoint("reader")
         let relays = [
             try LinkRelay(to: first.port, [.cut(after: 5 << 20)]), try LinkRelay(to: second.port, []),
         ]
@@ -99,35 +102,35 @@ import Wire
         reader.knows(second.id, at: relays[1].port)
         let copied = try await copy(to: reader, from: [first, second])
         #expect(copied.bytes == bytes)
-        #expect(copied.givers == [first.id, second.id])
-        #expect(relays[0].handedOn + relays[1].handedOn < Self.size + Self.slack)
-        await BulkEnd.shutDown([first, second, reader])
+        #expect(copied.senders == [first.id, second.id])
+        #expect(relays[0].forwardedBytes + relays[1].forwardedBytes < Self.size + Self.slack)
+        await BulkEndpoint.shutDown([first, second, reader])
     }
 
-    /// A node of an older version knows no offsets and sends everything: what is here already is left out.
+    /// An older node ignores offsets and sends everything, so the reader skips the bytes that it has.
     @Test(.timeLimit(.minutes(1))) func anOldNodeSendsAllAgain() async throws {
-        let (owner, reader) = (try await end("owner", isOld: true), try await end("reader"))
-        let relay = try LinkRelay(to: owner.port, [.cut(after: 5 << 20)])
-        reader.knows(owner.id, at: relay.port)
-        #expect(try await copy(to: reader, from: [owner]).bytes == bytes)
-        #expect(relay.handedOn > Self.size + (4 << 20))
-        await BulkEnd.shutDown([owner, reader])
+        let (provider, reader) = (try await endpoint("owner", isOld: true), try await endpoint("reader"))
+        let relay = try LinkRelay(to: provider.port, [.cut(after: 5 << 20)])
+        reader.knows(provider.id, at: relay.port)
+        #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
+        #expect(relay.forwardedBytes > Self.size + (4 << 20))
+        await BulkEndpoint.shutDown([provider, reader])
     }
 }
 
-/// A transport with the bulk halves of a node: it asks and is asked.
-private final class BulkEnd: @unchecked Sendable {
+/// A transport with a node's client and server for bulk transfers.
+private final class BulkEndpoint: @unchecked Sendable {
     let id: NodeID
     let client: BulkClient
     private(set) var port = 0
     private let transport: Transport
-    private let ties: Ties
+    private let dialer: Dialer
     private let serving = TransferQueue(atOnce: 2)
 
-    /// Where others are, and which dials are out.
-    private final class Ties: Sendable {
+    /// Records the peers' ports and the connection attempts.
+    private final class Dialer: Sendable {
         struct State {
-            var ways: [NodeID: (port: Int, once: Bool)] = [:]
+            var routes: [NodeID: (port: Int, once: Bool)] = [:]
             var dials: [NodeID] = []
             var transport: Transport?
             var client: BulkClient?
@@ -135,17 +138,17 @@ private final class BulkEnd: @unchecked Sendable {
         let state = Mutex(State())
 
         func dial(_ node: NodeID) {
-            let (way, number, transport, client) = state.withLock { state in
-                let way = state.ways[node]
-                if way?.once == true { state.ways[node] = nil }
+            let (route, number, transport, client) = state.withLock { state in
+                let route = state.routes[node]
+                if route?.once == true { state.routes[node] = nil }
                 state.dials.append(node)
-                return (way, UInt64(state.dials.count), state.transport, state.client)
+                return (route, UInt64(state.dials.count), state.transport, state.client)
             }
-            guard let way else {
+            guard let route else {
                 client?.linkFailed(node)
                 return
             }
-            transport?.dial(number, Address("127.0.0.1:\(way.port)"), expecting: node, purpose: .bulk)
+            transport?.dial(number, Address("127.0.0.1:\(route.port)"), expecting: node, purpose: .bulk)
         }
 
         func heard(_ event: TransportEvent) {
@@ -164,42 +167,42 @@ private final class BulkEnd: @unchecked Sendable {
             listen: Address("127.0.0.1:0"))
         options.limits = limits
         if isOld { options.terms = LinkTerms(versions: 1...1, features: 0) }
-        let (ties, logger, threads) = (Ties(), Logger(label: "test"), serving)
-        let client = BulkClient(tally: NodeTally(), meter: LinkMeter { _ in }) { ties.dial($0) }
+        let (dialer, logger, threads) = (Dialer(), Logger(label: "test"), serving)
+        let client = BulkClient(tally: NodeCounters(), meter: LinkMeter { _ in }) { dialer.dial($0) }
         let uplink = UplinkWatch(logger: logger) { _ in }
         transport = Transport(
             options,
             bulk: { link in
-                if link.dial != nil { return client.linkStands(link) }
+                if link.dial != nil { return client.linkEstablished(link) }
                 if isOld { return OldServer(link, items) }
                 return BulkServer(
-                    link, items: items, instructions: PeerInstructions(), tally: NodeTally(),
+                    link, items: items, instructions: PeerInstructions(), tally: NodeCounters(),
                     threads: threads,
                     uplink: uplink, logger: logger)
-            }, report: { ties.heard($0) })
-        (id, self.client, self.ties) = (identity.id, client, ties)
-        ties.state.withLock { ($0.transport, $0.client) = (transport, client) }
+            }, report: { dialer.heard($0) })
+        (id, self.client, self.dialer) = (identity.id, client, dialer)
+        dialer.state.withLock { ($0.transport, $0.client) = (transport, client) }
         port = try await transport.open()
     }
 
-    /// - Parameter once: it is there for one dial only.
+    /// - Parameter once: whether the node is reachable for one dial only.
     func knows(_ node: NodeID, at port: Int, once: Bool = false) {
-        ties.state.withLock { $0.ways[node] = (port, once) }
+        dialer.state.withLock { $0.routes[node] = (port, once) }
     }
 
-    var dials: Int { ties.state.withLock { $0.dials.count } }
+    var dials: Int { dialer.state.withLock { $0.dials.count } }
 
-    static func shutDown(_ ends: [BulkEnd]) async {
-        for end in ends {
-            end.client.shutDown()
-            end.serving.shutDown()
-            await end.transport.shutDown()
-            end.ties.state.withLock { ($0.transport, $0.client) = (nil, nil) }
+    static func shutDown(_ ends: [BulkEndpoint]) async {
+        for endpoint in ends {
+            endpoint.client.shutDown()
+            endpoint.serving.shutDown()
+            await endpoint.transport.shutDown()
+            endpoint.dialer.state.withLock { ($0.transport, $0.client) = (nil, nil) }
         }
     }
 }
 
-/// Answers as a node does that skips the field `offset`.
+/// Answers like an older node, which ignores the field `offset`.
 private final class OldServer: BulkReceiver {
     private let link: BulkLink
     private let items: LocalItems

@@ -5,25 +5,28 @@ import Testing
 import Wire
 
 @testable import NodeRuntime
+@testable import Transfers
 
-/// Who waits for bytes of many nodes must not wait behind the one that does not answer.
+/// Tests that an unresponsive peer does not hold up the client that fetches files from other nodes.
 @Suite(.tags(.sockets)) struct BulkClientTests {
-    private let deaf = NodeID(short: 2)
+    private let unresponsive = NodeID(short: 2)
 
     private func client(linkPatience: Duration) -> (BulkClient, dials: Counter) {
         let dials = Counter()
-        let client = BulkClient(tally: NodeTally(), meter: LinkMeter { _ in }, linkPatience: linkPatience) {
+        let client = BulkClient(
+            tally: NodeCounters(), meter: LinkMeter { _ in }, connectTimeout: linkPatience
+        ) {
             _ in dials.add()
         }
         return (client, dials)
     }
 
-    /// A keeper is asked to copy 64 blobs of a coordinator that sends and hears nobody.
-    @Test func aNodeThatAnswersNoDialIsWaitedForOnce() {
+    /// A replica node has to fetch 64 blobs from a coordinator that can send but not receive.
+    @Test func anUnresponsiveNodeIsDialledOnce() {
         let (client, dials) = client(linkPatience: .milliseconds(300))
         for index in 0..<64 {
             #expect(throws: BulkFailure.self) {
-                try client.reply(.manifest(Digest(0, 0, 0, UInt64(index))), from: deaf)
+                try client.reply(.manifest(Digest(0, 0, 0, UInt64(index))), from: unresponsive)
             }
         }
         #expect(dials.count == 1)
@@ -31,14 +34,14 @@ import Wire
 
     @Test(.timeLimit(.minutes(1))) func aDialEndsWhenTheNodeIsCalledDead() async {
         let (client, dials) = client(linkPatience: .seconds(3600))
-        let asking = Task.detached { [deaf] in
-            do { _ = try client.reply(.manifest(Digest(0, 0, 0, 1)), from: deaf) } catch {
+        let asking = Task.detached { [unresponsive] in
+            do { _ = try client.reply(.manifest(Digest(0, 0, 0, 1)), from: unresponsive) } catch {
                 return error is BulkFailure
             }
             return false
         }
         while dials.count == 0 { await Task.yield() }
-        client.memberChanged(deaf, to: .dead)
+        client.memberChanged(unresponsive, to: .dead)
         #expect(await asking.value)
     }
 
@@ -47,26 +50,26 @@ import Wire
         let (client, dials) = client(linkPatience: .milliseconds(100))
         for _ in 0..<2 {
             #expect(throws: BulkFailure.self) {
-                try client.reply(.manifest(Digest(0, 0, 0, 1)), from: deaf)
+                try client.reply(.manifest(Digest(0, 0, 0, 1)), from: unresponsive)
             }
-            client.memberChanged(deaf, to: .alive)
+            client.memberChanged(unresponsive, to: .alive)
         }
         #expect(dials.count == 2)
     }
 
-    /// An old id in the table has the address of a node that is linked already. Each node takes only a few
-    /// links of one peer.
-    @Test(.timeLimit(.minutes(1))) func linksToANodeThatIsLinkedAreClosed() async throws {
+    /// A stale member id has the address of a node that is already connected. The extra links must be closed,
+    /// because a node accepts only a few per peer.
+    @Test(.timeLimit(.minutes(1))) func duplicateLinksAreClosed() async throws {
         let group = try NodeGroup()
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("a sees b") { await a.members().count == 1 }
         for _ in 0..<20 {
-            a.wires.dialBulk(NodeID(short: 99), at: Address("127.0.0.1:\(group.ports[1])"))
+            a.links.dialBulk(NodeID(short: 99), at: Address("127.0.0.1:\(group.ports[1])"))
             try await Task.sleep(for: .milliseconds(20))
         }
         try await Task.sleep(for: .milliseconds(300))
         try await eventually("b answers a") {
-            if case .success(.some) = await Result.of({ try await a.questions.facts(of: b.id) }) {
+            if case .success(.some) = await Result.of({ try await a.peerQueries.facts(of: b.id) }) {
                 true
             } else {
                 false

@@ -3,96 +3,91 @@ import Cluster
 import Engine
 import Foundation
 import Logging
-import Mosaic
+import Platform
+import Requests
 import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
+@testable import NodeState
+@testable import Transfers
 
-/// Real nodes over loopback: sockets, sealed links, journals on disk, pixels; only the processes are shared.
+/// Tests membership and jobs on several nodes in one process, with real sockets, encryption, journals and
+/// rendering.
 @Suite(.tags(.sockets), .serialized) struct ClusterNodeTests {
     @Test(.timeLimit(.minutes(2))) func nodesFindEachOther() async throws {
-        let trio = try NodeGroup()
-        for name in ["a", "b", "c"] { try await trio.start(name) }
-        for node in trio.nodes {
+        let group = try NodeGroup()
+        for name in ["a", "b", "c"] { try await group.start(name) }
+        for node in group.nodes {
             try await eventually("node \(node.id) sees two others") {
-                await node.members().filter { $0.standing == .alive }.count == 2
+                await node.members().filter { $0.status == .alive }.count == 2
             }
         }
-        await trio.stop()
+        await group.stop()
     }
 
-    @Test(.timeLimit(.minutes(2))) func anotherKeyStaysOutside() async throws {
-        let trio = try NodeGroup()
-        let node = try await trio.start("a")
-        let stranger = try await trio.start("b", secret: [UInt8](repeating: 8, count: 32))
+    @Test(.timeLimit(.minutes(2))) func aNodeWithAnotherKeyCannotJoin() async throws {
+        let group = try NodeGroup()
+        let node = try await group.start("a")
+        let stranger = try await group.start("b", secret: [UInt8](repeating: 8, count: 32))
         try await eventually("the stranger is refused") { await node.meter.figures().handshakesFailed > 0 }
         #expect(await node.members().isEmpty)
         #expect(await stranger.members().isEmpty)
-        await trio.stop()
+        await group.stop()
     }
 
-    @Test(.timeLimit(.minutes(3))) func aJobRunsOnAllAndIsTheSameToTheByte() async throws {
-        let trio = try NodeGroup()
-        for name in ["a", "b", "c"] { try await trio.start(name) }
-        try await eventually("all see all") {
-            for node in trio.nodes where await node.members().count != 2 { return false }
-            return true
-        }
+    @Test(.timeLimit(.minutes(3))) func aClusterJobMatchesALocalRunByteForByte() async throws {
+        let group = try NodeGroup()
+        for name in ["a", "b", "c"] { try await group.start(name) }
+        try await group.waitForMembers()
         var request = MosaicRequest()
-        request.scenes = [try TestScene.write(trio.folder + "/scene", columns: 3000, rows: 2600)]
+        request.scenes = [try TestScene.write(group.folder + "/scene", columns: 3000, rows: 2600)]
         request.indices = ["ndvi"]
-        let (job, copies) = try await trio.nodes[1].submit(request)
+        let (job, copies) = try await group.nodes[1].submit(request)
         #expect(copies >= 2)
-        #expect(try await trio.nodes[0].end(of: job).state == .complete)
+        #expect(try await group.nodes[0].end(of: job).state == .complete)
         try await eventually("the job is complete on every node", within: 90) {
-            for node in trio.nodes {
-                guard case .complete? = await node.job(job)?.header.state.manifest else { return false }
+            for node in group.nodes {
+                guard case .complete? = await node.job(job)?.header.state.outcome else { return false }
             }
             return true
         }
-        #expect(try await holders(of: job, request, trio) >= 2)
-        await trio.stop()
+        #expect(try await replicaCount(of: job, request, group) >= 2)
+        await group.stop()
     }
 
-    /// Clients that hand one job in at every node at once are all answered: none waits until it gives up.
-    @Test(.timeLimit(.minutes(2))) func aJobHandedInEverywhereAtOnceIsOneJob() async throws {
-        let trio = try NodeGroup()
-        for name in ["a", "b", "c"] { try await trio.start(name) }
-        try await eventually("all see all") {
-            for node in trio.nodes where await node.members().count != 2 { return false }
-            return true
-        }
+    /// Clients that submit the same job to all nodes at once each get an answer, and none times out.
+    @Test(.timeLimit(.minutes(2))) func aJobSubmittedToAllNodesAtOnceIsOneJob() async throws {
+        let group = try NodeGroup()
+        for name in ["a", "b", "c"] { try await group.start(name) }
+        try await group.waitForMembers()
         var request = MosaicRequest()
-        request.scenes = [trio.folder + "/no-scene"]
+        request.scenes = [group.folder + "/no-scene"]
         request.indices = ["ndvi"]
-        let (id, nodes) = (JobID(high: 7, low: 7), trio.nodes)
-        try await withThrowingTaskGroup(of: Void.self) { [request] group in
-            for node in nodes { group.addTask { _ = try await node.submit(request, id: id) } }
-            try await group.waitForAll()
+        let (id, nodes) = (JobID(high: 7, low: 7), group.nodes)
+        try await withThrowingTaskGroup(of: Void.self) { [request] tasks in
+            for node in nodes { tasks.addTask { _ = try await node.submit(request, id: id) } }
+            try await tasks.waitForAll()
         }
         for node in nodes { #expect(await node.jobs().map(\.header.id) == [id]) }
-        await trio.stop()
+        await group.stop()
     }
 
-    /// A job goes to the engine that most nodes have; who has another hands it over and makes nothing of it.
-    /// It may keep the record and a copy of the outputs.
+    /// A job runs on the engine version that most nodes have. A node with another version hands it over and
+    /// renders nothing, but may hold replicas of its record and outputs.
     @Test(.timeLimit(.minutes(3))) func aNodeWithAnotherEngineTakesNoPart() async throws {
-        let trio = try NodeGroup()
-        for name in ["a", "b"] { try await trio.start(name) }
-        let other = try await trio.start("c", engine: "different engine")
-        try await eventually("all see all") {
-            for node in trio.nodes where await node.members().count != 2 { return false }
-            return true
-        }
+        let group = try NodeGroup()
+        for name in ["a", "b"] { try await group.start(name) }
+        let other = try await group.start("c", engine: "different engine")
+        try await group.waitForMembers()
         var request = MosaicRequest()
-        request.scenes = [try TestScene.write(trio.folder + "/scene", columns: 3000, rows: 2600)]
+        request.scenes = [try TestScene.write(group.folder + "/scene", columns: 3000, rows: 2600)]
         request.indices = ["ndvi"]
         let (job, _) = try await other.submit(request)
         try await eventually("the job is complete on every node", within: 90) {
-            for node in trio.nodes {
-                guard case .complete? = await node.job(job)?.header.state.manifest else { return false }
+            for node in group.nodes {
+                guard case .complete? = await node.job(job)?.header.state.outcome else { return false }
             }
             return true
         }
@@ -100,43 +95,44 @@ import Wire
         #expect(header.term.node != other.id)
         let figures = await other.meter.figures()
         #expect((figures.tasks["finished"] ?? 0, figures.assemblies) == (0, 0))
-        #expect(try await holders(of: job, request, trio) == 2)
-        for name in ["a", "b", "c"] { #expect(trio.log.count(name, "node has a different engine") >= 1) }
-        await trio.stop()
+        #expect(try await replicaCount(of: job, request, group) == 2)
+        for name in ["a", "b", "c"] { #expect(group.log.count(name, "node has a different engine") >= 1) }
+        await group.stop()
     }
 
-    /// Nodes that hold the outputs; their bytes are those of one machine's run.
-    private func holders(of job: JobID, _ request: MosaicRequest, _ trio: NodeGroup) async throws -> Int {
+    /// Counts the nodes that hold the outputs, and checks that their bytes match a run on one machine.
+    private func replicaCount(of job: JobID, _ request: MosaicRequest, _ group: NodeGroup) async throws -> Int
+    {
         let plan = try JobPlanner(request).plan()
         let single = RenderPlan(request: request, plan: plan, fingerprint: try EngineFingerprint().text)
         let runner = JobRunner(
-            job: single, store: try BlobStore(folder: trio.folder + "/single", limit: 1 << 30),
+            job: single, store: try BlobStore(folder: group.folder + "/single", limit: 1 << 30),
             limits: MachineLimits(threads: 2, memory: 1 << 30))
-        _ = try runner.run(into: trio.folder + "/out")
+        _ = try runner.run(into: group.folder + "/out")
         try await eventually("two nodes have the outputs", within: 60) {
-            guard let view = await trio.nodes[0].job(job) else { return false }
-            return trio.nodes.count { !$0.files.local(of: view).isEmpty } >= min(2, trio.nodes.count)
+            guard let view = await group.nodes[0].job(job) else { return false }
+            return group.nodes.count { !$0.files.local(of: view).isEmpty } >= min(2, group.nodes.count)
         }
-        var holders = 0
-        for node in trio.nodes {
+        var count = 0
+        for node in group.nodes {
             guard let view = await node.job(job) else { continue }
             let files = node.files.local(of: view)
             if files.isEmpty {
-                try await passesOn(view, node, "\(trio.folder)/out")
+                try await expectProxying(view, node, "\(group.folder)/out")
                 continue
             }
-            holders += 1
+            count += 1
             for file in files where file.name != "provenance.json" {
                 let ours = try Data(contentsOf: URL(fileURLWithPath: try #require(file.path)))
-                let reference = try Data(contentsOf: URL(fileURLWithPath: "\(trio.folder)/out/\(file.name)"))
+                let reference = try Data(contentsOf: URL(fileURLWithPath: "\(group.folder)/out/\(file.name)"))
                 #expect(ours == reference, "\(file.name) of node \(node.id)")
             }
         }
-        return holders
+        return count
     }
 
-    /// A node without a copy gives what it is asked for, and keeps nothing of it.
-    private func passesOn(_ job: JobView, _ node: ClusterNode, _ folder: String) async throws {
+    /// Checks that a node without a replica proxies the outputs and stores nothing.
+    private func expectProxying(_ job: JobView, _ node: ClusterNode, _ folder: String) async throws {
         let file = try #require(try await node.outputs(of: job).first { $0.name == "ndvi.tif" })
         let whole = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/ndvi.tif"))
         #expect(file.path == nil && file.bytes == whole.count)
@@ -146,49 +142,46 @@ import Wire
     }
 
     @Test(.timeLimit(.minutes(3))) func scenesOfOneNodeAreReadByAllThroughTheSealedLink() async throws {
-        let trio = try NodeGroup()
-        let scenes = trio.folder + "/scenes"
-        let owner = try await trio.start("a", roots: [scenes])
-        let taker = try await trio.start("b", sees: false)
-        try await trio.start("c", sees: false)
-        try await eventually("all see all") {
-            for node in trio.nodes where await node.members().count != 2 { return false }
-            return true
-        }
+        let group = try NodeGroup()
+        let scenes = group.folder + "/scenes"
+        let provider = try await group.start("a", roots: [scenes])
+        let reader = try await group.start("b", sees: false)
+        try await group.start("c", sees: false)
+        try await group.waitForMembers()
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(scenes + "/s", columns: 3000, rows: 2600)]
         request.indices = ["ndvi"]
-        let (job, _) = try await taker.submit(request)
+        let (job, _) = try await reader.submit(request)
         try await eventually("the job is complete on every node", within: 90) {
-            for node in trio.nodes {
-                guard case .complete? = await node.job(job)?.header.state.manifest else { return false }
+            for node in group.nodes {
+                guard case .complete? = await node.job(job)?.header.state.outcome else { return false }
             }
             return true
         }
-        #expect(try await holders(of: job, request, trio) >= 2)
-        // What is not below the roots is not there, whatever the name.
-        let peers = taker.shell.parts.scenes.peers
+        #expect(try await replicaCount(of: job, request, group) >= 2)
+        // Any path outside the scene roots is reported as absent.
+        let peers = reader.shell.dependencies.scenes.peers
         try FileManager.default.createSymbolicLink(
-            atPath: scenes + "/link", withDestinationPath: trio.folder)
+            atPath: scenes + "/link", withDestinationPath: group.folder)
         for path in [
-            "/etc/passwd", trio.folder + "/a/node.key", scenes + "/link", scenes + "/link/a/node.key", "s",
+            "/etc/passwd", group.folder + "/a/node.key", scenes + "/link", scenes + "/link/a/node.key", "s",
             "/",
-        ] { #expect(try peers.reply(.sceneStatus(path: path), from: owner.id) == .absent, "\(path)") }
-        // One that leads upwards is no question at all: the owner ends the link.
+        ] { #expect(try peers.reply(.sceneStatus(path: path), from: provider.id) == .absent, "\(path)") }
+        // A path with `..` violates the protocol, so the provider closes the link.
         #expect(throws: BulkFailure.self) {
-            try peers.reply(.sceneStatus(path: scenes + "/../a/node.key"), from: owner.id)
+            try peers.reply(.sceneStatus(path: scenes + "/../a/node.key"), from: provider.id)
         }
-        #expect(throws: BulkFailure.absent(owner.id)) {
+        #expect(throws: BulkFailure.absent(provider.id)) {
             try peers.bytes(
-                .sceneRange(path: trio.folder + "/a/node.key", version: 0, offset: 0, count: 10),
-                from: owner.id, limit: 10)
+                .sceneRange(path: group.folder + "/a/node.key", version: 0, offset: 0, count: 10),
+                from: provider.id, limit: 10)
         }
-        guard case .status(let status) = try peers.reply(.sceneStatus(path: scenes + "/s"), from: owner.id)
+        guard case .status(let status) = try peers.reply(.sceneStatus(path: scenes + "/s"), from: provider.id)
         else {
             Issue.record("the link stands again")
             return
         }
         #expect(status.isFolder)
-        await trio.stop()
+        await group.stop()
     }
 }

@@ -1,9 +1,9 @@
 import Foundation
 import Testing
 
-@testable import NodeRuntime
+@testable import NodeDisk
 
-/// Whose a node's folders are, and whether their disks are there.
+/// Tests the permissions of a node's folders, and the detection of disks that are not mounted.
 @Suite struct DataFolderTests {
     private func inFolder(_ body: (String) throws -> Void) throws {
         let folder = NSTemporaryDirectory() + "arbutus-folder-" + UUID().uuidString
@@ -16,7 +16,7 @@ import Testing
         try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
     }
 
-    @Test func aFolderThatWasMadeBeforeIsClosedToOthers() throws {
+    @Test func anExistingDataFolderIsMadePrivate() throws {
         try inFolder { folder in
             try FileManager.default.createDirectory(
                 atPath: folder + "/store", withIntermediateDirectories: true)
@@ -28,26 +28,26 @@ import Testing
         }
     }
 
-    @Test func aFolderWithOtherThingsStaysOpenToOthers() throws {
+    @Test func aFolderWithUnrelatedFilesKeepsItsPermissions() throws {
         try inFolder { folder in
             try FileManager.default.createDirectory(
                 atPath: folder + "/www", withIntermediateDirectories: true)
             chmod(folder, 0o755)
-            var said: [String] = []
-            try DataFolder(folder) { said.append($0) }.release()
+            var warnings: [String] = []
+            try DataFolder(folder) { warnings.append($0) }.release()
             #expect(try mode(folder) == 0o755)
-            #expect(said.count == 1 && said[0].contains("it holds www"))
+            #expect(warnings.count == 1 && warnings[0].contains("it holds www"))
         }
     }
 
-    @Test func whoMayReadTheFolderMayReadWhatIsPublishedThere() throws {
+    @Test func publishedFilesInheritTheFoldersReadPermissions() throws {
         try inFolder { folder in
             let file = folder + "/ndvi.tif"
             try Data().write(to: URL(filePath: file))
             for (open, expected) in [(0o700, 0o600), (0o750, 0o640), (0o755, 0o644)] {
                 chmod(folder, mode_t(open))
                 chmod(file, 0o600)
-                NamedFolder.share(file, as: folder)
+                ExternalFolder.inheritReadAccess(file, as: folder)
                 #expect(try mode(file) == expected)
             }
         }
@@ -75,17 +75,21 @@ import Testing
         }
         #expect(table.disk(of: "/srv/big disk/a") == "/srv/big disk")
         #expect(table.disk(of: "/mnt/team/a") == "/")
-        #expect(NamedFolder("/mnt/team/m") { table }.absence(mark: nil)?.contains("mount /mnt/team") == true)
+        #expect(
+            ExternalFolder("/mnt/team/m") { table }.unavailableReason(mark: nil)?.contains("mount /mnt/team")
+                == true)
     }
 
-    @Test func mosaicsThatAreGoneAreMissed() throws {
+    @Test func aMissingOutputFolderIsReported() throws {
         try inFolder { folder in
-            let named = NamedFolder(folder) { MountTable(mounts: "", fstab: "") }
-            #expect(named.absence(mark: nil) == nil)
-            #expect(named.absence(mark: "manifests")?.contains("mkdir -p \(named.path)/manifests") == true)
+            let named = ExternalFolder(folder) { MountTable(mounts: "", fstab: "") }
+            #expect(named.unavailableReason(mark: nil) == nil)
+            #expect(
+                named.unavailableReason(mark: "manifests")?.contains("mkdir -p \(named.path)/manifests")
+                    == true)
             try FileManager.default.createDirectory(
                 atPath: folder + "/manifests", withIntermediateDirectories: true)
-            #expect(named.absence(mark: "manifests") == nil)
+            #expect(named.unavailableReason(mark: "manifests") == nil)
         }
     }
 }

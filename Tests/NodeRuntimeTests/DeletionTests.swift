@@ -3,13 +3,14 @@ import Blobs
 import Cluster
 import Foundation
 import Journals
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeState
 
-/// Deleted jobs leave nothing on any node's disk, and take nothing from other jobs.
+/// Tests that deleting a job removes its files from every node, and keeps the files that other jobs need.
 @Suite(.tags(.sockets), .serialized) struct DeletionTests {
     private func files(_ folder: String) -> [String] {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: folder) else { return [] }
@@ -25,11 +26,11 @@ import Testing
         return request
     }
 
-    private func complete(_ job: JobID, _ group: NodeGroup) async throws {
+    private func waitForCompletion(_ job: JobID, _ group: NodeGroup) async throws {
         try await eventually("the job is complete, with its outputs on all nodes", within: 90) {
             for node in group.nodes {
                 guard let view = await node.job(job), view.state == .complete,
-                    view.holders.count == group.nodes.count
+                    view.outputReplicas.count == group.nodes.count
                 else { return false }
             }
             return true
@@ -44,66 +45,66 @@ import Testing
         var request = try ndvi(group)
         request.sheets = sheets
         let (job, _) = try await a.submit(request)
-        try await complete(job, group)
-        let (own, theirs) = (group.folder + "/a", group.folder + "/b")
-        #expect(!files(theirs + "/mosaics/files").isEmpty)
+        try await waitForCompletion(job, group)
+        let (folderA, folderB) = (group.folder + "/a", group.folder + "/b")
+        #expect(!files(folderB + "/mosaics/files").isEmpty)
         await group.stop(b)
         let deleted = try await a.delete(try #require(await a.job(job)), forced: false)
         #expect(deleted.jobID == "\(job)")
         #expect(deleted.size ?? 0 > 1000)
         #expect(await a.job(job) == nil)
         #expect(await a.jobs().isEmpty)
-        #expect(files(own + "/mosaics/files") == [] && files(own + "/mosaics/manifests") == [])
-        #expect(files(own + "/mosaics/records") == [])
-        #expect(a.shell.parts.store.usage().blobs == 0)
-        #expect(!files(theirs + "/mosaics/files").isEmpty)
+        #expect(files(folderA + "/mosaics/files") == [] && files(folderA + "/mosaics/manifests") == [])
+        #expect(files(folderA + "/mosaics/records") == [])
+        #expect(a.shell.dependencies.store.usage().blobs == 0)
+        #expect(!files(folderB + "/mosaics/files").isEmpty)
 
         let back = try await group.start("b")
         try await eventually("the other node has deleted it, too") {
-            await back.job(job) == nil && files(theirs + "/mosaics/files") == []
-                && back.shell.parts.store.usage().blobs == 0
+            await back.job(job) == nil && files(folderB + "/mosaics/files") == []
+                && back.shell.dependencies.store.usage().blobs == 0
         }
         #expect(await a.job(job) == nil)
-        // Its id is not free for a client that repeats its request.
+        // A client that repeats its request cannot reuse the deleted job's id.
         await #expect(throws: SubmitError.self) { _ = try await back.submit(request, id: job) }
         await group.stop()
     }
 
-    @Test(.timeLimit(.minutes(3))) func anEqualJobKeepsWhatBothHad() async throws {
+    @Test(.timeLimit(.minutes(3))) func anIdenticalJobKeepsTheSharedFiles() async throws {
         let group = try NodeGroup()
         let node = try await group.start("a")
         let request = try ndvi(group)
         let (first, _) = try await node.submit(request)
-        try await complete(first, group)
+        try await waitForCompletion(first, group)
         let (second, _) = try await node.submit(request)
-        try await complete(second, group)
+        try await waitForCompletion(second, group)
         let count = files(group.folder + "/a/mosaics/files").count
         _ = try await node.delete(try #require(await node.job(first)), forced: false)
         let kept = try #require(await node.job(second))
         let outputs = try await node.outputs(of: kept)
         #expect(!outputs.isEmpty)
         #expect(files(group.folder + "/a/mosaics/files").count <= count)
-        let plan = try #require(kept.header.reign.plan)
-        #expect(try node.shell.parts.journal.content(plan.bytes) != nil)
+        let plan = try #require(kept.header.termState.plan)
+        #expect(try node.shell.dependencies.journal.content(plan.bytes) != nil)
         _ = try await node.delete(kept, forced: false)
         #expect(files(group.folder + "/a/mosaics/files") == [])
-        #expect(node.shell.parts.store.usage().blobs == 0)
+        #expect(node.shell.dependencies.store.usage().blobs == 0)
         await group.stop()
     }
 
-    /// What an ended job has in the store is a cache, and goes when the room is needed.
+    /// The task results of a finished job are only a cache, and can be evicted when space is needed.
     @Test(.timeLimit(.minutes(3))) func nothingStaysPinnedAfterTheEnd() async throws {
         let group = try NodeGroup()
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("they see each other") { await a.members().count == 1 }
         for columns in [300, 700, 1100] {
             let (job, _) = try await a.submit(try ndvi(group, columns: columns))
-            try await complete(job, group)
+            try await waitForCompletion(job, group)
         }
         for node in [a, b] {
             try await eventually("the store can be emptied", within: 10) {
-                node.shell.parts.store.collect(everything: true)
-                return node.shell.parts.store.usage().blobs == 0
+                node.shell.dependencies.store.collect(everything: true)
+                return node.shell.dependencies.store.usage().blobs == 0
             }
         }
         await group.stop()

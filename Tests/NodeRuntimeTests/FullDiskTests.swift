@@ -3,16 +3,20 @@ import Cluster
 import Foundation
 import GRDB
 import Logging
-import Mosaic
+import Requests
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import Journals
+@testable import NodeDisk
 @testable import NodeRuntime
+@testable import NodeState
+@testable import Transfers
 
-/// The disk's room: what a live job needs stays, and a full disk is the node's state (Jobs.md, No room).
-@Suite(.tags(.sockets)) struct RoomTests {
+/// Tests how a node handles a full disk: it reports the condition once, and keeps the data that running jobs
+/// need (Jobs.md, No room).
+@Suite(.tags(.sockets)) struct FullDiskTests {
     private let folder = NSTemporaryDirectory() + "arbutus-room-" + UUID().uuidString
 
     private func blob(_ byte: UInt8, in store: BlobStore) throws -> ContentHash {
@@ -21,43 +25,44 @@ import Testing
         return key
     }
 
-    @Test(.timeLimit(.minutes(1))) func aFullDiskIsToldOnceAndSoIsItsEnd() throws {
+    @Test(.timeLimit(.minutes(1))) func aFullDiskAndItsRecoveryAreEachReportedOnce() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let store = try BlobStore(folder: folder, limit: 1 << 20)
         let (needed, old) = (try blob(1, in: store), try blob(2, in: store))
         store.unpin(old)
-        let isEnough = Mutex(false)
-        let told = Mutex<[Bool]>([])
-        let log = LogLines()
-        let room = RoomWatch(
+        let hasEnoughSpace = Mutex(false)
+        let reports = Mutex<[Bool]>([])
+        let log = CapturedNodeLog()
+        let monitor = DiskSpaceMonitor(
             store: store, pause: .milliseconds(20), logger: log.logger("room"),
-            isEnough: { isEnough.withLock { $0 } },
-            tell: { hasRoom in told.withLock { $0.append(hasRoom) } })
-        room.lost("cannot write blob 3: no space left on device")
-        room.lost("cannot write blob 4: no space left on device")
-        #expect(told.withLock { $0 } == [false])
+            isEnough: { hasEnoughSpace.withLock { $0 } },
+            report: { hasFreeSpace in reports.withLock { $0.append(hasFreeSpace) } })
+        monitor.noteNoSpace("cannot write blob 3: no space left on device")
+        monitor.noteNoSpace("cannot write blob 4: no space left on device")
+        #expect(reports.withLock { $0 } == [false])
         #expect(store.find(needed) != nil)
         #expect(store.find(old) == nil)
-        isEnough.withLock { $0 = true }
+        hasEnoughSpace.withLock { $0 = true }
         let end = ContinuousClock.now + .seconds(20)
         while log.count("room", "free space again") == 0, ContinuousClock.now < end {
             Thread.sleep(forTimeInterval: 0.01)
         }
-        #expect(told.withLock { $0 } == [false, true])
+        #expect(reports.withLock { $0 } == [false, true])
         #expect(log.count("room", "Failed writes: 2") == 1)
-        room.lost("again")
-        #expect(told.withLock { $0 } == [false, true, false])
-        room.shutDown()
+        monitor.noteNoSpace("again")
+        #expect(reports.withLock { $0 } == [false, true, false])
+        monitor.shutDown()
     }
 
-    /// A coordinator hears of results by the hundred, and its journal takes none of them.
-    @Test(.timeLimit(.minutes(1))) func aFullJournalIsToldOnceAndNotForEachResult() throws {
+    /// A coordinator receives hundreds of results, and its journal can store none of them.
+    @Test(.timeLimit(.minutes(1))) func aFullJournalIsLoggedOnce() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let log = LogLines()
-        let bench = try ShellBench(33, in: folder, peers: ShellBench.Peers(), logger: log.logger("node"))
+        let log = CapturedNodeLog()
+        let bench = try JobShellHarness(
+            33, in: folder, peers: JobShellHarness.Peers(), logger: log.logger("node"))
         defer { bench.shell.shutDown() }
-        // No more pages than there are: SQLite answers as on a full disk.
+        // With this page limit, SQLite fails as it would on a full disk.
         try bench.items.journal.database.write { try $0.execute(sql: "PRAGMA max_page_count = 1") }
         let job = JobID(high: 1, low: 33)
         for batch in 0..<5 {
@@ -66,7 +71,7 @@ import Testing
             }
             bench.shell.perform(.persistResults(job, plan: Digest(4, 4, 4, 4), results))
         }
-        // The journal's queue takes one thing after the other.
+        // The journal's queue is serial, so this write finishes after the others.
         let header = JobHeader(
             id: job, title: "trial", request: Digest(5, 5, 5, 5),
             term: Term(counter: 1, node: bench.id, start: 1))
@@ -81,12 +86,14 @@ import Testing
         #expect(log.count("node", "cannot write") == 1)
     }
 
-    /// A refusal, so that the client asks the next node.
+    /// The node refuses the job, so that the client tries the next node.
     @Test(.timeLimit(.minutes(1))) func aNodeWithAFullJournalRefusesAJob() async throws {
         let group = try NodeGroup()
         let node = try await group.start("a")
-        // No more pages than there are: SQLite answers as on a full disk.
-        try await node.shell.parts.journal.database.write { try $0.execute(sql: "PRAGMA max_page_count = 1") }
+        // With this page limit, SQLite fails as it would on a full disk.
+        try await node.shell.dependencies.journal.database.write {
+            try $0.execute(sql: "PRAGMA max_page_count = 1")
+        }
         var request = MosaicRequest()
         request.scenes = (0..<5000).map { "\(group.folder)/no-scene-\($0)" }
         request.indices = ["ndvi"]
@@ -99,8 +106,8 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aLiveJobKeepsItsBlobsWhateverTheBound() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let peers = ShellBench.Peers()
-        let bench = try ShellBench(31, in: folder, peers: peers, storeLimit: 1)
+        let peers = JobShellHarness.Peers()
+        let bench = try JobShellHarness(31, in: folder, peers: peers, storeLimit: 1)
         defer { bench.shell.shutDown() }
         let job = JobID(high: 1, low: 31)
         var request = MosaicRequest()
@@ -122,10 +129,10 @@ import Testing
         #expect(store.usage().blobs == 0)
     }
 
-    @Test func aTaskThatNeedsMoreMemoryThanThereIsFailsInASentence() throws {
+    @Test func aTaskThatExceedsTheMemoryLimitFailsWithAMessage() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let bench = try ShellBench(32, in: folder, peers: ShellBench.Peers(), memory: 48 << 20)
+        let bench = try JobShellHarness(32, in: folder, peers: JobShellHarness.Peers(), memory: 48 << 20)
         defer { bench.shell.shutDown() }
         let job = JobID(high: 1, low: 32)
         var request = MosaicRequest()

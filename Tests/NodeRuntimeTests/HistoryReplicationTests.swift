@@ -1,29 +1,31 @@
 import Cluster
 import Foundation
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeState
 
-/// A job's history outlives its coordinator and restarts, and every node tells it.
-@Suite(.tags(.sockets), .serialized) struct HistoryOfNodesTests {
-    private func meet(_ group: NodeGroup) async throws {
+/// Tests that a job's event history survives the loss of its coordinator and restarts, and that every node
+/// serves it.
+@Suite(.tags(.sockets), .serialized) struct HistoryReplicationTests {
+    private func waitForFullMembership(_ group: NodeGroup) async throws {
         try await eventually("all see all") {
             for node in group.nodes
-            where await node.members().count(where: { $0.standing == .alive }) != group.nodes.count - 1 {
+            where await node.members().count(where: { $0.status == .alive }) != group.nodes.count - 1 {
                 return false
             }
             return true
         }
     }
 
-    /// Whether a node tells who began the job, and how it ended.
-    private func tells(_ node: ClusterNode, _ id: JobID) async -> Bool {
+    /// Returns whether a node's history shows who submitted the job and how it ended.
+    private func hasFullHistory(_ node: ClusterNode, _ id: JobID) async -> Bool {
         guard let job = await node.job(id),
             let history = try? await node.monitor.history(of: job)
         else { return false }
-        let texts = JobStory(history, of: job, now: 0).events.map(\.text)
+        let texts = JobHistoryReport(history, of: job, now: 0).events.map(\.text)
         return texts.contains { $0.contains("submitted") && $0.contains("10.0.0.7") }
             && texts.contains("The job is complete")
     }
@@ -35,32 +37,34 @@ import Testing
             let node = try await group.start(name)
             names[node.id] = name
         }
-        try await meet(group)
+        try await waitForFullMembership(group)
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(group.folder + "/scene", columns: 1100, rows: 1100)]
         request.indices = ["ndvi"]
-        let taker = group.nodes[1]
-        // Histories count milliseconds.
+        let receiver = group.nodes[1]
+        // Round down, because histories only store milliseconds.
         let began = Date().timeIntervalSince1970.rounded(.down)
-        let (id, _) = try await Asker.$client.withValue("10.0.0.7") { [request] in
-            try await taker.submit(request)
+        let (id, _) = try await CurrentClient.$client.withValue("10.0.0.7") { [request] in
+            try await receiver.submit(request)
         }
-        let end = try await taker.end(of: id)
+        let end = try await receiver.end(of: id)
         #expect(end.state == .complete)
         for node in group.nodes {
-            try await eventually("node \(names[node.id] ?? "") tells it") { await tells(node, id) }
+            try await eventually("node \(names[node.id] ?? "") tells it") { await hasFullHistory(node, id) }
         }
         let others = group.nodes.filter { $0.id != end.coordinator }
         try await eventually("another node keeps it") {
-            others.contains { $0.answers.histories.history(of: id).tellsEnd(of: 1) }
+            others.contains { $0.queryHandler.histories.history(of: id).recordsEnd(of: 1) }
         }
         await group.stop(try #require(group.nodes.first { $0.id == end.coordinator }))
-        for node in others { #expect(await tells(node, id)) }
+        for node in others { #expect(await hasFullHistory(node, id)) }
         await group.stop()
         for node in others { try await group.start(try #require(names[node.id])) }
-        try await meet(group)
+        try await waitForFullMembership(group)
         for node in group.nodes {
-            try await eventually("node \(names[node.id] ?? "") tells it again") { await tells(node, id) }
+            try await eventually("node \(names[node.id] ?? "") tells it again") {
+                await hasFullHistory(node, id)
+            }
         }
         let late = try await group.start("late")
         try await eventually("a node that joins later knows when the job began") {
@@ -78,7 +82,7 @@ import Testing
         var request = MosaicRequest()
         (request.scenes, request.indices) = ([group.folder + "/no-scene"], ["ndvi"])
         let (id, _) = try await node.submit(request)
-        let histories = node.answers.histories
+        let histories = node.queryHandler.histories
         let told = Array(try JSONEncoder().encode(histories.history(of: id)))
         _ = try await node.delete(try #require(await node.job(id)), forced: true)
         try await eventually("its history is gone") { histories.history(of: id) == JobHistory() }

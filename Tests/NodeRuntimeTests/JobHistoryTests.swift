@@ -2,36 +2,37 @@ import Cluster
 import Foundation
 import Testing
 
-@testable import NodeRuntime
+@testable import NodeState
 
-/// Histories are written from headers and sights, united in any order, and bounded.
+/// Tests that job histories are built from job headers and progress snapshots, merge in any order, and stay
+/// bounded in size.
 @Suite struct JobHistoryTests {
     private let a = NodeID(short: 0xa)
     private let b = NodeID(short: 0xb)
     private let job = JobID(high: 1, low: 2)
 
     private func header(
-        _ phase: JobPhase, term: UInt64 = 1, by node: NodeID? = nil, manifest: Manifest = .running,
+        _ phase: JobPhase, term: UInt64 = 1, by node: NodeID? = nil, manifest: RunOutcome = .running,
         note: JobReason = .none, reason: JobReason = .none
     ) -> JobHeader {
         let term = Term(counter: term, node: node ?? a, start: 1)
-        var reign = Reign(term: term)
-        reign.phase = phase
-        reign.reason = reason
+        var termState = TermState(term: term)
+        termState.phase = phase
+        termState.reason = reason
         return JobHeader(
-            id: job, title: "test", request: Digest(9, 9, 9, 9), reign: reign,
-            state: RunState(run: .first, manifest: manifest, author: term), note: note)
+            id: job, title: "test", request: Digest(9, 9, 9, 9), termState: termState,
+            state: RunState(run: .first, outcome: manifest, author: term), note: note)
     }
 
-    private func sight(
+    private func snapshot(
         done: TaskSet = TaskSet(), fresh: [TaskID: NodeID] = [:], took: [TaskID: Span] = [:],
         attempts: [FailedAttempt] = [], running: [(NodeID, Int)] = []
     ) -> JobSnapshot {
         let shares = [a, b].map { node in
-            let own = running.filter { $0.0 == node }.map { $0.1 }
+            let tasks = running.filter { $0.0 == node }.map { $0.1 }
             return JobSnapshot.Share(
-                node: node, owned: TaskSet(own.map { TaskID($0) }),
-                running: own.map { RunningTask(task: TaskID($0), progress: 1, isCopy: false) })
+                node: node, claimedTasks: TaskSet(tasks.map { TaskID($0) }),
+                running: tasks.map { RunningTask(task: TaskID($0), progress: 1, isCopy: false) })
         }
         return JobSnapshot(
             header: header(.running), count: 4, done: done, fresh: fresh, shares: shares, took: took,
@@ -40,18 +41,18 @@ import Testing
 
     private func writer() -> HistoryWriter {
         var writer = HistoryWriter(header(.planning), known: nil, at: 100)
-        _ = writer.heard(header(.planning), at: 100)
-        _ = writer.heard(header(.running), at: 101)
+        _ = writer.record(header(.planning), at: 100)
+        _ = writer.record(header(.running), at: 101)
         return writer
     }
 
-    /// A task that ended on the other node was a copy here, and one whose result was there took no time.
-    @Test func workIsToldByWhatCameOfIt() {
+    /// A task that finished on the other node counts as a speculative copy, and a cached one takes no time.
+    @Test func workIsClassifiedByItsOutcome() {
         var writer = writer()
-        writer.see(sight(running: [(a, 0), (b, 1), (b, 0)]), slots: [a: 1, b: 2], at: 102)
+        writer.record(snapshot(running: [(a, 0), (b, 1), (b, 0)]), slots: [a: 1, b: 2], at: 102)
         let failure = FailedAttempt(number: 1, task: TaskID(1), node: b, reason: "no such file")
-        writer.see(
-            sight(
+        writer.record(
+            snapshot(
                 done: TaskSet([TaskID(0), TaskID(2)]), fresh: [TaskID(0): a, TaskID(2): b],
                 took: [TaskID(0): .seconds(3)], attempts: [failure]),
             slots: [a: 1, b: 2], at: 106)
@@ -60,11 +61,11 @@ import Testing
             work == ["copy 0 2000-6000", "failed 1 2000-6000", "rendered 0 3000-6000", "reused 2 6000-6000"])
     }
 
-    /// Between two looks a slot may end several tasks: they do not lie on each other.
+    /// A slot may finish several tasks between two snapshots, and their bars must not overlap.
     @Test func tasksOfOneSlotFollowEachOther() {
         var writer = writer()
-        writer.see(
-            sight(
+        writer.record(
+            snapshot(
                 done: TaskSet(0, 3), fresh: [TaskID(0): a, TaskID(1): a, TaskID(2): a],
                 took: [TaskID(0): .seconds(1), TaskID(1): .seconds(1), TaskID(2): .seconds(1)]),
             slots: [a: 1], at: 105)
@@ -74,25 +75,25 @@ import Testing
         #expect(bars.allSatisfy { $0.lane == 0 })
     }
 
-    /// A keeper that took over, and a node that only took the request: both orders give the same story.
-    @Test func historiesUniteInAnyOrder() {
+    /// Merges the parts from two successive coordinators and from the node that accepted the request.
+    @Test func historiesMergeInAnyOrder() {
         var first = writer()
         var second = HistoryWriter(header(.running, term: 2, by: b), known: nil, at: 110)
-        _ = second.heard(header(.running, term: 2, by: b), at: 110)
-        let old = first.next()
-        _ = first.heard(header(.assembling), at: 109)
+        _ = second.record(header(.running, term: 2, by: b), at: 110)
+        let old = first.nextRevision()
+        _ = first.record(header(.assembling), at: 109)
         let parts = [
-            JobHistory(chapters: [old]), JobHistory(chapters: [first.next()]),
-            JobHistory(chapters: [second.next()]),
+            JobHistory(chapters: [old]), JobHistory(chapters: [first.nextRevision()]),
+            JobHistory(chapters: [second.nextRevision()]),
             JobHistory(requests: [
                 .init(wish: .start, time: 99, node: "\(b)", name: "vm2", client: "10.0.0.7", run: 1)
             ]),
         ]
         var (forwards, backwards) = (JobHistory(), JobHistory())
-        for part in parts { forwards.unite(part) }
-        for part in parts.reversed() { backwards.unite(part) }
+        for part in parts { forwards.merge(part) }
+        for part in parts.reversed() { backwards.merge(part) }
         #expect(forwards == backwards)
-        let story = JobStory(forwards, id: job, title: "", state: .running, run: 1, now: 120)
+        let story = JobHistoryReport(forwards, id: job, title: "", state: .running, run: 1, now: 120)
         #expect(
             story.events.map(\.text) == [
                 "The job was submitted on node vm2 by 10.0.0.7", "Node 000000 coordinates the job",
@@ -101,12 +102,26 @@ import Testing
             ])
     }
 
-    /// A scene that is away is tried again and again: its steps alternate, and name the node by its id.
-    @Test func whatAlternatesIsToldOnce() throws {
+    /// A killed coordinator that restarts believes at first that the job is still running.
+    @Test func aReturningCoordinatorAddsNothingAfterTheEnd() {
+        var first = writer()
+        var second = HistoryWriter(header(.running, term: 2, by: b), known: nil, at: 110)
+        _ = second.record(header(.running, term: 2, by: b), at: 110)
+        _ = second.record(header(.ended, term: 2, by: b, manifest: .cancelled), at: 115)
+        var restarted = HistoryWriter(header(.running), known: first.nextRevision(), at: 130)
+        _ = restarted.record(header(.running), at: 130)
+        let history = JobHistory(chapters: [restarted.nextRevision(), second.nextRevision()])
+        #expect(history.chapters[0].steps.last?.time == 130)
+        let story = JobHistoryReport(history, id: job, title: "", state: .cancelled, run: 1, now: 500)
+        #expect(story.events.map(\.time) == [100, 100, 101, 110, 110, 115])
+    }
+
+    /// Retries of an unreachable scene produce alternating events, which name the node by its id.
+    @Test func alternatingEventsAreCollapsed() throws {
         var writer = writer()
         for round in 0..<20 {
             let time = 110 + Double(round) * 70
-            _ = writer.heard(header(.waitingForInput), at: time)
+            _ = writer.record(header(.waitingForInput), at: time)
             let attempts = [0, 1].map { file in
                 FailedAttempt(
                     number: round * 2 + file + 1, task: TaskID(file), node: a,
@@ -114,12 +129,13 @@ import Testing
                         "cannot read /s/B0\(file).tif of node \(b): the node cannot be reached",
                         code: .unreadable))
             }
-            writer.see(sight(attempts: attempts), slots: [:], at: time)
-            _ = writer.heard(header(.running), at: time + 5)
+            writer.record(snapshot(attempts: attempts), slots: [:], at: time)
+            _ = writer.record(header(.running), at: time + 5)
         }
-        writer.name(["\(a)": "vm1", "\(b)": "vm2"])
-        let story = JobStory(
-            JobHistory(chapters: [writer.next()]), id: job, title: "", state: .running, run: 1, now: 2000)
+        writer.recordNames(["\(a)": "vm1", "\(b)": "vm2"])
+        let story = JobHistoryReport(
+            JobHistory(chapters: [writer.nextRevision()]), id: job, title: "", state: .running, run: 1,
+            now: 2000)
         #expect(
             story.events.map(\.text) == [
                 "Node vm1 coordinates the job", "Planning", "Rendering, 21 times within 22 min 24 s",
@@ -129,11 +145,11 @@ import Testing
             ])
     }
 
-    /// What hinders a job and how it ended follow from codes, whatever the words are.
-    @Test func codesDecideAndOlderHistoriesGetThem() {
+    /// Waits and failures are recognised by their codes, not by their messages.
+    @Test func eventsAreClassifiedByCodeEvenInOlderHistories() {
         func events(_ chapter: HistoryChapter) -> [String] {
             let history = JobHistory(chapters: [chapter])
-            return JobStory(history, id: job, title: "", state: .failed, run: 1, now: 500).events
+            return JobHistoryReport(history, id: job, title: "", state: .failed, run: 1, now: 500).events
                 .filter(\.isBad).map(\.text)
         }
         var writer = writer()
@@ -141,26 +157,26 @@ import Testing
             JobReason("checked 2 of 2 scenes", code: .checkingScenes, tally: .init(2, of: 2)),
             JobReason("waiting for node \(b)", code: .waitingForNodes, nodes: [b]),
         ]
-        for reason in reasons { _ = writer.heard(header(.planning, reason: reason), at: 102) }
-        _ = writer.heard(header(.ended, manifest: .partial(done: 0, outputs: nil), note: "no luck"), at: 104)
-        writer.name(["\(b)": "vm2"])
-        var chapter = writer.next()
+        for reason in reasons { _ = writer.record(header(.planning, reason: reason), at: 102) }
+        _ = writer.record(header(.ended, manifest: .partial(done: 0, outputs: nil), note: "no luck"), at: 104)
+        writer.recordNames(["\(b)": "vm2"])
+        var chapter = writer.nextRevision()
         let expected = ["Waiting for node vm2", "The job is failed: no luck"]
         #expect(events(chapter) == expected)
 
-        for place in chapter.steps.indices { chapter.steps[place].code = nil }
+        for index in chapter.steps.indices { chapter.steps[index].code = nil }
         chapter.add(HistoryStep(time: 101, kind: .wait, run: 1, text: "checked 2 of 2 scenes"))
         #expect(events(chapter) == expected)
     }
 
     @Test func aCancelledJobSaysSo() {
         var writer = writer()
-        _ = writer.heard(header(.ended, manifest: .cancelled), at: 104)
-        let history = JobHistory(chapters: [writer.next()])
-        let story = JobStory(history, id: job, title: "", state: .cancelled, run: 1, now: 500)
+        _ = writer.record(header(.ended, manifest: .cancelled), at: 104)
+        let history = JobHistory(chapters: [writer.nextRevision()])
+        let story = JobHistoryReport(history, id: job, title: "", state: .cancelled, run: 1, now: 500)
         #expect(story.events.last?.text == "The job is cancelled")
         #expect((story.begin, story.end) == (100, 104))
-        #expect(history.tellsEnd(of: 1) && !history.tellsEnd(of: 2))
+        #expect(history.recordsEnd(of: 1) && !history.recordsEnd(of: 2))
     }
 
     /// A million tasks and a thousand reasons stay below a megabyte, and the time is still covered.
@@ -179,7 +195,7 @@ import Testing
         for term in 1...60 {
             var copy = HistoryChapter(term: UInt64(term), node: "\(a)", begin: 0)
             (copy.steps, copy.work, copy.places) = (chapter.steps, chapter.work, chapter.places)
-            history.unite(copy)
+            history.merge(copy)
         }
         #expect(try JSONEncoder().encode(history).count < 1_000_000)
         let work = chapter.work.sorted { $0.begin < $1.begin }
@@ -187,19 +203,19 @@ import Testing
         #expect((work.first?.begin, work.last?.end) == (0, 1_000_000))
     }
 
-    /// What a slot did was seen a little late, and yet each task is told with the time that it took.
+    /// A task keeps its measured duration, even if the snapshot that shows it comes late.
     @Test func aTaskIsAsLongAsItTook() {
         var writer = writer()
         for (task, time) in [(0, 103.0), (1, 103.3)] {
-            writer.see(
-                sight(
+            writer.record(
+                snapshot(
                     done: TaskSet(0, task + 1), fresh: [TaskID(task): a],
                     took: [TaskID(task): .seconds(0.6)]), slots: [a: 1], at: time)
         }
         #expect(writer.chapter.work.map { $0.end - $0.begin } == [600, 600])
     }
 
-    /// What a later version writes is read as far as it is known.
+    /// Unknown kinds from a later version are decoded to fallback values.
     @Test func newKindsAreNoError() throws {
         let text = """
             {"requests":[],"chapters":[{"term":1,"node":"a","begin":5,"revision":1,"places":[],"names":{},
@@ -212,7 +228,7 @@ import Testing
     }
 }
 
-/// One sentence says what held up the end.
+/// Tests the one-sentence diagnosis of what delayed a job's completion.
 @Suite struct SlowEndTests {
     private func bar(_ task: Int, _ begin: Double, _ end: Double, _ kind: String = "rendered")
         -> JobTimeline.Bar
@@ -222,12 +238,12 @@ import Testing
 
     private func sentence(
         _ seconds: Double, _ rows: [String: [JobTimeline.Bar]], phases: [JobTimeline.Phase] = [],
-        missing: [SlowEnd.Absence] = []
+        missing: [DelayAnalysis.Absence] = []
     ) -> String {
         let rows = rows.sorted { $0.key < $1.key }.map {
             JobTimeline.Row(node: $0.key, name: $0.key, slots: 1, busy: 0, bars: $0.value)
         }
-        return SlowEnd(seconds: seconds, phases: phases, rows: rows, missing: missing).sentence
+        return DelayAnalysis(seconds: seconds, phases: phases, rows: rows, missing: missing).sentence
     }
 
     @Test func theLastTask() {
@@ -250,25 +266,25 @@ import Testing
                 == "For 12 s no task ran, after node vm2 went down.")
     }
 
-    /// Two of three nodes were lost while there were tasks left, and one that came back.
+    /// Two of three nodes are lost while tasks remain. In a later case, one comes back.
     @Test func lostNodesAreNamed() {
         let tasks = (0..<10).map { bar($0, Double($0) * 10, Double($0) * 10 + 10) }
         let rows = [
             "a": tasks, "b": Array(tasks[..<7]) + [bar(17, 70, 79, "unfinished")], "c": Array(tasks[..<4]),
         ]
-        let lost = [SlowEnd.Absence(name: "c", begin: 48), SlowEnd.Absence(name: "b", begin: 79)]
+        let lost = [DelayAnalysis.Absence(name: "c", begin: 48), DelayAnalysis.Absence(name: "b", begin: 79)]
         #expect(
             sentence(105, rows, missing: lost)
-                == "Fewer nodes were left to work: node c was missing for the last 57 s, "
+                == "Fewer nodes were available: node c was missing for the last 57 s, "
                 + "node b for the last 26 s.")
-        // Nobody saw what a lost coordinator did last.
+        // The last tasks of a lost coordinator are not recorded.
         #expect(
             sentence(105, ["a": tasks, "c": rows["c"] ?? []], missing: [lost[0]])
-                == "Fewer nodes were left to work: node c was missing for the last 57 s.")
+                == "Fewer nodes were available: node c was missing for the last 57 s.")
         let back = ["a": tasks, "c": Array(tasks[..<4]) + Array(tasks[8...])]
         #expect(
             sentence(105, back, missing: [.init(name: "c", begin: 43, end: 75)])
-                == "Fewer nodes were left to work: node c was missing for 32 s.")
+                == "Fewer nodes were available: node c was missing for 32 s.")
         let waits = [
             JobTimeline.Phase(name: "waitingForInput", text: "Waiting for a scene", begin: 20, end: 50)
         ]
@@ -279,12 +295,12 @@ import Testing
                 == "Waiting for a scene took 30 s of 1 min; node c was missing for 26 s.")
     }
 
-    /// Nothing was left to begin when the node went.
+    /// All tasks had already started when the node left.
     @Test func aNodeThatLeavesAfterItsTasksIsNoReason() {
         let rows = ["a": [bar(0, 0, 19), bar(1, 19, 58)], "b": [bar(2, 0, 59)], "c": [bar(3, 0, 20)]]
         #expect(
             sentence(60, rows, missing: [.init(name: "c", begin: 21)])
-                == "Nothing held up the end: the nodes had tasks to the last.")
+                == "Nothing delayed the end of the job: the nodes had tasks until it finished.")
     }
 
     @Test func aLongPhase() {
@@ -298,6 +314,8 @@ import Testing
 
     @Test func noSlowEnd() {
         let rows = ["vm1": [bar(0, 0, 10), bar(1, 10, 20)], "vm2": [bar(2, 0, 19.5)]]
-        #expect(sentence(20.5, rows) == "Nothing held up the end: the nodes had tasks to the last.")
+        #expect(
+            sentence(20.5, rows)
+                == "Nothing delayed the end of the job: the nodes had tasks until it finished.")
     }
 }

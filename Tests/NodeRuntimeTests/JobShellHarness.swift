@@ -1,21 +1,28 @@
 import Blobs
+import Catalogues
 import Cluster
 import Engine
+import Files
 import Foundation
 import Journals
 import Logging
-import Mosaic
-import Raster
+import Platform
+import Requests
 import Scenes
 import Synchronization
 import Testing
 import Transport
 import Wire
 
+@testable import NodeDisk
 @testable import NodeRuntime
+@testable import NodeScenes
+@testable import NodeState
+@testable import Transfers
 
-/// One node's disk and shell, and what it told the protocol.
-final class ShellBench: @unchecked Sendable {
+/// A test harness for one node's `JobShell`, which does the I/O and rendering for jobs. It provides a journal
+/// and stores on disk, and records the events that the cluster protocol would receive.
+final class JobShellHarness: @unchecked Sendable {
     let id: NodeID
     let folder: String
     let items: LocalItems
@@ -24,13 +31,13 @@ final class ShellBench: @unchecked Sendable {
     private var events: [JobEvent] = []
 
     /// - Parameters:
-    ///   - roots: what others may read here.
-    ///   - sees: whether it finds scenes on its own disk, which all benches share.
-    ///   - members: the others, as its protocol would know them.
-    ///   - missing: those that are away.
+    ///   - roots: the scene folders that other nodes may read.
+    ///   - sees: whether the node may read scenes directly from the disk, which all test nodes share.
+    ///   - members: the ids of the other live nodes.
+    ///   - missing: the ids of the offline nodes.
     init(
         _ number: UInt64, in folder: String, peers: Peers, roots: [String]? = nil, sees: Bool = true,
-        members: [UInt64] = [], missing: [UInt64] = [], child: [String] = TaskIsolation.ownCommand,
+        members: [UInt64] = [], missing: [UInt64] = [], child: [String] = TaskIsolation.defaultCommand,
         storeLimit: Int = 1 << 30, memory: Int = 1 << 30, logger: Logger = Logger(label: "test"),
         search: SceneSearching? = nil, signer: (any FileSigner)? = nil,
         catalogues: (any SceneCatalogues)? = nil
@@ -42,7 +49,7 @@ final class ShellBench: @unchecked Sendable {
         let store = try BlobStore(folder: self.folder + "/store", limit: storeLimit)
         let outputs = try OutputStore(folder: self.folder + "/mosaics", node: "\(id)")
         let services = ClusterServices(
-            own: id, peers: peers, members: { members.map(NodeID.init(short:)) }, search: search,
+            localID: id, peers: peers, members: { members.map(NodeID.init(short:)) }, search: search,
             signer: signer, catalogues: catalogues)
         let roots = SceneRoots(roots ?? [folder])
         items = LocalItems(
@@ -51,23 +58,25 @@ final class ShellBench: @unchecked Sendable {
                 guard case .service(let bytes) = question else { return nil }
                 return Array(try JSONEncoder().encode(services.answer(bytes)))
             })
-        let files = PeerScenes(own: id, roots: roots, peers: peers)
+        let files = PeerScenes(localID: id, roots: roots, peers: peers)
         let relay = Relay()
-        let room = RoomWatch(store: store, logger: logger, isEnough: { false }, tell: { _ in })
+        let diskMonitor = DiskSpaceMonitor(
+            store: store, logger: logger, isEnough: { false }, report: { _ in })
         shell = JobShell(
-            JobShell.Parts(
-                own: id, journal: journal, store: store, outputs: outputs, peers: peers,
+            JobShell.Dependencies(
+                localID: id, journal: journal, store: store, outputs: outputs, peers: peers,
                 limits: MachineLimits(threads: 2, memory: memory), fingerprint: "engine under test",
                 scenes: SceneLocator(
-                    own: id, roots: roots, sees: { _ in sees }, peers: peers,
+                    localID: id, roots: roots, sees: { _ in sees }, peers: peers,
                     members: { members.map(NodeID.init(short:)) },
                     missing: {
-                        SceneAbsentees(
+                        OfflineProviders(
                             absentees: missing.map { Absentee(id: NodeID(short: $0)) }, liveRoots: [])
                     }, files: files,
                     source: PeerFileSystem.begin(files), services: services),
                 isolation: TaskIsolation(command: child, store: store, files: files),
-                ledger: try TaskLedger(folder: self.folder), room: room, encode: { Array($0.title.utf8) },
+                crashLog: try TaskCrashLog(folder: self.folder), diskSpace: diskMonitor,
+                encode: { Array($0.title.utf8) },
                 logger: logger)
         ) { relay.send($0) }
         relay.set { [unowned self] event in
@@ -92,7 +101,7 @@ final class ShellBench: @unchecked Sendable {
         }
     }
 
-    /// Takes a request as its node's protocol would have it, and begins to plan it.
+    /// Persists a request as the protocol would, and starts planning it.
     func beginPlan(_ request: MosaicRequest, as job: JobID) throws {
         let digest = try shell.contents.keep(Array(try JSONEncoder().encode(request)), of: job)
         let header = JobHeader(
@@ -103,7 +112,7 @@ final class ShellBench: @unchecked Sendable {
 
     /// Takes a request and plans it.
     ///
-    /// - Throws: why not, when it cannot be planned.
+    /// - Throws: `RuntimeError` with the reason if planning fails.
     func plan(_ request: MosaicRequest, as job: JobID) throws -> JobPlan {
         try beginPlan(request, as: job)
         let result: Result<JobPlan, RuntimeError> = try wait { event in
@@ -146,13 +155,15 @@ final class ShellBench: @unchecked Sendable {
         private let lock = NSLock()
         private var items: [NodeID: LocalItems] = [:]
         private var asked = 0
-        private var strike: (@Sendable () -> Void)?
+        private var copyHook: (@Sendable () -> Void)?
 
-        func add(_ bench: ShellBench) { lock.withLock { items[bench.id] = bench.items } }
+        func add(_ bench: JobShellHarness) { lock.withLock { items[bench.id] = bench.items } }
         func cut(_ node: NodeID) { lock.withLock { items[node] = nil } }
-        /// Called before each copy.
-        func beforeCopy(_ strike: @escaping @Sendable () -> Void) { lock.withLock { self.strike = strike } }
-        /// Questions about scenes so far.
+        /// Sets a hook that runs before each copy.
+        func beforeCopy(_ copyHook: @escaping @Sendable () -> Void) {
+            lock.withLock { self.copyHook = copyHook }
+        }
+        /// The number of queries about scenes so far.
         var questions: Int { lock.withLock { asked } }
 
         func copy(
@@ -173,7 +184,7 @@ final class ShellBench: @unchecked Sendable {
         private func copy(
             _ item: BulkRequest, from node: NodeID, limit: Int, take: (UnsafeRawBufferPointer) throws -> Void
         ) throws {
-            lock.withLock { strike }?()
+            lock.withLock { copyHook }?()
             guard let items = lock.withLock({ items[node] }) else { throw BulkFailure.unreachable(node) }
             let found = Result { try items.open(item) }
             if case .failure(let refusal as SceneRefusal) = found {

@@ -4,16 +4,20 @@ import Engine
 import Foundation
 import Journals
 import Logging
-import Mosaic
+import Requests
 import Synchronization
 import TestSupport
 import Testing
 import Transport
 import Wire
 
+@testable import NodeDisk
 @testable import NodeRuntime
+@testable import NodeState
+@testable import Transfers
 
-/// Two nodes' shells that copy from each other: the work of a job without the protocol between them.
+/// Tests `JobShell`, which does the disk, network and rendering work that the cluster protocol asks for. The
+/// tests issue these actions directly, without running the protocol.
 @Suite(.tags(.sockets)) struct JobShellTests {
     private let folder = NSTemporaryDirectory() + "arbutus-shell-" + UUID().uuidString
     private let job = JobID(high: 1, low: 2)
@@ -22,12 +26,12 @@ import Wire
         try TestScene.write(folder + "/scene", columns: 1100, rows: 700)
     }
 
-    @Test func aJobGoesFromNodeToNode() throws {
+    @Test func twoNodesShareAJobsPlanTasksAndOutputs() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let peers = ShellBench.Peers()
-        let a = try ShellBench(1, in: folder, peers: peers)
-        let b = try ShellBench(2, in: folder, peers: peers)
+        let peers = JobShellHarness.Peers()
+        let a = try JobShellHarness(1, in: folder, peers: peers)
+        let b = try JobShellHarness(2, in: folder, peers: peers)
         defer { for bench in [a, b] { bench.shell.shutDown() } }
         var request = MosaicRequest()
         request.scenes = [try scene()]
@@ -37,7 +41,7 @@ import Wire
         var header = JobHeader(
             id: job, title: "trial", request: digest, term: Term(counter: 1, node: a.id, start: 1))
 
-        // The acceptor writes it down and plans it.
+        // The node that accepted the job persists and plans it.
         a.shell.perform(.persist(header, contentFrom: nil))
         #expect(try a.wait { if case .persisted(let stored, nil) = $0 { stored } else { nil } } == header)
         a.shell.perform(.plan(job, .first, fingerprint: Digest(of: Array("engine under test".utf8))))
@@ -45,10 +49,11 @@ import Wire
         #expect(plan.count == 6)
         #expect(plan.fingerprint == Digest(of: Array("engine under test".utf8)))
 
-        // A keeper fetches request and plan, and has them after a restart too.
-        var reign = header.reign
-        reign.plan = plan.digest
-        header = JobHeader(id: job, title: "trial", request: digest, reign: reign, state: header.state)
+        // A replica node fetches the request and the plan, and stores them in its journal.
+        var termState = header.termState
+        termState.plan = plan.digest
+        header = JobHeader(
+            id: job, title: "trial", request: digest, termState: termState, state: header.state)
         b.shell.perform(.persist(header, contentFrom: a.id))
         #expect(try b.wait { if case .persisted(_, let plan?) = $0 { plan } else { nil } } == plan)
         #expect(try b.items.journal.content(plan.digest.bytes) != nil)
@@ -87,9 +92,10 @@ import Wire
 
     /// The other node copies the outputs, and assembles the same from the blobs by itself.
     private func copiesAndAgrees(
-        _ b: ShellBench, from a: ShellBench, _ plan: JobPlan, _ results: [TaskResult], _ outputs: Digest
+        _ b: JobShellHarness, from a: JobShellHarness, _ plan: JobPlan, _ results: [TaskResult],
+        _ outputs: Digest
     ) throws {
-        b.shell.perform(.copyOutputs(job, outputs, from: a.id))
+        b.shell.perform(.replicateOutputs(job, outputs, from: a.id))
         #expect(try b.wait { if case .outputsStored(_, let stored) = $0 { stored } else { nil } } == outputs)
         let manifest = try #require(b.items.outputs.manifest(outputs.hash))
         #expect(manifest.files.map(\.name).contains("ndvi.tif"))
@@ -103,11 +109,11 @@ import Wire
         #expect(try b.wait { if case .assembled(_, _, let again, _) = $0 { again } else { nil } } == outputs)
     }
 
-    @Test func saysWhatCannotBeHad() throws {
+    @Test func unavailableContentIsReported() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let peers = ShellBench.Peers()
-        let a = try ShellBench(1, in: folder, peers: peers)
+        let peers = JobShellHarness.Peers()
+        let a = try JobShellHarness(1, in: folder, peers: peers)
         defer { a.shell.shutDown() }
         let nobody = NodeID(short: 9)
         let header = JobHeader(
@@ -132,12 +138,12 @@ import Wire
     @Test func theJournalHasTheTimeOfAJobsEnd() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let bench = try ShellBench(1, in: folder, peers: ShellBench.Peers())
+        let bench = try JobShellHarness(1, in: folder, peers: JobShellHarness.Peers())
         defer { bench.shell.shutDown() }
         let term = Term(counter: 1, node: bench.id, start: 1)
         let header = JobHeader(
-            id: job, title: "trial", request: Digest(1, 2, 3, 4), reign: Reign(term: term),
-            state: RunState(run: .first, manifest: .cancelled, author: term))
+            id: job, title: "trial", request: Digest(1, 2, 3, 4), termState: TermState(term: term),
+            state: RunState(run: .first, outcome: .cancelled, author: term))
         bench.shell.perform(.persist(header, contentFrom: nil, finishedFor: .seconds(1000)))
         _ = try bench.wait { if case .persisted = $0 { true } else { nil } }
         let finished = try #require(try bench.items.journal.jobs().first?.finished)
@@ -148,7 +154,7 @@ import Wire
     @Test func aJobThatEndedBeforeItsTurnIsNotAssembled() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let bench = try ShellBench(1, in: folder, peers: ShellBench.Peers())
+        let bench = try JobShellHarness(1, in: folder, peers: JobShellHarness.Peers())
         defer { bench.shell.shutDown() }
         var request = MosaicRequest()
         request.scenes = [try scene()]
@@ -157,13 +163,13 @@ import Wire
         for task in plan.all.tasks { #expect(try bench.render(task, of: plan, as: job) == nil) }
         let term = Term(counter: 1, node: bench.id, start: 1)
         let cancelled = JobHeader(
-            id: job, title: "trial", request: Digest(1, 2, 3, 4), reign: Reign(term: term),
-            state: RunState(run: .first, manifest: .cancelled, author: term))
+            id: job, title: "trial", request: Digest(1, 2, 3, 4), termState: TermState(term: term),
+            state: RunState(run: .first, outcome: .cancelled, author: term))
         bench.shell.assembling.suspend()
         bench.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
         bench.shell.perform(.changed(cancelled))
         bench.shell.assembling.resume()
-        // The next one fails at once, for nobody has its plan; then the first had its turn.
+        // The next job has no plan and fails at once, which shows that the queue has passed the first.
         let next = JobID(high: 1, low: 3)
         bench.shell.perform(.assemble(next, .first, Assembly(plan: Digest(7, 7, 7, 7))))
         _ = try bench.wait { event in if case .assemblyFailed(next, _, _) = event { true } else { nil } }
@@ -183,8 +189,8 @@ import Wire
         #expect(FileManager.default.fileExists(atPath: theirs))
     }
 
-    /// The length is said before the first byte, and the link may have ended by then.
-    @Test func aFileThatNobodyTakesIsClosed() throws {
+    /// The length is sent before the first byte, and the link may close in between.
+    @Test func anUnreadFileIsClosed() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let descriptor = open(folder + "/blob", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
@@ -192,25 +198,25 @@ import Wire
         let code = fstat(descriptor, &before)
         #expect(code == 0)
         #expect(!BulkItemReader(.file(descriptor: descriptor, offset: 0, length: 1)).isAtEnd)
-        // Another test's file may have its number by now.
+        // Another test may have reused the descriptor by now.
         let isOpen = fstat(descriptor, &after) == 0 && after.st_ino == before.st_ino
         #expect(!isOpen)
     }
 
-    /// A start reads all jobs that were kept, and most of them are complete.
-    @Test func ofACompleteJobAStartReadsNoPlan() throws {
+    /// A starting node reads all stored jobs, and most of them are complete.
+    @Test func startUpSkipsThePlansOfCompleteJobs() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let journal = try Journal(path: folder + "/journal.sqlite")
         let term = Term(counter: 1, node: NodeID(short: 1), start: 1)
-        var reign = Reign(term: term)
-        reign.plan = Digest(1, 2, 3, 4)
-        let manifests: [Manifest] = [.complete(outputs: Digest(5, 6, 7, 8)), .cancelled, .cancelled]
+        var termState = TermState(term: term)
+        termState.plan = Digest(1, 2, 3, 4)
+        let manifests: [RunOutcome] = [.complete(outputs: Digest(5, 6, 7, 8)), .cancelled, .cancelled]
         for (number, manifest) in manifests.enumerated() {
             let header = JobHeader(
                 id: JobID(high: 1, low: UInt64(number)), title: "trial", request: Digest(1, 1, 1, 1),
-                reign: reign, state: RunState(run: .first, manifest: manifest, author: term))
-            // Nor does it read that of a job which ended long ago.
+                termState: termState, state: RunState(run: .first, outcome: manifest, author: term))
+            // The plan of a job that ended long ago is not read either.
             let end = number == 2 ? 1 : Date().timeIntervalSince1970
             try journal.setJob(
                 Journal.Job(id: header.id.bytes, header: WireHeader.encode(header), finished: end))
@@ -231,7 +237,7 @@ import Wire
         func isSound(_ name: String) -> Bool {
             OutputManifest(files: [
                 .init(name: name, bytes: 1, digest: String(repeating: "0", count: 64))
-            ]).isSound
+            ]).isValid
         }
         #expect(isSound("ndvi.tif"))
         for name in ["../ndvi.tif", "/etc/passwd", ".hidden", "", "a b", "a\u{0}b"] {

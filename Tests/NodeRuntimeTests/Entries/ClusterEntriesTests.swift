@@ -2,14 +2,14 @@ import Blobs
 import Cluster
 import Entries
 import Foundation
-import Raster
 import TestSupport
 import Testing
+import Writers
 
 @testable import NodeRuntime
 @testable import ShareNode
 
-/// Entries on real nodes over loopback.
+/// Tests the replication and search of map entries (places and photos that users add) on real nodes.
 @Suite(.tags(.sockets), .serialized) struct ClusterEntriesTests {
     private func draft(_ name: String, id: UUID? = nil, more: String = "") throws -> EntryDraft {
         let id = id.map { "\"id\":\"\($0.uuidString)\"," } ?? ""
@@ -21,10 +21,10 @@ import Testing
                 """.utf8))
     }
 
-    private func seeing(_ others: Int, _ group: NodeGroup) async throws {
+    private func waitForPeers(_ others: Int, _ group: NodeGroup) async throws {
         try await eventually("all see all") {
             for node in group.nodes
-            where await node.members().count(where: { $0.standing == .alive }) != others {
+            where await node.members().count(where: { $0.status == .alive }) != others {
                 return false
             }
             return true
@@ -34,7 +34,7 @@ import Testing
     @Test(.timeLimit(.minutes(2))) func aWriteIsOnTwoDisksAndSoonOnAll() async throws {
         let group = try NodeGroup()
         for name in ["a", "b", "c"] { try await group.start(name) }
-        try await seeing(2, group)
+        try await waitForPeers(2, group)
         let draft = try draft("Landslide")
         let added = try await group.nodes[0].withEntries { try $0.add(draft) }
         #expect(added.copies >= 2)
@@ -43,7 +43,7 @@ import Testing
             try await eventually("every node has it") { node.entries.entry(id) != nil }
         }
 
-        // Two change it at the same time, each on a node of its own.
+        // Two users edit the entry at the same time on different nodes.
         let (one, other) = (try self.draft("Rockfall", id: id), try self.draft("Mudflow", id: id))
         let version = [added.version.name]
         let (left, right) = (group.nodes[1], group.nodes[2])
@@ -63,14 +63,14 @@ import Testing
     @Test(.timeLimit(.minutes(3))) func aNodeThatWasAwayGetsWhatItMissed() async throws {
         let group = try NodeGroup()
         for name in ["a", "b"] { try await group.start(name) }
-        try await seeing(1, group)
+        try await waitForPeers(1, group)
         let kept = try draft("Kept")
         let id = try await group.nodes[0].withEntries { try $0.add(kept) }.entry.id
         await group.stop(group.nodes[1])
         let alone = try draft("Written alone")
         let missed = try await group.nodes[0].withEntries { try $0.add(alone) }
         #expect(missed.copies == 1)
-        // It has lost what it had, too.
+        // The stopped node also loses the entries that it had.
         try FileManager.default.removeItem(atPath: group.folder + "/b/entries")
         try await group.start("b")
         try await eventually("it has both") {
@@ -83,29 +83,29 @@ import Testing
         await group.stop()
     }
 
-    @Test(.timeLimit(.minutes(3))) func aPhotoIsOnTwoNodesAndADeadHolderIsReplaced() async throws {
+    @Test(.timeLimit(.minutes(3))) func aPhotoIsOnTwoNodesAndALostReplicaIsReplaced() async throws {
         let group = try NodeGroup()
         for name in ["a", "b", "c"] { try await group.start(name) }
-        try await seeing(2, group)
-        let picture = try SmallPhoto.png()
+        try await waitForPeers(2, group)
+        let image = try SmallPhoto.png()
         let digest = try await group.nodes[0].withEntries { entries in
-            let id = try entries.uploads.begin(length: picture.count, name: "a.png")
+            let id = try entries.uploads.begin(length: image.count, name: "a.png")
             let writer = try entries.uploads.writer(of: id, at: 0)
-            try picture.withUnsafeBytes { try writer.take($0) }
+            try image.withUnsafeBytes { try writer.take($0) }
             return try #require(try entries.uploads.finish(id)?.file)
         }
         let draft = try draft("With a photo", more: ",\"photos\":[{\"file\":\"\(digest)\",\"name\":\"a\"}]")
-        // On another node than the upload.
+        // The entry is added on a different node from the one that has the upload.
         let added = try await group.nodes[1].withEntries { try $0.add(draft) }
         #expect(added.copies >= 2)
         let photo = try #require(added.entry.photos.first)
         #expect(photo.width == 8 && photo.height == 4)
         let file = try #require(ContentHash(hexadecimal: photo.file.digest))
-        func holders() -> [ClusterNode] { group.nodes.filter { $0.entries.files.has(file) } }
-        // One of the two may have it as an upload still.
-        try await eventually("two nodes keep it") { holders().count >= 2 }
-        while let holder = holders().first, group.nodes.count > 2 { await group.stop(holder) }
-        try await eventually("both that are left have it", within: 90) { holders().count == 2 }
+        func replicas() -> [ClusterNode] { group.nodes.filter { $0.entries.files.has(file) } }
+        // One of the two replicas may still be stored as an upload.
+        try await eventually("two nodes keep it") { replicas().count >= 2 }
+        while let replica = replicas().first, group.nodes.count > 2 { await group.stop(replica) }
+        try await eventually("both that are left have it", within: 90) { replicas().count == 2 }
         await group.stop()
     }
 
@@ -136,14 +136,14 @@ import Testing
 /// A photo of 8 × 4 pixels.
 enum SmallPhoto {
     static func png() throws -> [UInt8] {
-        try SmallPicture.png(columns: 8, rows: 4, planes: [UInt8](repeating: 200, count: 8 * 4 * 4))
+        try SmallImage.png(columns: 8, rows: 4, planes: [UInt8](repeating: 200, count: 8 * 4 * 4))
     }
 }
 
 extension ClusterNode {
-    /// What people added to the map, on this node.
+    /// The map entries on this node.
     fileprivate var entries: ClusterEntries {
-        guard let entries = part as? ClusterEntries else {
+        guard let entries = nodeExtension as? ClusterEntries else {
             preconditionFailure("a node without the data share")
         }
         return entries

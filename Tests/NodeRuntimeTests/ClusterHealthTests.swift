@@ -1,0 +1,99 @@
+import API
+import Testing
+
+@testable import Cluster
+@testable import NodeState
+
+/// Tests the answer to "can I lose a node now?", and the events of the cluster page.
+@Suite struct ClusterHealthTests {
+    private let one = NodeID(short: 1)
+    private let two = NodeID(short: 2)
+    private let three = NodeID(short: 3)
+    private let engine = Digest(1, 2, 3, 4)
+
+    private var members: [FailureRisk.Member] {
+        [one, two, three].map { FailureRisk.Member(id: $0, name: "vm\($0.short)", engine: engine) }
+    }
+
+    private func job(on node: NodeID, standby: [NodeID] = []) -> JobHeader {
+        var header = JobHeader(
+            id: JobID(high: 1, low: 1), title: "Alps", request: engine,
+            term: Term(counter: 1, node: node, start: 1))
+        (header.termState.recordReplicas, header.termState.fingerprint) = (standby, engine)
+        return header
+    }
+
+    private func answer(
+        _ running: [JobHeader] = [], results: [[NodeID]: Int] = [:],
+        change: (inout [FailureRisk.Member]) -> Void = { _ in }
+    ) -> String {
+        var members = members
+        change(&members)
+        let answer = FailureRisk(JobPlacement(running: running, results: results), members: members)
+            .resilience
+        #expect(answer.canLoseNode == answer.text.hasPrefix("Yes."))
+        return answer.text
+    }
+
+    @Test func aReplicatedClusterCanLoseAnyNode() {
+        let running = [job(on: one, standby: [two])]
+        #expect(answer(running, results: [[one, two]: 3]).hasPrefix("Yes."))
+        let risk = FailureRisk(JobPlacement(running: running, results: [[one, two]: 3]), members: members)
+        #expect(risk.responsibilities(of: one).jobs.map(\.title) == ["Alps"])
+        #expect([one, two, three].map { risk.responsibilities(of: $0).recordReplicas } == [0, 1, 0])
+        #expect([one, two, three].map { risk.responsibilities(of: $0).resultReplicas } == [3, 3, 0])
+    }
+
+    @Test func aReplicaOnAFailedNodeDoesNotCount() {
+        #expect(
+            answer([job(on: one, standby: [two])], results: [[one, two]: 3]) { $0[0].isAlive = false }
+                == "No. vm2 is the only node that can continue 1 running job and has the only replica of 3 "
+                + "finished results. Any other node may fail.")
+        #expect(
+            answer(results: [[one]: 1]) { $0[0].isAlive = false }
+                .hasSuffix("available result is stored twice. All replicas of 1 finished result are offline.")
+        )
+    }
+
+    @Test func aJobNeedsTheLastNodeWithItsEngine() {
+        let text = answer([job(on: one, standby: [two])]) { members in
+            (members[0].engine, members[1].engine) = (Digest(5, 5, 5, 5), Digest(5, 5, 5, 5))
+        }
+        #expect(text.hasPrefix("No. vm3 is the only node that can continue 1 running job."))
+    }
+
+    @Test func guestsDoNotReplaceTheLastRegularNode() {
+        #expect(answer { $0.removeLast(2) } == "No. vm1 is the only live node.")
+        #expect(
+            answer { ($0[0].isGuest, $0[2].isGuest) = (true, true) }
+                == "No. vm2 is the only live node that is not a guest.")
+    }
+
+    @Test func eachChangeOfAMemberIsOneEvent() {
+        var timeline = ClusterTimeline()
+        func note(_ node: NodeID, _ status: MemberStatus, start: UInt64 = 1, drains: Bool = false) {
+            let state = ClusterTimeline.MemberState(
+                status: status, start: StartID(bits: start), isDraining: drains)
+            timeline.note(node, name: "vm\(node.short)", state, isLocal: node == one, at: 0)
+        }
+        note(one, .alive)
+        note(two, .alive)
+        timeline.hasTriedSeeds = true
+        for status: MemberStatus in [.alive, .alive, .suspect, .alive, .suspect, .dead] {
+            note(three, status)
+        }
+        timeline.noteTakeover(of: job(on: two), from: three, at: 0)
+        #expect(timeline.events.last?.text == "vm2 took over the job \"Alps\" from vm3.")
+        note(three, .alive, start: 2)
+        note(three, .alive, start: 3)
+        for drains in [true, true, false, true] { note(two, .alive, drains: drains) }
+        note(two, .left)
+        #expect(
+            timeline.events.map(\.kind) == [
+                .started, .found, .joined, .suspected, .recovered, .suspected, .died, .takeover, .returned,
+                .restarted, .draining, .drainCancelled, .draining, .left,
+            ])
+        for start in 0..<UInt64(ClusterTimeline.maxEvents) { note(three, .alive, start: 10 + start) }
+        #expect(timeline.events.map(\.number) == Array(15..<15 + ClusterTimeline.maxEvents))
+    }
+}
