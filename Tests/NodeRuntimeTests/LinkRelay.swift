@@ -1,11 +1,11 @@
 import Foundation
 
-/// Hands bytes on between callers on loopback and a port, and spoils the first connections.
+/// A TCP proxy on loopback that injects faults into its first connections.
 final class LinkRelay: @unchecked Sendable {
-    /// What becomes of a connection once so many bytes went towards its caller.
-    enum Fate {
+    /// A fault that occurs once the given number of bytes has been forwarded to the client.
+    enum Fault {
         case cut(after: Int)
-        /// Nothing arrives any more, and nobody says so.
+        /// The proxy discards further bytes but keeps the connection open.
         case silence(after: Int)
     }
 
@@ -13,12 +13,12 @@ final class LinkRelay: @unchecked Sendable {
     private let target: Int
     private let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     private let lock = NSLock()
-    private var fates: [Fate]
+    private var faults: [Fault]
     private var count = 0
 
-    /// - Parameter fates: of the connections in their order; later ones are left alone.
-    init(to target: Int, _ fates: [Fate]) throws {
-        (self.target, self.fates) = (target, fates)
+    /// - Parameter faults: one fault for each connection, in order. Later connections work normally.
+    init(to target: Int, _ faults: [Fault]) throws {
+        (self.target, self.faults) = (target, faults)
         var address = Self.loopback(0)
         var size = socklen_t(MemoryLayout<sockaddr_in>.size)
         let isListening = withUnsafeMutablePointer(to: &address) { pointer in
@@ -32,10 +32,10 @@ final class LinkRelay: @unchecked Sendable {
         Thread.detachNewThread { [self] in while acceptNext() {} }
     }
 
-    /// Bytes that went towards callers, over all connections.
-    var handedOn: Int { lock.withLock { count } }
+    /// The bytes forwarded to clients, over all connections.
+    var forwardedBytes: Int { lock.withLock { count } }
 
-    /// Nobody listens here any more.
+    /// Stops accepting connections.
     func close() { shutdown(listener, Int32(SHUT_RDWR)) }
 
     private func acceptNext() -> Bool {
@@ -51,7 +51,7 @@ final class LinkRelay: @unchecked Sendable {
                 connect(callee, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
             }
         }
-        let fate = lock.withLock { fates.isEmpty ? nil : fates.removeFirst() }
+        let fault = lock.withLock { faults.isEmpty ? nil : faults.removeFirst() }
         guard isConnected else {
             Foundation.close(caller)
             Foundation.close(callee)
@@ -65,7 +65,7 @@ final class LinkRelay: @unchecked Sendable {
             ends.leave()
         }
         Thread.detachNewThread { [self] in
-            pass(from: callee, to: caller, isAnswer: true, fate)
+            pass(from: callee, to: caller, isAnswer: true, fault)
             ends.leave()
         }
         ends.notify(queue: .global()) {
@@ -75,7 +75,7 @@ final class LinkRelay: @unchecked Sendable {
         return true
     }
 
-    private func pass(from source: Int32, to sink: Int32, isAnswer: Bool = false, _ fate: Fate? = nil) {
+    private func pass(from source: Int32, to sink: Int32, isAnswer: Bool = false, _ fault: Fault? = nil) {
         var buffer = [UInt8](repeating: 0, count: 64 << 10)
         var (passed, isSilent, isCut) = (0, false, false)
         while !isCut {
@@ -85,7 +85,7 @@ final class LinkRelay: @unchecked Sendable {
             guard send(sink, buffer, found, Int32(MSG_NOSIGNAL)) == found else { break }
             passed += found
             if isAnswer { lock.withLock { count += found } }
-            switch fate {
+            switch fault {
             case .cut(let after)?: isCut = passed >= after
             case .silence(let after)?: isSilent = passed >= after
             case nil: break

@@ -1,21 +1,21 @@
 import Foundation
 import Testing
 
-@testable import NodeRuntime
+@testable import NodeState
 
-/// Events as nodes tell them to each other, also nodes of other versions.
+/// Tests the JSON encoding of live job events, which nodes of different versions exchange.
 @Suite struct LiveEventTests {
     private func read(_ text: String) throws -> LiveEvent {
         try JSONDecoder().decode(LiveEvent.self, from: Data(text.utf8))
     }
 
     @Test func anEventIsReadAsItWasWritten() throws {
-        let news = TaskNews(task: 3, state: "failed", reason: "cannot read \"a/b.tif\"\n")
-        let event = LiveEvent(id: LiveEventID(term: 2, number: 7), time: 1.25, what: .task(news))
+        let update = TaskUpdate(task: 3, state: "failed", reason: "cannot read \"a/b.tif\"\n")
+        let event = LiveEvent(id: LiveEventID(term: 2, number: 7), time: 1.25, what: .task(update))
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let text = String(decoding: try encoder.encode(event), as: UTF8.self)
-        // Nodes of the first version send the fields on as a text.
+        // Nodes of the first version forward `data` as a string, so it has to stay one.
         #expect(
             text == #"{"data":"{\"reason\":\"cannot read \\\"a/b.tif\\\"\\n\","#
                 + #"\"state\":\"failed\",\"task\":3}","#
@@ -23,7 +23,7 @@ import Testing
         #expect(try read(text) == event)
     }
 
-    @Test func whatANewerVersionTellsIsNoFailure() throws {
+    @Test func anUnknownEventFromANewerVersionIsDecoded() throws {
         let event = try read(#"{"data":"{\"x\":1}","id":{"number":7,"term":2},"name":"moon","time":2}"#)
         #expect(event.what == .other(name: "moon"))
     }

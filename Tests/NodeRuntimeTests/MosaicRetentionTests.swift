@@ -4,15 +4,19 @@ import Cluster
 import Engine
 import Foundation
 import Journals
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
+@testable import NodeDisk
 @testable import NodeRuntime
+@testable import NodeScenes
+@testable import NodeState
 
-/// Mosaics stay whole and within reach until they are deleted, and nothing of them stays after that.
-@Suite(.tags(.sockets), .serialized) struct KeptJobsTests {
-    /// A complete job, of which each node of the group has a copy.
+/// Tests that finished mosaics are repaired and stay available until they are deleted, and that deletion
+/// leaves no trace.
+@Suite(.tags(.sockets), .serialized) struct MosaicRetentionTests {
+    /// Runs a job, and waits until every node of the group has a replica of its outputs.
     private func mosaic(_ group: NodeGroup, title: String = "Meadows", clip: String? = nil) async throws
         -> JobView
     {
@@ -22,7 +26,7 @@ import Testing
         let node = group.nodes[0]
         let (id, _) = try await node.submit(request)
         try await eventually("each node knows that each has a copy", within: 90) {
-            for other in group.nodes where await other.job(id)?.holders.count != group.nodes.count {
+            for other in group.nodes where await other.job(id)?.outputReplicas.count != group.nodes.count {
                 return false
             }
             return true
@@ -30,10 +34,10 @@ import Testing
         return try #require(await node.job(id))
     }
 
-    /// Spoils four bytes of a node's copy of a file.
+    /// Corrupts four bytes in a node's replica of a file.
     ///
     /// - Returns: the file and its former bytes.
-    private func spoil(_ name: String, of job: JobView, on node: ClusterNode) throws -> (
+    private func corrupt(_ name: String, of job: JobView, on node: ClusterNode) throws -> (
         file: URL, bytes: Data
     ) {
         let file = URL(filePath: try #require(node.files.local(of: job).first { $0.name == name }?.path))
@@ -42,20 +46,20 @@ import Testing
         return (file, bytes)
     }
 
-    @Test(.timeLimit(.minutes(3))) func twoDamagedCopiesRepairEachOther() async throws {
+    @Test(.timeLimit(.minutes(3))) func twoDamagedReplicasRepairEachOther() async throws {
         let group = try NodeGroup()
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("they see each other") { await a.members().count == 1 }
         let job = try await mosaic(group)
         #expect(await a.checker.check(job).map(\.state) == [.whole, .whole])
-        let spoiled = [try spoil("ndvi.tif", of: job, on: a), try spoil("ndvi.png", of: job, on: b)]
-        // Neither the tasks nor the scenes can help.
-        for node in [a, b] { node.shell.parts.store.collect(everything: true) }
+        let corrupted = [try corrupt("ndvi.tif", of: job, on: a), try corrupt("ndvi.png", of: job, on: b)]
+        // Remove the cached tasks and the scenes, so that only the other replica can help.
+        for node in [a, b] { node.shell.dependencies.store.collect(everything: true) }
         try FileManager.default.removeItem(atPath: group.folder + "/s")
         let found = await b.checker.check(job)
         #expect(found.map(\.state) == [.repaired, .repaired])
         #expect(found.flatMap(\.files).sorted() == ["ndvi.png", "ndvi.tif"])
-        for (file, bytes) in spoiled { #expect(try Data(contentsOf: file) == bytes) }
+        for (file, bytes) in corrupted { #expect(try Data(contentsOf: file) == bytes) }
         let outputs = try #require(job.outputs).hash
         try Data("{".utf8).write(to: URL(filePath: "\(a.outputs.folder)/manifests/\(outputs).json"))
         _ = await b.checker.check(job)
@@ -68,18 +72,18 @@ import Testing
         let group = try NodeGroup()
         let node = try await group.start("a")
         let job = try await mosaic(group)
-        let (file, bytes) = try spoil("ndvi.tif", of: job, on: node)
-        node.shell.parts.store.collect(everything: true)
-        try await node.questions.blocking { node.scrubber.round() }
+        let (file, bytes) = try corrupt("ndvi.tif", of: job, on: node)
+        node.shell.dependencies.store.collect(everything: true)
+        try await node.peerQueries.blocking { node.scrubber.round() }
         #expect(try Data(contentsOf: file) == bytes)
         #expect(await node.meter.figures().mosaics == [0, 1, 0])
 
-        _ = try spoil("ndvi.tif", of: job, on: node)
-        node.shell.parts.store.collect(everything: true)
+        _ = try corrupt("ndvi.tif", of: job, on: node)
+        node.shell.dependencies.store.collect(everything: true)
         try FileManager.default.removeItem(atPath: group.folder + "/s")
         #expect(await node.checker.check(job).map(\.state) == [.damaged])
         try await eventually("it counts as no copy") { await node.meter.figures().mosaics == [1, 0, 0] }
-        // What is whole is still given, and what is damaged is kept out of reach.
+        // Intact files are still served, and the damaged one is quarantined.
         let files = try await node.outputs(of: job)
         #expect(files.filter { $0.path == nil }.map(\.name) == ["ndvi.tif"])
         #expect(FileManager.default.fileExists(atPath: file.path + ".damaged"))
@@ -96,12 +100,9 @@ import Testing
         try await eventually("the record is beside the outputs") {
             first.outputs.records.header(of: job.id) != nil
         }
-        let rows = try first.shell.parts.journal.jobs().filter { $0.id == other.id.bytes }
+        let rows = try first.shell.dependencies.journal.jobs().filter { $0.id == other.id.bytes }
         await group.stop(first)
-        for name in try FileManager.default.contentsOfDirectory(atPath: group.folder + "/a")
-        where name.hasPrefix("journal") {
-            try FileManager.default.removeItem(atPath: "\(group.folder)/a/\(name)")
-        }
+        try group.deleteJournal(of: "a")
         let journal = try Journal(path: group.folder + "/a/journal.sqlite")
         try journal.setJob(try #require(rows.first))
         try journal.close()
@@ -112,13 +113,13 @@ import Testing
 
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("the new node has a copy", within: 90) {
-            await b.job(job.id)?.holders.count == 2
+            await b.job(job.id)?.outputReplicas.count == 2
         }
         let back = try #require(await b.job(job.id))
         let times = await b.facts.times(of: [back])[job.id]
         #expect(times?.created == created && times?.finished == end.timeIntervalSince1970)
-        // For jobs.keep it has just ended.
-        let age = await a.look { $0.jobs?.book.age(ofEnded: job.id, now: MonotonicClock().now) }
+        // For `jobs.keep`, the recovered job counts as having just ended.
+        let age = await a.readState { $0.jobs?.jobTable.age(ofEnded: job.id, now: MonotonicClock().now) }
         #expect(try #require(age).seconds < 86_400)
         await group.stop()
     }
@@ -128,7 +129,7 @@ import Testing
         let a = try await group.start("a")
         let job = try await mosaic(group)
         try await eventually("the history is written") {
-            a.answers.histories.history(of: job.id).tellsEnd(of: 1)
+            a.queryHandler.histories.history(of: job.id).recordsEnd(of: 1)
         }
         let before = await a.facts.times(of: [job])[job.id]
         let b = try await group.start("b")
@@ -141,7 +142,7 @@ import Testing
         let after = await again.facts.times(of: [moved])[job.id]
         #expect(again.id == b.id && after?.created != nil)
         #expect(after?.created == before?.created && after?.started == before?.started)
-        #expect(again.answers.histories.history(of: job.id).tellsEnd(of: 1))
+        #expect(again.queryHandler.histories.history(of: job.id).recordsEnd(of: 1))
         var query = JobQuery()
         query.since = (after?.created ?? 0) + 1
         #expect(await again.jobs(matching: query).matched == 0)
@@ -157,20 +158,20 @@ import Testing
         let clip =
             #"{"type":"Polygon","coordinates":[[[16.2123457,46],[16.4,46],[16.3,46.2],[16.2123457,46]]]}"#
         let job = try await mosaic(group, title: "Farm of the secret", clip: clip)
-        func telling() -> [String] {
+        func filesWithTraces() -> [String] {
             ((try? FileManager.default.subpathsOfDirectory(atPath: group.folder)) ?? []).filter { name in
                 let bytes = FileManager.default.contents(atPath: "\(group.folder)/\(name)") ?? Data()
                 return ["16.2123457", "of the secret"].contains { bytes.range(of: Data($0.utf8)) != nil }
             }
         }
-        #expect(telling().contains { $0.hasPrefix("b/journal") })
+        #expect(filesWithTraces().contains { $0.hasPrefix("b/journal") })
         _ = try await a.delete(job, forced: false)
-        #expect(telling().filter { $0.hasPrefix("a/") } == [])
-        try await eventually("the other node has deleted it, too") { telling().isEmpty }
+        #expect(filesWithTraces().filter { $0.hasPrefix("a/") } == [])
+        try await eventually("the other node has deleted it, too") { filesWithTraces().isEmpty }
         await group.stop()
     }
 
-    @Test func aWaitCountsFromItsFaultAndAnewAfterProgress() {
+    @Test func thePlanningTimeoutRestartsAfterProgress() {
         var waits = PlanningWaits()
         let (fault, now) = (
             ScenesUnlisted(description: "away", nodes: [], listed: 0), ContinuousClock.now + .seconds(7200)
@@ -179,20 +180,22 @@ import Testing
         #expect(waits.wait(after: fault, reached: 5, now: now + .seconds(899)) != nil)
         #expect(waits.wait(after: fault, reached: 5, now: now + .seconds(900)) == nil)
         #expect(waits.wait(after: fault, reached: 6, now: now + .seconds(5000)) != nil)
-        #expect(waits.wait(after: SearchDelay("busy"), reached: 0, now: now + .seconds(5100)) != nil)
-        #expect(waits.wait(after: SearchDelay("busy"), reached: 0, now: now + .seconds(5160)) == nil)
+        #expect(waits.wait(after: TransientSearchError("busy"), reached: 0, now: now + .seconds(5100)) != nil)
+        #expect(waits.wait(after: TransientSearchError("busy"), reached: 0, now: now + .seconds(5160)) == nil)
     }
 
     @Test func aSearchWaitsForANodeThatStillReadsItsFolders() throws {
         let group = try NodeGroup()
-        let bench = try ShellBench(41, in: group.folder, peers: ShellBench.Peers(), missing: [42])
+        let bench = try JobShellHarness(41, in: group.folder, peers: JobShellHarness.Peers(), missing: [42])
         defer { withExtendedLifetime(group) { bench.shell.shutDown() } }
-        var locator = bench.shell.parts.scenes
+        var locator = bench.shell.dependencies.scenes
         #expect(try locator.checkLists(since: .zero) == [NodeID(short: 42)])
         var known = NodesScenes()
         (known.pending, known.notes) = (["\(bench.id)"], ["it is still reading"])
         locator.lists = { [known] in known }
         let error = try #require(throws: ScenesUnlisted.self) { try locator.checkLists(since: .zero) }
-        #expect(error.nodes == [bench.id] && locator.mayPass(error, asking: locator.ownDisk, since: .now))
+        #expect(
+            error.nodes == [bench.id]
+                && locator.isTransient(error, asking: locator.localProviders, since: .now))
     }
 }

@@ -3,11 +3,13 @@ import Testing
 import Transport
 
 @testable import NodeRuntime
+@testable import NodeState
 
-@Suite struct FindingNodesTests {
+/// Tests node discovery: resolving seed names, diagnosing failed connections and choosing the local address.
+@Suite struct NodeDiscoveryTests {
     private func addresses(_ texts: String...) -> [Address] { texts.map { Address($0 + ":7480") } }
 
-    @Test func aNameIsOpenedUpWhenItHasSeveralAddressesOrMoves() {
+    @Test func aSeedNameIsExpandedWhenItHasSeveralAddressesOrChanges() {
         var names = SeedNames(addresses("nodes"))
         #expect(names.found { _ in addresses("10.0.0.1", "[fd00::1]") } == [])
         #expect(names.found { _ in addresses("10.0.0.2") } == addresses("10.0.0.2"))
@@ -17,13 +19,13 @@ import Transport
         #expect(Port(Address("127.0.0.7:7480")).addresses == addresses("127.0.0.7"))
     }
 
-    @Test func aStrangerShutsUsOutOnlyAtASeed() throws {
+    @Test func aKeyMismatchMeansLockedOutOnlyAtASeed() throws {
         let (missed, address) = (MissedDials(), Address("vm2:7480"))
         missed.failed(address, .handshake(.noCommonKey), at: .now - MissedDials.timeout)
-        let alone = try #require(missed.solitude(seeking: [.member(NodeID(short: 2), address)]))
+        let alone = try #require(missed.isolationReason(seeking: [.member(NodeID(short: 2), address)]))
         #expect(!alone.isShutOut && !alone.reason.contains("Copy the key"))
-        #expect(missed.solitude(seeking: [.seed(address)])?.isShutOut == true)
-        #expect(missed.solitude(seeking: []) == nil)
+        #expect(missed.isolationReason(seeking: [.seed(address)])?.isShutOut == true)
+        #expect(missed.isolationReason(seeking: []) == nil)
     }
 
     @Test func theAddressOfAMachineIsOneThatOthersReach() {

@@ -1,20 +1,21 @@
 import Cluster
-import Engine
 import Foundation
 import Logging
+import Platform
 import ShareNode
 import Testing
 
 @testable import NodeRuntime
 
-/// Real nodes over loopback, in a folder of their own, with what they log.
+/// Runs several real nodes inside the test process, over loopback and in a temporary folder, and captures
+/// their logs.
 final class NodeGroup {
     let folder: String
     private(set) var nodes: [ClusterNode] = []
     var ports: [Int] = []
-    /// What each node logged, by its name.
-    let log = LogLines()
-    /// A node of another test may get a port that one of ours has left, and must not join.
+    /// The log messages of all nodes.
+    let log = CapturedNodeLog()
+    /// The cluster key is random, so that another test's node cannot join by reusing one of our ports.
     private let secret = (0..<32).map { _ in UInt8.random(in: 0...255) }
 
     init() throws {
@@ -29,13 +30,13 @@ final class NodeGroup {
     /// Starts a node with the data folder of that name, new or left by an earlier start.
     ///
     /// - Parameters:
-    ///   - roots: the folders that others may read.
-    ///   - sees: whether it finds scenes on the disk, which all nodes share.
-    ///   - hasOwnDisk: it finds only those below its roots.
-    ///   - engine: its fingerprint; nil: the real one.
-    ///   - store: where it copies outputs.
-    ///   - free: bytes on its disk; nil: the real ones.
-    ///   - advertise: the address that others are told; nil: the one at which it listens.
+    ///   - roots: the scene folders that other nodes may read.
+    ///   - sees: whether the node may read scenes directly from the disk, which all test nodes share.
+    ///   - hasOwnDisk: simulates a separate disk by hiding all scenes outside `roots`.
+    ///   - engine: overrides the engine fingerprint.
+    ///   - store: the object storage to which outputs are copied.
+    ///   - free: overrides the free disk space, in bytes.
+    ///   - advertise: overrides the address announced to other nodes.
     @discardableResult
     func start(
         _ name: String, secret: [UInt8]? = nil, roots: [String] = [], sees: Bool = true,
@@ -49,7 +50,7 @@ final class NodeGroup {
             logger: log.logger(name))
         (setup.sceneRoots, setup.store, setup.advertise) = (roots, store, advertise)
         setup.sees = { path in sees && (!hasOwnDisk || roots.contains { path.hasPrefix($0 + "/") }) }
-        setup.part = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
+        setup.makeExtension = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
         setup.scrubs = false
         if let free { setup.free = { _ in free } }
         if let engine { setup.fingerprint = { engine } }
@@ -59,7 +60,22 @@ final class NodeGroup {
         return node
     }
 
-    /// Ends one node.
+    /// Waits until every node lists all the others as members.
+    func waitForMembers() async throws {
+        try await eventually("all see all") {
+            for node in nodes where await node.members().count != nodes.count - 1 { return false }
+            return true
+        }
+    }
+
+    /// Deletes the journal of a stopped node.
+    func deleteJournal(of name: String) throws {
+        for file in try FileManager.default.contentsOfDirectory(atPath: "\(folder)/\(name)")
+        where file.hasPrefix("journal") {
+            try FileManager.default.removeItem(atPath: "\(folder)/\(name)/\(file)")
+        }
+    }
+
     func stop(_ node: ClusterNode) async {
         nodes.removeAll { $0 === node }
         await node.shutDown()
@@ -71,22 +87,22 @@ final class NodeGroup {
     }
 }
 
-/// Lines that nodes log.
-final class LogLines: @unchecked Sendable {
+/// Captures log messages by node name.
+final class CapturedNodeLog: @unchecked Sendable {
     private let lock = NSLock()
     private var lines: [(name: String, text: String)] = []
 
-    /// Writes here under that name.
+    /// Returns a logger that records its messages under this name.
     func logger(_ name: String) -> Logger { Logger(label: name) { Handler(name: $0, lines: self) } }
 
-    /// Lines of that node with this text in them.
+    /// Counts a node's messages that contain the text.
     func count(_ name: String, _ text: String) -> Int {
         lock.withLock { lines.count { $0.name == name && $0.text.contains(text) } }
     }
 
     struct Handler: LogHandler {
         let name: String
-        let lines: LogLines
+        let lines: CapturedNodeLog
         var metadata: Logger.Metadata = [:]
         var logLevel = Logger.Level.debug
 
@@ -101,11 +117,11 @@ final class LogLines: @unchecked Sendable {
     }
 }
 
-/// Asks again until it is so.
-func eventually(_ what: String, within seconds: Double = 30, _ isSo: () async -> Bool) async throws {
+/// Polls until the condition holds, and records a failure on timeout.
+func eventually(_ what: String, within seconds: Double = 30, _ condition: () async -> Bool) async throws {
     let end = ContinuousClock.now + .seconds(seconds)
     while ContinuousClock.now < end {
-        if await isSo() { return }
+        if await condition() { return }
         try await Task.sleep(for: .milliseconds(50))
     }
     Issue.record("not within \(seconds) s: \(what)")

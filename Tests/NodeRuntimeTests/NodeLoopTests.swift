@@ -5,8 +5,10 @@ import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeState
 
-/// The loop keeps a node's contract: inputs in order, the timer when it is due, effects in order.
+/// Tests the event loop that drives a node's protocol state machine: the order of effects, stopping, and its
+/// clock.
 @Suite(.tags(.sockets)) struct NodeLoopTests {
     private func node() -> Node {
         let id = NodeID(short: 7)
@@ -17,7 +19,7 @@ import Testing
             generator: SeededGenerator(seed: 1))
     }
 
-    @Test(.timeLimit(.minutes(1))) func aNodeAloneComesUp() async throws {
+    @Test(.timeLimit(.minutes(1))) func aSingleNodeBecomesReady() async throws {
         let effects = Mutex<[Effect]>([])
         let isReady = AsyncStream<Void>.makeStream()
         let loop = NodeLoop { effect, loop in
@@ -59,7 +61,7 @@ import Testing
         #expect(calls.withLock { $0 } == before)
     }
 
-    @Test func theClockGoesOn() {
+    @Test func theClockAdvances() {
         let clock = MonotonicClock()
         let first = clock.now
         Thread.sleep(forTimeInterval: 0.02)

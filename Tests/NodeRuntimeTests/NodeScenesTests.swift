@@ -1,20 +1,25 @@
+import Basics
 import Blobs
+import Catalogues
 import Cluster
 import Engine
 import Foundation
 import Journals
 import Logging
-import Mosaic
+import Platform
+import Requests
 import Sample
-import Scenes
 import Synchronization
 import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
+@testable import NodeScenes
+@testable import NodeState
+@testable import Transfers
 
-/// The scenes on the nodes' own disks: listed by all of them, and found for jobs.
+/// Tests that every node lists the scenes on all nodes' disks, and that jobs can search them.
 @Suite(.tags(.sockets), .serialized) struct NodeScenesTests {
     private func scenes(_ node: ClusterNode) async -> NodesScenes {
         do { return try await node.previews.scenes() } catch {
@@ -23,7 +28,7 @@ import Wire
         }
     }
 
-    /// Two neighbouring tiles, one on each node's disk; the first also on the second's, in another folder.
+    /// Writes two neighbouring tiles, one per node, and a copy of the first tile on the second node.
     private func write(in folder: String) throws -> (first: String, second: String) {
         let paths = try SampleWriter(SampleOptions(outputFolder: folder + "/disk-a", size: 512)).write { _ in
         }
@@ -44,8 +49,8 @@ import Wire
         try await eventually("all nodes know all scenes", within: 60) {
             for node in group.nodes {
                 let known = await scenes(node)
-                let holders = known.scenes.compactMap(\.nodes?.count).sorted()
-                guard known.isWhole, holders == [1, 2] else { return false }
+                let providerCounts = known.scenes.compactMap(\.nodes?.count).sorted()
+                guard known.isWhole, providerCounts == [1, 2] else { return false }
             }
             return true
         }
@@ -65,10 +70,10 @@ import Wire
             north: try #require(y.max()))
         let (job, _) = try await c.submit(request)
         try await eventually("the job is complete", within: 90) {
-            guard case .complete? = await c.job(job)?.header.state.manifest else { return false }
+            guard case .complete? = await c.job(job)?.header.state.outcome else { return false }
             return true
         }
-        // The same as who names the paths gets, in the order of the search.
+        // The output must match a job that names the same paths in the order of the search results.
         let found = try ListedSearch(known.scenes).find(
             request, in: try #require(request.area), bands: ["red", "nir"])
         var plain = request
@@ -91,7 +96,7 @@ import Wire
         await group.stop()
     }
 
-    /// Answers as one other node.
+    /// A fake peer that answers requests with a closure.
     private struct Peer: PeerFiles {
         let answer: @Sendable (BulkRequest) throws -> [UInt8]
 
@@ -110,23 +115,25 @@ import Wire
 
     private func disk(_ folder: String) throws -> DiskScenes {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        let walk = try SceneWalk(roots: [], data: folder, passingOver: [])
+        let walk = try SceneScanner(roots: [], data: folder, passingOver: [])
         return DiskScenes(walk, name: "own", logger: Logger(label: "test"))
     }
 
-    @Test func whoDoesNotListItsScenesIsNamed() throws {
+    @Test func nodesThatCannotListTheirScenesAreNamed() throws {
         let folder = NSTemporaryDirectory() + "arbutus-lists-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let (own, old) = (NodeID(short: 1), NodeID(short: 2))
+        let (localID, old) = (NodeID(short: 1), NodeID(short: 2))
         func all(_ answer: @escaping @Sendable (BulkRequest) throws -> [UInt8]) throws -> NodesScenes {
-            ClusterScenes(own: own, disk: try disk(folder), peers: Peer(answer: answer)) { [own, old] }.all()
+            ClusterScenes(localID: localID, disk: try disk(folder), peers: Peer(answer: answer)) {
+                [localID, old]
+            }.all()
         }
-        // What a node says of itself that knows no such question.
+        // An older node does not know this query, and returns its status instead.
         let facts = Array(#"{"node": "2", "name": "vm2", "version": "0.1", "load": 0, "cores": 2}"#.utf8)
         #expect(
             try all { _ in facts }.notes == [
                 "node own is still reading its folders; more scenes may follow",
-                "node \(old) is too old to list its scenes; upgrade it",
+                "node \(old) runs an older release, which cannot list its scenes; upgrade it",
             ])
         let silent = try all { _ in throw BulkFailure.unreachable(old) }
         #expect(silent.notes.last?.hasPrefix("the scenes of node \(old) are missing: ") == true)
@@ -149,7 +156,7 @@ import Wire
                 return answers[asked.count - 1]
             }
         }
-        let scenes = ClusterScenes(own: NodeID(short: 1), disk: try disk(folder), peers: peer) {
+        let scenes = ClusterScenes(localID: NodeID(short: 1), disk: try disk(folder), peers: peer) {
             [NodeID(short: 2)]
         }
         #expect(scenes.all().scenes.map(\.id) == ["S2"])
@@ -158,7 +165,7 @@ import Wire
     }
 }
 
-/// A node's walk through its folders, over several starts.
+/// Tests a node's incremental scan of its scene folders across restarts.
 @Suite(.tags(.sockets)) final class SceneWalkTests {
     private let folder = NSTemporaryDirectory() + "arbutus-walk-" + UUID().uuidString
 
@@ -170,18 +177,18 @@ import Wire
         do { try FileManager.default.removeItem(atPath: folder) } catch { print("left \(folder): \(error)") }
     }
 
-    private func walk() throws -> SceneWalk {
-        let walk = try SceneWalk(
+    private func walk() throws -> SceneScanner {
+        let walk = try SceneScanner(
             roots: [folder + "/scenes/", folder + "/scenes/a"], data: folder + "/node",
             passingOver: [folder + "/scenes/out"], clock: { Date().timeIntervalSince1970 + 10 })
-        try walk.recall()
+        try walk.loadIndex()
         return walk
     }
 
-    /// Looks at all folders.
+    /// Scans all folders once.
     ///
-    /// - Returns: how many places were read.
-    private func round(_ walk: SceneWalk) throws -> Int {
+    /// - Returns: the number of folders and scenes that were read.
+    private func round(_ walk: SceneScanner) throws -> Int {
         var count = 0
         let isDone = walk.round { seconds in
             if seconds != nil { count += 1 }
@@ -212,12 +219,12 @@ import Wire
         #expect(try walk().places == second.places)
     }
 
-    /// A file on which the library that reads rasters ends the process must not end it for ever.
-    @Test func whatProcessesDieOfIsPassedOver() throws {
+    /// A file that crashes GDAL must not keep the node in a crash loop.
+    @Test func aSceneThatKeepsCrashingTheNodeIsSkipped() throws {
         let scene = try TestScene.write(folder + "/scenes/a", columns: 60, rows: 50)
         for deaths in 1...3 {
-            let mark = try ReadingMark(folder + "/node/scenes.reading")
-            #expect((mark.deadly == scene) == (deaths == 3))
+            let mark = try ScanCrashMarker(folder + "/node/scenes.reading")
+            #expect((mark.crashingPath == scene) == (deaths == 3))
             // The process dies here.
             if deaths < 3 { mark.begin(scene) }
         }

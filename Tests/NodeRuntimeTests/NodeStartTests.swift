@@ -1,19 +1,22 @@
 import Cluster
 import Foundation
 import Journals
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
+@testable import NodeDisk
 @testable import NodeRuntime
+@testable import NodeState
 
-/// Nodes that start again in every way that machines allow (Members.md, Identity).
+/// Tests a node's identity and epoch (its count of starts) after restarts, restored snapshots and cloned
+/// disks (Members.md, Identity).
 @Suite(.tags(.sockets), .serialized) struct NodeStartTests {
     private func epoch(of id: NodeID, seenBy node: ClusterNode) async -> UInt32? {
-        await node.members().first { $0.id == id && $0.standing == .alive }?.version.epoch
+        await node.members().first { $0.id == id && $0.status == .alive }?.version.epoch
     }
 
-    @Test(.timeLimit(.minutes(2))) func aRestartedNodeIsTheSameOneAStartLater() async throws {
+    @Test(.timeLimit(.minutes(2))) func aRestartedNodeKeepsItsIDAndRaisesItsEpoch() async throws {
         let group = try NodeGroup()
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         let id = a.id
@@ -26,7 +29,7 @@ import Testing
         await group.stop()
     }
 
-    @Test(.timeLimit(.minutes(2))) func aRestoredSnapshotGoesOnAboveWhatOthersKnow() async throws {
+    @Test(.timeLimit(.minutes(2))) func aRestoredSnapshotSkipsPastItsLastKnownEpoch() async throws {
         let group = try NodeGroup()
         let b = try await group.start("b")
         var a = try await group.start("a")
@@ -48,7 +51,7 @@ import Testing
         await group.stop()
     }
 
-    @Test(.timeLimit(.minutes(2))) func ofTwoMachinesWithOneKeyOneStops() async throws {
+    @Test(.timeLimit(.minutes(2))) func oneOfTwoNodesWithTheSameKeyStops() async throws {
         let group = try NodeGroup()
         let b = try await group.start("b")
         let first = try await group.start("a")
@@ -56,17 +59,17 @@ import Testing
         await group.stop(first)
         try FileManager.default.copyItem(atPath: group.folder + "/a", toPath: group.folder + "/clone")
         let (a, clone) = (try await group.start("a"), try await group.start("clone"))
-        let sentence = "another machine uses this node's key"
+        let message = "another machine uses this node's key"
         try await eventually("one of the two stops", within: 60) {
-            group.log.count("a", sentence) + group.log.count("clone", sentence) > 0
+            group.log.count("a", message) + group.log.count("clone", message) > 0
         }
-        let (stopped, goesOn) = group.log.count("a", sentence) > 0 ? (a, clone) : (clone, a)
+        let (stopped, survivor) = group.log.count("a", message) > 0 ? (a, clone) : (clone, a)
         #expect(stopped.waiters.exit == .anotherMachineHasOurKey)
         #expect(group.log.count("a", "node.key") + group.log.count("clone", "node.key") > 0)
         await group.stop(stopped)
         try await eventually("b sees the other", within: 60) { await epoch(of: id, seenBy: b) != nil }
-        #expect(group.log.count("a", sentence) + group.log.count("clone", sentence) == 1)
-        #expect(goesOn.waiters.exit == nil)
+        #expect(group.log.count("a", message) + group.log.count("clone", message) == 1)
+        #expect(survivor.waiters.exit == nil)
         await group.stop()
     }
 
@@ -74,10 +77,7 @@ import Testing
         let group = try NodeGroup()
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         let c = try await group.start("c")
-        try await eventually("all see all") {
-            for node in group.nodes where await node.members().count != 2 { return false }
-            return true
-        }
+        try await group.waitForMembers()
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(group.folder + "/s", columns: 3000, rows: 2600)]
         request.indices = ["ndvi"]
@@ -85,16 +85,16 @@ import Testing
         try await eventually("c knows the job") { await c.job(job) != nil }
         await group.stop(c)
         try await eventually("the job is complete", within: 90) {
-            if case .complete? = await b.job(job)?.header.state.manifest { true } else { false }
+            if case .complete? = await b.job(job)?.header.state.outcome { true } else { false }
         }
         let again = try await group.start("c")
         try await eventually("c knows that it is", within: 60) {
-            if case .complete? = await again.job(job)?.header.state.manifest { true } else { false }
+            if case .complete? = await again.job(job)?.header.state.outcome { true } else { false }
         }
         await group.stop()
     }
 
-    @Test(.timeLimit(.minutes(1))) func aSeedThatDoesNotAnswerIsSaidOnce() async throws {
+    @Test(.timeLimit(.minutes(1))) func anUnreachableSeedIsLoggedOnce() async throws {
         let group = try NodeGroup()
         // The system gives this port to no other test.
         group.ports = [1]
@@ -111,11 +111,11 @@ import Testing
         let folder = NSTemporaryDirectory() + "arbutus-lock-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let first = try DataFolder(folder)
-        var said: [String] = []
+        var warnings: [String] = []
         let refusal = #expect(throws: RuntimeError.self) {
-            try DataFolder(folder, timeout: .milliseconds(200)) { said.append($0) }
+            try DataFolder(folder, timeout: .milliseconds(200)) { warnings.append($0) }
         }
-        #expect(said.count == 1)
+        #expect(warnings.count == 1)
         #expect(refusal?.description.contains("another node uses the data folder") == true)
         first.release()
         let second = try DataFolder(folder, timeout: .milliseconds(200))
@@ -125,16 +125,13 @@ import Testing
         second.release()
     }
 
-    @Test(.timeLimit(.minutes(1))) func aJournalThatIsGoneIsSaidAndDeathsAreCounted() async throws {
+    @Test(.timeLimit(.minutes(1))) func aMissingJournalIsLoggedAndCrashesAreCounted() async throws {
         let group = try NodeGroup()
         let first = try await group.start("a")
         await group.stop(first)
-        for name in try FileManager.default.contentsOfDirectory(atPath: group.folder + "/a")
-        where name.hasPrefix("journal") {
-            try FileManager.default.removeItem(atPath: "\(group.folder)/a/\(name)")
-        }
-        let name = TaskLedger.Name(JobID(high: 1, low: 2), Digest(1, 2, 3, 4), TaskID(5))
-        try TaskLedger(folder: group.folder + "/a").begin(name)
+        try group.deleteJournal(of: "a")
+        let name = TaskCrashLog.Name(JobID(high: 1, low: 2), Digest(1, 2, 3, 4), TaskID(5))
+        try TaskCrashLog(folder: group.folder + "/a").begin(name)
         _ = try await group.start("a")
         #expect(group.log.count("a", "the journal of this node is missing") == 1)
         #expect(

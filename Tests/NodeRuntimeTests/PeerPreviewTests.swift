@@ -1,3 +1,4 @@
+import Catalogues
 import Cluster
 import Foundation
 import Scenes
@@ -5,11 +6,12 @@ import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeScenes
 
-/// People who choose scenes see what any node of the cluster can show.
-@Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct SceneChoosingTests {
-    /// Services of a node with or without credentials for `closed`.
-    private struct Shown: SceneCatalogues {
+/// Tests that a node without a catalogue's credentials gets scene previews through a node that has them.
+@Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct PeerPreviewTests {
+    /// Fake catalogues, of which the one named `closed` requires credentials.
+    private struct FakeCatalogues: SceneCatalogues {
         var hasCredentials: Bool
 
         var states: [SceneServiceState] {
@@ -26,22 +28,22 @@ import Testing
         }
     }
 
-    @Test func aNodeWithoutCredentialsShowsWhatAnotherHasThem() throws {
+    @Test func aNodeWithoutCredentialsGetsPreviewsFromAPeer() throws {
         let folder = NSTemporaryDirectory() + "arbutus-choosing-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let peers = ShellBench.Peers()
-        let poor = try ShellBench(
-            1, in: folder, peers: peers, members: [2], catalogues: Shown(hasCredentials: false))
-        defer { poor.shell.shutDown() }
-        let services = poor.shell.parts.scenes.services
+        let peers = JobShellHarness.Peers()
+        let withoutKey = try JobShellHarness(
+            1, in: folder, peers: peers, members: [2], catalogues: FakeCatalogues(hasCredentials: false))
+        defer { withoutKey.shell.shutDown() }
+        let services = withoutKey.shell.dependencies.scenes.services
         let scene = SceneName(service: "closed", collection: "c", id: "x")
         #expect(try services.states().map(\.obstacle) == [nil, "closed needs KEY, which vm1 does not have"])
         #expect(throws: CredentialsMissing.self) { try services.quickLook(of: scene) }
 
-        let rich = try ShellBench(
-            2, in: folder, peers: peers, members: [1], catalogues: Shown(hasCredentials: true))
-        defer { rich.shell.shutDown() }
+        let withKey = try JobShellHarness(
+            2, in: folder, peers: peers, members: [1], catalogues: FakeCatalogues(hasCredentials: true))
+        defer { withKey.shell.shutDown() }
         #expect(try services.states().map(\.obstacle) == [nil, nil])
         #expect(try services.quickLook(of: scene).type == "image/jpeg")
     }

@@ -3,51 +3,57 @@ import Cluster
 import Engine
 import Foundation
 import Journals
-import Mosaic
-import Raster
+import Platform
+import Requests
 import Sample
 import TestSupport
 import Testing
 import Wire
 
+@testable import NodeDisk
 @testable import NodeRuntime
+@testable import NodeState
+@testable import Transfers
 
-/// Scenes on one node's disk, read by another that has none of them (LinksAndKeys.md, Bulk links).
-@Suite(.tags(.sockets)) final class PeerScenesOfNodesTests {
+/// Tests that a node can plan and render from scenes that only another node has (LinksAndKeys.md, Bulk
+/// links).
+@Suite(.tags(.sockets)) final class PeerSceneReadingTests {
     private let folder = NSTemporaryDirectory() + "arbutus-peers-" + UUID().uuidString
     private let job = JobID(high: 3, low: 4)
-    private let peers = ShellBench.Peers()
-    private let owner: ShellBench
-    private let reader: ShellBench
+    private let peers = JobShellHarness.Peers()
+    private let provider: JobShellHarness
+    private let reader: JobShellHarness
 
     init() throws {
         try FileManager.default.createDirectory(atPath: folder + "/scenes", withIntermediateDirectories: true)
-        owner = try ShellBench(11, in: folder, peers: peers, roots: [folder + "/scenes"], members: [12])
-        reader = try ShellBench(12, in: folder, peers: peers, roots: [], sees: false, members: [11])
+        provider = try JobShellHarness(
+            11, in: folder, peers: peers, roots: [folder + "/scenes"], members: [12])
+        reader = try JobShellHarness(12, in: folder, peers: peers, roots: [], sees: false, members: [11])
     }
 
     deinit {
-        for bench in [owner, reader] { bench.shell.shutDown() }
+        for bench in [provider, reader] { bench.shell.shutDown() }
         do { try FileManager.default.removeItem(atPath: folder) } catch { print("left \(folder): \(error)") }
     }
 
-    /// How scenes lie on a disk.
+    /// The layouts in which a scene can be stored.
     enum Kind: String, CaseIterable {
         case folderOfBands, sideCars, safe, zippedSafe, itemFolder, itemFile, fileAddress
     }
 
     private func write(_ kind: Kind) throws -> String {
-        let place = "\(folder)/scenes/\(kind)"
+        let sceneFolder = "\(folder)/scenes/\(kind)"
         func sample(_ format: SampleFormat) throws -> String {
             try SampleWriter(
-                SampleOptions(outputFolder: place, size: 200, granules: 1, format: format)
+                SampleOptions(outputFolder: sceneFolder, size: 200, granules: 1, format: format)
             ).write()[0]
         }
         switch kind {
-        case .folderOfBands: return try TestScene.write(place, columns: 600, rows: 520)
-        case .fileAddress: return "file://" + (try TestScene.write(place, columns: 600, rows: 520)) + "/"
+        case .folderOfBands: return try TestScene.write(sceneFolder, columns: 600, rows: 520)
+        case .fileAddress:
+            return "file://" + (try TestScene.write(sceneFolder, columns: 600, rows: 520)) + "/"
         case .sideCars:
-            let path = try TestScene.write(place, columns: 600, rows: 520, hasSideCars: true)
+            let path = try TestScene.write(sceneFolder, columns: 600, rows: 520, hasSideCars: true)
             #expect(FileManager.default.fileExists(atPath: path + "/B04.tif.aux.xml"))
             return path
         case .safe: return try sample(.safe)
@@ -73,21 +79,21 @@ import Wire
         return request
     }
 
-    /// A request that needs no look at the scene's samples: of a small file, they would be here afterwards.
-    private func unseen(_ scene: String) -> MosaicRequest {
+    /// Returns a request whose planning reads no pixels, which would cache all of a small file.
+    private func requestWithoutSampling(_ scene: String) -> MosaicRequest {
         var request = request(scene)
         request.offset = 0
         return request
     }
 
-    @Test(arguments: Kind.allCases) func theBytesAreThoseOfTheOwnersOwnRun(_ kind: Kind) throws {
+    @Test(arguments: Kind.allCases) func outputsMatchALocalRunOnTheProvider(_ kind: Kind) throws {
         let request = request(try write(kind))
         let planned = try reader.plan(request, as: job)
-        // The plan is the one that the owner makes: no key and no output tells who read what by which way.
+        // The plan equals the provider's, because keys and outputs do not depend on how files are read.
         let single = RenderPlan(
             request: request, plan: try JobPlanner(request).plan(), fingerprint: "engine under test")
         #expect(planned.tasks.map(\.key) == single.keys.map { Digest($0) })
-        #expect(planned.inputHolders == [owner.id])
+        #expect(planned.inputProviders == [provider.id])
         for task in planned.all.tasks { #expect(try reader.render(task, of: planned, as: job) == nil) }
         reader.shell.perform(.assemble(job, .first, Assembly(plan: planned.digest)))
         let outputs = try reader.wait {
@@ -110,10 +116,10 @@ import Wire
 
     @Test func aNodeThatHasTheSameFileReadsItItself() throws {
         let scene = try write(.folderOfBands)
-        let twin = try ShellBench(13, in: folder, peers: peers, members: [11])
+        let twin = try JobShellHarness(13, in: folder, peers: peers, members: [11])
         defer { twin.shell.shutDown() }
-        let planned = try owner.plan(request(scene), as: job)
-        let content = try #require(try owner.items.journal.content(planned.digest.bytes))
+        let planned = try provider.plan(request(scene), as: job)
+        let content = try #require(try provider.items.journal.content(planned.digest.bytes))
         _ = try twin.shell.contents.keep(content, of: job)
         _ = try twin.shell.contents.plan(planned.digest, of: job)
         let before = peers.questions
@@ -121,16 +127,16 @@ import Wire
         #expect(peers.questions == before)
     }
 
-    @Test func aDeadOwnerIsWaitedForAndADamagedFileIsNot() throws {
-        let planned = try reader.plan(unseen(try write(.folderOfBands)), as: job)
-        peers.cut(owner.id)
+    @Test func aTaskWaitsForAnUnreachableProvider() throws {
+        let planned = try reader.plan(requestWithoutSampling(try write(.folderOfBands)), as: job)
+        peers.cut(provider.id)
         guard case .input(let reason)? = try reader.render(TaskID(0), of: planned, as: job) else {
             Issue.record("a task that reads from a dead node is to wait")
             return
         }
-        #expect(reason.text.contains("node \(owner.id): the node cannot be reached"))
-        peers.add(owner)
-        // The owner is asked again after a rest of 2 s.
+        #expect(reason.text.contains("node \(provider.id): the node cannot be reached"))
+        peers.add(provider)
+        // The provider is retried after 2 s.
         let end = ContinuousClock.now + .seconds(20)
         var failure = try reader.render(TaskID(0), of: planned, as: job)
         while failure != nil, ContinuousClock.now < end {
@@ -139,9 +145,9 @@ import Wire
         #expect(failure == nil)
     }
 
-    /// The path may be mistyped, or lie on the node that is away: what is waited for is told at once.
+    /// The path may be mistyped or be on the offline node, so the reason for waiting is reported at once.
     @Test func aPlanThatWaitsForANodeSaysWhy() throws {
-        let bench = try ShellBench(14, in: folder, peers: peers, members: [11], missing: [15])
+        let bench = try JobShellHarness(14, in: folder, peers: peers, members: [11], missing: [15])
         defer { bench.shell.shutDown() }
         try bench.beginPlan(request("/no/such/scene"), as: job)
         let reason = try bench.wait { event in
@@ -151,12 +157,12 @@ import Wire
         #expect(reason.code == .waitingForNodes && reason.nodes.count == 1)
         #expect(reason.text.hasPrefix("waiting for \(away) until "))
         #expect(
-            reason.text.contains("cannot read /no/such/scene: no node that answers has it; start \(away)"))
+            reason.text.contains("cannot read /no/such/scene: no reachable node has it; start \(away)"))
     }
 
-    /// A search told which node has the scene: no other one is waited for.
+    /// The search recorded which node has the scene, so the plan waits for no other.
     @Test func aPlanWaitsForTheNodeThatListedItsScene() throws {
-        let bench = try ShellBench(14, in: folder, peers: peers, members: [11], missing: [15, 16])
+        let bench = try JobShellHarness(14, in: folder, peers: peers, members: [11], missing: [15, 16])
         defer { bench.shell.shutDown() }
         var request = request("/no/such/scene")
         var found = FoundScene(id: "S2A", collection: "sentinel-2-l2a", sensor: .sentinel2)
@@ -175,16 +181,16 @@ import Wire
 
     @Test func aFileThatChangedIsAnotherFile() throws {
         let scene = try write(.folderOfBands)
-        let planned = try reader.plan(unseen(scene), as: job)
+        let planned = try reader.plan(requestWithoutSampling(scene), as: job)
         let path = scene + "/B04.tif"
         let later = Date(timeIntervalSinceNow: 100)
         try FileManager.default.setAttributes([.modificationDate: later], ofItemAtPath: path)
-        // What was told of a file is believed for 5 s.
+        // A file's status is cached for 5 s.
         let end = ContinuousClock.now + .seconds(20)
         var failure: FailureKind?
         while failure == nil, ContinuousClock.now < end {
             let key = try #require(reader.shell.key(of: TaskID(0), planned.digest, job))
-            reader.shell.parts.store.remove(key)
+            reader.shell.dependencies.store.remove(key)
             failure = try reader.render(TaskID(0), of: planned, as: job)
         }
         guard case .error(let reason)? = failure else {
@@ -195,29 +201,29 @@ import Wire
         #expect(!reason.text.contains("@"))
     }
 
-    /// Requests of people who may not command the nodes.
-    @Test func strangersReadWhatNodesShare() throws {
+    /// Users without admin rights may only read scenes below the scene roots.
+    @Test func unprivilegedUsersReadOnlySharedScenes() throws {
         let shared = try write(.folderOfBands)
         let secret = folder + "/secret"
         _ = try TestScene.write(secret, columns: 600, rows: 520)
         // Another node has it.
-        try reader.shell.parts.scenes.checkShared(shared)
-        try owner.shell.parts.scenes.checkShared(shared)
+        try reader.shell.dependencies.scenes.checkShared(shared)
+        try provider.shell.dependencies.scenes.checkShared(shared)
         for path in [secret, folder + "/scenes/../secret", folder + "/none"] {
-            for bench in [reader, owner] {
-                #expect(throws: UnsharedScene(path: path, mayCome: false), "\(path)") {
-                    try bench.shell.parts.scenes.checkShared(path)
+            for bench in [reader, provider] {
+                #expect(throws: UnsharedScene(path: path, mayBecomeAvailable: false), "\(path)") {
+                    try bench.shell.dependencies.scenes.checkShared(path)
                 }
             }
         }
-        let lonely = try ShellBench(17, in: folder, peers: peers, roots: [], sees: false, missing: [15])
+        let lonely = try JobShellHarness(17, in: folder, peers: peers, roots: [], sees: false, missing: [15])
         defer { lonely.shell.shutDown() }
-        #expect(throws: UnsharedScene(path: shared, mayCome: true)) {
-            try lonely.shell.parts.scenes.checkShared(shared)
+        #expect(throws: UnsharedScene(path: shared, mayBecomeAvailable: true)) {
+            try lonely.shell.dependencies.scenes.checkShared(shared)
         }
     }
 
-    @Test func whatIsNotBelowTheRootsIsNotThere() throws {
+    @Test func pathsOutsideTheRootsAreNotFound() throws {
         let secret = folder + "/secret"
         _ = try TestScene.write(secret, columns: 600, rows: 520)
         let link = folder + "/scenes/link"

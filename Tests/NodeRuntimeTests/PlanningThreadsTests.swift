@@ -4,9 +4,10 @@ import Threads
 
 @testable import NodeRuntime
 
+/// Tests how a node schedules the planning of several jobs on threads.
 @Suite struct PlanningThreadsTests {
     /// The long plans end only after the short one.
-    @Test func longPlansHoldNobodyUp() {
+    @Test func longPlansDoNotBlockAShortOne() {
         let (threads, ended) = (PlanningThreads(turn: .milliseconds(1)), Monitor<[Int]>([]))
         for job in 1...8 {
             threads.start(JobID(high: 0, low: UInt64(job))) {

@@ -1,15 +1,16 @@
 import API
+import Basics
 import Cluster
-import Engine
 import Foundation
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
+@testable import NodeState
 
-/// A mosaic is whole wherever it lies: on real nodes, in one piece and in sheets.
+/// Tests that a finished mosaic stays available while nodes are drained, removed and replaced.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct ReplacedNodesTests {
     private func request(_ group: NodeGroup, sheets: Int?) throws -> MosaicRequest {
         var request = MosaicRequest()
@@ -18,8 +19,9 @@ import Wire
         return request
     }
 
-    /// What a node shows of a job: its files, those of its sheets, and a pixel, which takes the plan.
-    private func shown(_ id: JobID, at node: ClusterNode) async throws -> [String] {
+    /// Returns the digests of all of a job's files as a node serves them, and one pixel's value, which also
+    /// requires the plan.
+    private func servedContent(_ id: JobID, at node: ClusterNode) async throws -> [String] {
         let job = try #require(await node.job(id))
         var digests: [String] = []
         for part in [job] + (try await node.sheets.all(of: job).map(\.job)) {
@@ -31,13 +33,13 @@ import Wire
         return digests + ["\(try #require(point).values.map(\.value))"]
     }
 
-    @Test(arguments: [nil, 512]) func itOutlivesItsNodesAndThenTheJournal(sheets: Int?) async throws {
+    @Test(arguments: [nil, 512]) func aMosaicSurvivesItsNodesAndALostJournal(sheets: Int?) async throws {
         let group = try NodeGroup()
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("they see each other") { await a.members().count == 1 }
         let (id, _) = try await a.submit(try request(group, sheets: sheets))
         #expect(try await a.end(of: id).state == .complete)
-        let before = try await shown(id, at: a)
+        let before = try await servedContent(id, at: a)
         let c = try await group.start("c")
         for node in [a, b] {
             try await eventually("it sees the new one") { await node.members().count == 2 }
@@ -47,16 +49,13 @@ import Wire
             #expect(await node.departure() == .drained)
             await group.stop(node)
         }
-        #expect(try await shown(id, at: c) == before)
+        #expect(try await servedContent(id, at: c) == before)
 
         await group.stop(c)
-        for name in try FileManager.default.contentsOfDirectory(atPath: group.folder + "/c")
-        where name.hasPrefix("journal") {
-            try FileManager.default.removeItem(atPath: "\(group.folder)/c/\(name)")
-        }
+        try group.deleteJournal(of: "c")
         let again = try await group.start("c")
         #expect(await again.jobs().map(\.id) == [id])
-        #expect(try await shown(id, at: again) == before)
+        #expect(try await servedContent(id, at: again) == before)
         await group.stop()
     }
 
@@ -65,12 +64,12 @@ import Wire
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("they see each other") { await a.members().count == 1 }
         let (id, _) = try await b.submit(try request(group, sheets: nil))
-        try await eventually("both have the mosaic") { await b.job(id)?.holders.count == 2 }
-        // Each alone could leave. Both at once cannot.
+        try await eventually("both have the mosaic") { await b.job(id)?.outputReplicas.count == 2 }
+        // Either node could leave, but not both at once.
         for node in [a, b] { node.post(.drain(.begin(forced: false))) }
         try await eventually("both say why they wait") {
             let facts = await Result.of {
-                [try await a.questions.facts(of: a.id), try await a.questions.facts(of: b.id)]
+                [try await a.peerQueries.facts(of: a.id), try await a.peerQueries.facts(of: b.id)]
             }
             guard case .success(let all) = facts else { return false }
             return all.contains { $0?.facts.drain?.contains("\(id), are only on node") == true }
@@ -80,24 +79,24 @@ import Wire
         #expect(a.isReady)
         try await a.drains.begin(b.id, forced: false)
         #expect(await b.departure() == .drained)
-        // It dies before it says that it left.
+        // The node dies before it announces that it has left.
         await group.stop(b)
-        try await eventually("it is dead") { await a.members().first?.standing == .dead }
+        try await eventually("it is dead") { await a.members().first?.status == .dead }
         #expect(try await a.drains.begin(b.id, forced: false) == .removed)
-        #expect(await a.members().first?.standing == .left)
+        #expect(await a.members().first?.status == .left)
         await group.stop()
     }
 
     @Test func aPlanWaitsOnlyForNodesThatMayHaveItsScene() {
         func away(_ id: UInt64, _ roots: [String], silentSince: Instant? = nil) -> Absentee {
             var engine = EngineState(fingerprint: Digest(1, 1, 1, 1), slots: 1)
-            engine.sceneRoots = roots.map(SceneAbsentees.hash)
+            engine.sceneRoots = roots.map(OfflineProviders.hash)
             return Absentee(id: NodeID(short: id), silentSince: silentSince, engine: engine)
         }
         let late = Instant(nanoseconds: 9)
-        let absentees = SceneAbsentees(
+        let absentees = OfflineProviders(
             absentees: [away(1, ["/data", "/own"]), away(2, []), away(3, ["/data"], silentSince: late)],
-            liveRoots: [SceneAbsentees.hash("/data")])
+            liveRoots: [OfflineProviders.hash("/data")])
         func awaited(_ file: String, since: Int64 = 10, listedBy: [UInt64] = []) -> [UInt64] {
             absentees.sharing(
                 file, listedBy: listedBy.map(NodeID.init(short:)), since: Instant(nanoseconds: since)

@@ -1,15 +1,16 @@
 import Cluster
 import Foundation
 import Journals
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeState
 
-/// Machines that came back from a backup, and settings that were copied.
+/// Tests nodes that start from a backup or from copied data and settings.
 @Suite(.tags(.sockets), .serialized) struct RestoredNodeTests {
-    @Test(.timeLimit(.minutes(2))) func aCopyBecomesANodeOfItsOwn() async throws {
+    @Test(.timeLimit(.minutes(2))) func aClonedNodeTakesANewIdentity() async throws {
         let group = try NodeGroup()
         let (b, a) = (try await group.start("b"), try await group.start("a"))
         try await eventually("b sees a") { await b.members().contains { $0.id == a.id } }
@@ -20,12 +21,12 @@ import Testing
         #expect(await copy.departure() == .renewed)
         #expect(a.waiters.exit == nil)
         await group.stop(copy)
-        let aside = "\(group.folder)/copy/node.key.of-\(a.id)"
-        #expect(FileManager.default.fileExists(atPath: aside))
+        let oldKeyPath = "\(group.folder)/copy/node.key.of-\(a.id)"
+        #expect(FileManager.default.fileExists(atPath: oldKeyPath))
         let renewed = try await group.start("copy")
         #expect(renewed.id != a.id)
         try await eventually("b sees both", within: 60) {
-            let alive = await b.members().filter { $0.standing == .alive }.map(\.id)
+            let alive = await b.members().filter { $0.status == .alive }.map(\.id)
             return Set(alive) == [a.id, renewed.id]
         }
         #expect(a.waiters.exit == nil)
@@ -41,13 +42,7 @@ import Testing
         let (job, _) = try await first.submit(request)
         let before = try await first.outputs(of: first.end(of: job)).map(\.digest).sorted()
         await group.stop(first)
-        func loseJournal() throws {
-            for name in try FileManager.default.contentsOfDirectory(atPath: group.folder + "/a")
-            where name.hasPrefix("journal") {
-                try FileManager.default.removeItem(atPath: "\(group.folder)/a/\(name)")
-            }
-        }
-        try loseJournal()
+        try group.deleteJournal(of: "a")
         let second = try await group.start("a")
         let found = try #require(await second.job(job))
         #expect(found.state == .complete)
@@ -55,8 +50,8 @@ import Testing
         #expect(try await second.outputs(of: found).map(\.digest).sorted() == before)
         await group.stop(second)
 
-        // As the first release left it, which kept no note of whose mosaics they are.
-        try loseJournal()
+        // Simulate the first release, which did not record the job that a mosaic belongs to.
+        try group.deleteJournal(of: "a")
         try FileManager.default.removeItem(atPath: group.folder + "/a/mosaics/jobs")
         let third = try await group.start("a")
         let all = await third.jobs()
@@ -65,7 +60,7 @@ import Testing
         await group.stop()
     }
 
-    /// The share with the mosaics is gone for a while.
+    /// The network drive with the mosaics disappears for a while.
     @Test(.timeLimit(.minutes(2))) func aJobWaitsForTheFolderOfMosaics() async throws {
         let group = try NodeGroup()
         let node = try await group.start("a")
@@ -92,7 +87,7 @@ import Testing
         for (node, name) in [(a, "a"), (b, "b"), (c, "c")] {
             try await eventually("\(name) sees the others at addresses of their own", within: 60) {
                 let members = await node.members()
-                return Set(members.filter { $0.standing == .alive }.map(\.id)) == all.subtracting([node.id])
+                return Set(members.filter { $0.status == .alive }.map(\.id)) == all.subtracting([node.id])
                     && Set(members.map(\.record.address)).count == 2
             }
         }

@@ -1,7 +1,8 @@
+import Basics
 import Cluster
 import Engine
 import Foundation
-import Mosaic
+import Requests
 import Scenes
 import Synchronization
 import TestSupport
@@ -9,7 +10,7 @@ import Testing
 
 @testable import NodeRuntime
 
-/// Jobs whose scenes a node has to find.
+/// Tests jobs whose scenes come from a catalogue search that a node runs during planning.
 @Suite(.tags(.sockets)) struct SearchedJobsTests {
     private let folder = NSTemporaryDirectory() + "arbutus-searched-" + UUID().uuidString
     private let job = JobID(high: 1, low: 2)
@@ -22,7 +23,7 @@ import Testing
         return request
     }
 
-    /// Signs addresses of a server that leads to this disk.
+    /// A fake signer that records its calls and maps each URL to a local file.
     private final class Signer: FileSigner {
         let folder: String
         let asked = Mutex<[String]>([])
@@ -56,24 +57,24 @@ import Testing
             #expect(area == Area(west: 16.3, south: 46, east: 16.4, north: 46.1) && bands == ["nir", "red"])
             var request = request
             request.found = [found]
-            return SettledRequest(request)
+            return SearchedRequest(request)
         }
-        let bench = try ShellBench(
-            1, in: folder, peers: ShellBench.Peers(), search: search, signer: signer)
+        let bench = try JobShellHarness(
+            1, in: folder, peers: JobShellHarness.Peers(), search: search, signer: signer)
         defer { bench.shell.shutDown() }
         let plan = try bench.plan(request, as: job)
         let content = try bench.shell.contents.bytes(plan.digest).map { String(decoding: $0, as: UTF8.self) }
         #expect(content?.contains("https://files.example.org/first/B04.tif") == true)
         #expect(content?.contains(signer.folder) == false, "a plan has no signed address")
 
-        var reign = JobHeader(
+        var termState = JobHeader(
             id: job, title: "trial", request: Digest(1, 2, 3, 4),
             term: Term(counter: 1, node: bench.id, start: 1)
-        ).reign
-        reign.plan = plan.digest
+        ).termState
+        termState.plan = plan.digest
         let digest = try bench.shell.contents.keep(Array(try JSONEncoder().encode(request)), of: job)
         let header = JobHeader(
-            id: job, title: "trial", request: digest, reign: reign,
+            id: job, title: "trial", request: digest, termState: termState,
             state: JobHeader(
                 id: job, title: "trial", request: digest,
                 term: Term(counter: 1, node: bench.id, start: 1)
@@ -83,31 +84,34 @@ import Testing
         #expect(asked.withLock { $0 } == 1)
     }
 
-    /// Credentials are those of nodes: one that has them searches and signs for the others.
-    @Test func aNodeWithoutCredentialsWorksByOneThatHasThem() throws {
+    /// Credentials stay on their node, which searches and signs for the others.
+    @Test func aNodeWithoutCredentialsSearchesAndSignsThroughAPeer() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let signer = Signer(try TestScene.write(folder + "/scene", columns: 1100, rows: 700))
-        let peers = ShellBench.Peers()
-        let poor = try ShellBench(1, in: folder, peers: peers, members: [2]) { _, _, _ in
+        let peers = JobShellHarness.Peers()
+        let withoutKey = try JobShellHarness(1, in: folder, peers: peers, members: [2]) { _, _, _ in
             throw CredentialsMissing("earth-search needs KEY, which vm1 does not have")
         }
-        defer { poor.shell.shutDown() }
+        defer { withoutKey.shell.shutDown() }
         let search: SceneSearching = { [found] request, _, _ in
             var request = request
             request.found = [found]
-            return SettledRequest(request)
+            return SearchedRequest(request)
         }
-        let rich = try ShellBench(2, in: folder, peers: peers, members: [1], search: search, signer: signer)
-        defer { rich.shell.shutDown() }
-        let plan = try poor.plan(request, as: job)
-        #expect(try poor.render(TaskID(0), of: plan, as: job) == nil)
+        let withKey = try JobShellHarness(
+            2, in: folder, peers: peers, members: [1], search: search, signer: signer)
+        defer { withKey.shell.shutDown() }
+        let plan = try withoutKey.plan(request, as: job)
+        #expect(try withoutKey.render(TaskID(0), of: plan, as: job) == nil)
         #expect(Set(signer.asked.withLock { $0 }) == ["earth-search first B04", "earth-search first B08"])
 
-        peers.cut(rich.id)
+        peers.cut(withKey.id)
         let other = JobID(high: 1, low: 3)
-        try poor.beginPlan(request, as: other)
-        let reason = try poor.wait { if case .planWaits(other, _, let reason) = $0 { reason } else { nil } }
+        try withoutKey.beginPlan(request, as: other)
+        let reason = try withoutKey.wait {
+            if case .planWaits(other, _, let reason) = $0 { reason } else { nil }
+        }
         #expect(
             reason.text.contains("earth-search needs KEY, which vm1 does not have (no other reachable node"))
     }
@@ -120,21 +124,21 @@ import Testing
             var (request, scene) = (request, found)
             (scene.address, scene.bands) = (path, [:])
             request.found = [scene]
-            return SettledRequest(request)
+            return SearchedRequest(request)
         }
-        let bench = try ShellBench(1, in: folder, peers: ShellBench.Peers(), search: search)
+        let bench = try JobShellHarness(1, in: folder, peers: JobShellHarness.Peers(), search: search)
         defer { bench.shell.shutDown() }
         #expect {
             try bench.plan(request, as: job)
         } throws: {
-            "\($0)".contains("only scenes found on nodes may")
+            "\($0)".contains("only items from a search of the nodes may")
         }
     }
 
-    @Test func whyNothingWasFoundIsTheJobsReason() throws {
+    @Test func aSearchErrorBecomesTheJobsFailure() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let bench = try ShellBench(1, in: folder, peers: ShellBench.Peers()) { _, _, _ in
+        let bench = try JobShellHarness(1, in: folder, peers: JobShellHarness.Peers()) { _, _, _ in
             throw RequestError("earth-search has no scene there")
         }
         defer { bench.shell.shutDown() }

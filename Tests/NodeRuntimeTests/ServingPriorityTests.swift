@@ -1,10 +1,11 @@
 import Testing
 
-@testable import NodeRuntime
+@testable import Transfers
 
+/// Tests the rule that pauses a node's rendering when serving files to other nodes needs the CPU.
 @Suite struct ServingPriorityTests {
-    /// Returns the fraction of five minutes that tasks pause for, on one core of which serving could use a
-    /// part.
+    /// Simulates five minutes on one core, and returns the fraction of the time that tasks are paused.
+    /// `demand` is the fraction of the core that serving could use.
     private func paused(demand: Double) -> Double {
         var (rule, cpu, serving, count) = (ServingPriority.Rule(), 0.0, 0.0, 0)
         for tick in 0..<3000 {

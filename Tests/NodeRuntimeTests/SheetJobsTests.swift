@@ -1,14 +1,18 @@
+import Basics
 import Cluster
 import Engine
-import Mosaic
+import Plans
+import Requests
 import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeState
 
+/// Tests that a mosaic too large for any node's disk is split into sheets: rectangular parts with a job each.
 @Suite(.tags(.sockets), .serialized) struct SheetJobsTests {
-    /// Nobody asked for sheets, and the mosaic needs 70 MB.
-    @Test(.timeLimit(.minutes(3))) func aMosaicForWhichNoDiskHasRoomIsCut() async throws {
+    /// The request does not ask for sheets, but the mosaic needs 70 MB and only 50 MB are free.
+    @Test(.timeLimit(.minutes(3))) func aMosaicThatFitsNoDiskIsSplit() async throws {
         let group = try NodeGroup()
         let node = try await group.start("a", free: 50_000_000)
         var request = MosaicRequest()
@@ -29,21 +33,21 @@ import Testing
         await group.stop()
     }
 
-    @Test func sheetsFitTheSmallestRoom() throws {
+    @Test func sheetsFitTheSmallestFreeSpace() throws {
         let mebibyte = 1 << 20
-        func side(room: Int) throws -> Int? {
+        func side(freeBytes: Int) throws -> Int? {
             let grid = Grid(
                 crs: CRS("EPSG:32633"), originX: 0, originY: 0, pixelWidth: 10, pixelHeight: 10,
                 columns: 20_000,
                 rows: 20_000)
             let plan = MosaicPlan(
-                grid: grid, scenes: [], extents: [], indices: try SpectralIndex.resolve(MosaicRequest()),
+                grid: grid, scenes: [], extents: [], indices: try OutputLayer.resolve(MosaicRequest()),
                 rules: RenderRules(), taskEdge: 1024)
-            return SheetCut.side(for: plan) { _ in room }
+            return SheetCut.side(for: plan) { _ in freeBytes }
         }
-        #expect(try side(room: 4000 * mebibyte) == nil)
-        #expect(try side(room: 3000 * mebibyte) == 8192)
-        #expect(try side(room: 40 * mebibyte) == 1024)
-        #expect(try side(room: 0) == 512)
+        #expect(try side(freeBytes: 4000 * mebibyte) == nil)
+        #expect(try side(freeBytes: 3000 * mebibyte) == 8192)
+        #expect(try side(freeBytes: 40 * mebibyte) == 1024)
+        #expect(try side(freeBytes: 0) == 512)
     }
 }

@@ -1,30 +1,31 @@
-import Mosaic
+import Basics
 import Testing
 import Wire
 
-@testable import NodeRuntime
+@testable import NodeState
 
+/// Tests finding the sheets (the rectangular parts of a large mosaic) that cover a point or a map tile.
 @Suite struct SheetLayoutTests {
     /// 4 × 2 sheets of 1,024 pixels of 10 m, in the west of Lower Austria; the overview has pixels of 40 m.
-    private let places = SheetLayout(
+    private let layout = SheetLayout(
         grid: Grid(
             crs: CRS("EPSG:32633"), originX: 500_000, originY: 5_340_000, pixelWidth: 40, pixelHeight: 40,
             columns: 1024, rows: 512), scale: 4,
         window: PixelWindow(x: 0, y: 0, width: 4096, height: 2046), side: 1024)
 
-    @Test func aPlaceLiesOnOneOfThem() throws {
-        #expect(try places.sheet(longitude: 15.2, latitude: 48.15) == SheetLayout.Cell(column: 1, row: 0))
+    @Test func aPointMapsToOneSheet() throws {
+        #expect(try layout.sheet(longitude: 15.2, latitude: 48.15) == SheetLayout.Cell(column: 1, row: 0))
         let bounds = Bounds(left: 500_000, bottom: 5_319_540, right: 540_960, top: 5_340_000)
-        #expect(places.whole.bounds == bounds)
-        #expect(try places.sheet(longitude: 14, latitude: 48.15) == nil)
+        #expect(layout.whole.bounds == bounds)
+        #expect(try layout.sheet(longitude: 14, latitude: 48.15) == nil)
     }
 
-    @Test func onlyFineTilesNeedThem() throws {
+    @Test func onlyTilesFinerThanTheOverviewNeedSheets() throws {
         func sheets(_ zoom: Int) throws -> Set<SheetLayout.Cell>? {
             // 15.1° E, 48.15° N.
             let count = Double(1 << zoom)
             let tile = MapTileName(zoom: zoom, column: Int(count * 0.541_944), row: Int(count * 0.347))
-            return try places.sheets(under: #require(tile))
+            return try layout.sheets(under: #require(tile))
         }
         #expect(try sheets(9) == nil)
         #expect(try sheets(14) == [SheetLayout.Cell(column: 0, row: 0)])

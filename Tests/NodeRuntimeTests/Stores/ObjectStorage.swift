@@ -3,10 +3,10 @@ import Foundation
 import TestSupport
 import Testing
 
+@testable import Files
 @testable import ObjectStorage
-@testable import Raster
 
-/// An S3 or Azure server of the tests' own, on loopback. It ends with the process that began it.
+/// A mock S3 or Azure server on loopback, which exits with the test process.
 final class ObjectStorage: @unchecked Sendable {
     enum Kind: String { case s3, azure }
 
@@ -25,7 +25,7 @@ final class ObjectStorage: @unchecked Sendable {
     let port: Int
     private let folder: String
     private let process = Process()
-    /// The server reads it to its end, which comes with this process.
+    /// The server's stdin. The server exits when this pipe closes.
     private let input = Pipe()
 
     private init(_ kind: Kind) throws {
@@ -65,21 +65,21 @@ final class ObjectStorage: @unchecked Sendable {
         for (name, value) in options { CPLSetConfigOption(name, value) }
     }
 
-    /// How GDAL's users name Azure's account, here at this server.
+    /// Returns an Azure connection string that points at this server.
     func connection(key: String) -> String {
-        let place = "http://127.0.0.1:\(port)/devstoreaccount1"
+        let endpoint = "http://127.0.0.1:\(port)/devstoreaccount1"
         return "DefaultEndpointsProtocol=http;AccountName=devstoreaccount1;AccountKey=\(key);"
-            + "BlobEndpoint=\(place);DfsEndpoint=\(place)"
+            + "BlobEndpoint=\(endpoint);DfsEndpoint=\(endpoint)"
     }
 
-    /// Refuses requests with this text in their first line; nil: none.
+    /// Makes the server refuse requests whose first line contains the text. Pass nil to accept all again.
     func refuse(_ text: String?) throws {
         let path = folder + "/refused"
         if let text { return try Data(text.utf8).write(to: URL(filePath: path)) }
         if FileManager.default.fileExists(atPath: path) { try FileManager.default.removeItem(atPath: path) }
     }
 
-    /// Requests with this text in their first line so far.
+    /// Counts the requests so far whose first line contains the text.
     func count(_ text: String) throws -> Int {
         try String(contentsOfFile: folder + "/requests", encoding: .utf8).split(separator: "\n")
             .count { $0.contains(text) }

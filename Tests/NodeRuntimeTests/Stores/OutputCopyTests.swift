@@ -7,12 +7,12 @@ import FoundationNetworking
 import TestSupport
 import Testing
 
-@testable import NodeRuntime
+@testable import NodeDisk
 @testable import ObjectStorage
-@testable import Raster
 
-/// Outputs of some kinds of sizes: one part, a little more than Azure takes at once, several parts.
-final class SomeOutputs {
+/// Output files for the tests below, which copy them to folders and object storage. Their sizes cover a
+/// single upload, one just above Azure's limit for that, and a multipart upload.
+final class SampleOutputs {
     let folder = NSTemporaryDirectory() + "arbutus-outputs-" + UUID().uuidString
     let disk: OutputStore
     let manifest: OutputManifest
@@ -46,7 +46,7 @@ final class SomeOutputs {
         return store
     }
 
-    /// All files are there, with their bytes.
+    /// Checks that every file arrived intact.
     func check(_ store: StoreFolder) throws {
         for file in manifest.files {
             let hasher = ContentHasher()
@@ -56,9 +56,10 @@ final class SomeOutputs {
     }
 }
 
+/// Tests copying outputs to a local folder.
 @Suite(.tags(.sockets)) struct FolderCopyTests {
     @Test func aCopyIsWholeAndLeavesNoParts() throws {
-        let outputs = try SomeOutputs()
+        let outputs = try SampleOutputs()
         let folder = outputs.folder + "/team"
         let store = try outputs.copy(to: StoreAddress("file://" + folder), readsBack: true)
         try outputs.check(store)
@@ -69,7 +70,7 @@ final class SomeOutputs {
 
     /// A copy that was damaged on the way, or there, is found when it is read back.
     @Test func readingBackFindsOtherBytes() throws {
-        let outputs = try SomeOutputs()
+        let outputs = try SampleOutputs()
         let folder = outputs.folder + "/team/1/2"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try Data(count: 20 << 20 + 5).write(to: URL(filePath: folder + "/ndvi.tif"))
@@ -80,7 +81,7 @@ final class SomeOutputs {
     }
 
     @Test func aFolderThatCannotBeWrittenSaysSo() throws {
-        let outputs = try SomeOutputs()
+        let outputs = try SampleOutputs()
         try Data().write(to: URL(filePath: outputs.folder + "/team"))
         #expect(throws: StoreFailure.self) {
             try outputs.copy(to: StoreAddress("file://\(outputs.folder)/team"))
@@ -88,12 +89,13 @@ final class SomeOutputs {
     }
 }
 
+/// Tests copying outputs to mock S3 and Azure servers.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct ServerCopyTests {
     /// A part that fails leaves nothing under the file's name, and the next try sends only what is missing.
     private func resumes(
         _ server: ObjectStorage, _ address: StoreAddress, refusing part: String, small: String
     ) throws {
-        let outputs = try SomeOutputs()
+        let outputs = try SampleOutputs()
         let store = StoreFolder(address)
         try server.refuse(part)
         defer { #expect(throws: Never.self) { try server.refuse(nil) } }
@@ -129,7 +131,7 @@ final class SomeOutputs {
         throws
     {
         let server = try ObjectStorage.s3.get()
-        let outputs = try SomeOutputs()
+        let outputs = try SampleOutputs()
         let missing = #expect(throws: StoreFailure.self) {
             try outputs.copy(to: StoreAddress("s3://nobucket/x"))
         }
@@ -150,7 +152,7 @@ final class SomeOutputs {
         VSISetPathSpecificOption(
             "/vsiaz/refused", "AZURE_STORAGE_CONNECTION_STRING", server.connection(key: "d3Jvbmc="))
         let refused = #expect(throws: StoreFailure.self) {
-            try SomeOutputs().copy(to: StoreAddress("az://refused/x"))
+            try SampleOutputs().copy(to: StoreAddress("az://refused/x"))
         }
         #expect(refused?.description.contains("AZURE_STORAGE_ACCESS_KEY") == true, "\(refused as Any)")
     }

@@ -1,16 +1,17 @@
 import Cluster
 import Foundation
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
+@testable import NodeDisk
 @testable import NodeRuntime
+@testable import NodeState
 @testable import ObjectStorage
-@testable import Raster
 
-/// Nodes that copy what they made into a folder which stands for object storage.
-@Suite(.tags(.sockets), .timeLimit(.minutes(3))) struct StoreCopiesTests {
-    /// Has a mosaic made; returns when it is complete and two nodes have it, where there are two.
+/// Tests that nodes copy finished outputs to object storage, for which the tests use a local folder.
+@Suite(.tags(.sockets), .timeLimit(.minutes(3))) struct OutputUploaderTests {
+    /// Runs a job, and waits until its outputs have two replicas, or one on a single node.
     private func finishedJob(_ group: NodeGroup) async throws -> JobView {
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(group.folder + "/scene", columns: 700, rows: 600)]
@@ -19,16 +20,16 @@ import Testing
         let job = try await node.submit(request).id
         try await eventually("the job is complete", within: 90) {
             guard let view = await node.job(job), view.state == .complete else { return false }
-            return view.holders.count == min(2, group.nodes.count)
+            return view.outputReplicas.count == min(2, group.nodes.count)
         }
         return try #require(await node.job(job))
     }
 
-    private func waitForCopy(of job: JobView, _ node: ClusterNode) async throws -> CopyStanding {
+    private func waitForCopy(of job: JobView, _ node: ClusterNode) async throws -> StorageCopyStatus {
         try await eventually("the copy is whole", within: 60) {
-            await node.copies.standing(of: job)?.state == .copied
+            await node.copies.status(of: job)?.state == .copied
         }
-        return try #require(await node.copies.standing(of: job))
+        return try #require(await node.copies.status(of: job))
     }
 
     @Test func finishedOutputsAreCopiedOnce() async throws {
@@ -45,7 +46,7 @@ import Testing
                     atPath: try #require(file.path), andPath: "\(folder)/\(file.name)"),
                 "\(file.name)")
         }
-        // The next start knows, and copies nothing again.
+        // After a restart, the node remembers the copy and does not repeat it.
         await group.stop(node)
         try FileManager.default.removeItem(atPath: folder)
         let again = try await group.start("a", store: store)
@@ -54,10 +55,10 @@ import Testing
         await group.stop()
     }
 
-    /// A store that is away delays no job; when the node that should copy is gone, the other one does it.
-    @Test func anotherHolderGoesOn() async throws {
+    /// Unavailable storage delays no job. If the copying node stops, the other one takes over.
+    @Test func anotherReplicaNodeTakesOver() async throws {
         let group = try NodeGroup()
-        // Where a file lies, no folder can be made.
+        // A file at this path prevents the folder from being created.
         let place = group.folder + "/team"
         try Data().write(to: URL(filePath: place))
         let store = StoreSettings(try StoreAddress("file://" + place))
@@ -65,10 +66,10 @@ import Testing
         try await eventually("they see each other") { await group.nodes[0].members().count == 1 }
         let job = try await finishedJob(group)
         let nodes = group.nodes.sorted { $0.id < $1.id }
-        // The holders take turns at trying, so a second look may find one of them copying.
-        var seen: CopyStanding?
+        // The replica nodes retry in turn, so a second query might find one of them copying.
+        var seen: StorageCopyStatus?
         try await eventually("the copy waits") {
-            seen = await nodes[1].copies.standing(of: job)
+            seen = await nodes[1].copies.status(of: job)
             return seen?.reason != nil
         }
         let waiting = try #require(seen)
@@ -82,8 +83,8 @@ import Testing
         await group.stop()
     }
 
-    /// Any node tells how a copy stands, also one that has no store.
-    @Test func anyNodeTells() async throws {
+    /// Every node reports a copy's status, even one without object storage.
+    @Test func everyNodeReportsTheCopy() async throws {
         let group = try NodeGroup()
         let store = StoreSettings(
             try StoreAddress("file://\(group.folder)/team"), url: "https://maps.example.org/m")
@@ -92,7 +93,7 @@ import Testing
         try await eventually("they see each other") { await other.members().count == 1 }
         let job = try await finishedJob(group)
         let copy = try await waitForCopy(of: job, node)
-        #expect(await other.copies.standing(of: job) == copy)
+        #expect(await other.copies.status(of: job) == copy)
         let place = copy.address.split(separator: "/").suffix(2).joined(separator: "/")
         #expect(
             try await node.copies.link(to: copy.address + "/ndvi.tif")
