@@ -3,19 +3,21 @@ import Cluster
 import Engine
 import Foundation
 import Journals
-import Mosaic
+import Requests
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeState
+@testable import Transfers
 
-/// A task that kills its process costs the task and not the node (Stealing.md, Failures).
+/// Tests rendering in a child process, where a crash fails the task but not the node (Stealing.md, Failures).
 @Suite(.tags(.sockets)) final class TaskIsolationTests {
     private let folder = NSTemporaryDirectory() + "arbutus-isolation-" + UUID().uuidString
     private let job = JobID(high: 5, low: 6)
-    private let peers = ShellBench.Peers()
-    private var benches: [ShellBench] = []
+    private let peers = JobShellHarness.Peers()
+    private var benches: [JobShellHarness] = []
 
     /// The built program, which renders as a child.
     private static let program =
@@ -31,16 +33,16 @@ import Testing
     }
 
     private func bench(_ number: UInt64, child: [String], sees: Bool = true, members: [UInt64] = []) throws
-        -> ShellBench
+        -> JobShellHarness
     {
-        let bench = try ShellBench(
+        let bench = try JobShellHarness(
             number, in: folder, peers: peers, roots: [folder + "/scenes"], sees: sees, members: members,
             child: child)
         benches.append(bench)
         return bench
     }
 
-    private func planned(on bench: ShellBench) throws -> JobPlan {
+    private func planned(on bench: JobShellHarness) throws -> JobPlan {
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(folder + "/scenes/s", columns: 1100, rows: 700)]
         request.indices = ["ndvi"]
@@ -58,11 +60,11 @@ import Testing
             return
         }
         #expect(reason.text.contains(ending), "\(reason)")
-        // The node goes on.
+        // The node can still render other tasks.
         #expect(try bench.render(TaskID(1), of: plan, as: job) == nil)
     }
 
-    @Test func aProgramThatIsNotThereIsSaid() throws {
+    @Test func aMissingExecutableIsReported() throws {
         let bench = try bench(22, child: ["/nowhere/arbutus"])
         let plan = try planned(on: bench)
         guard case .error(let reason)? = try bench.render(TaskID(0), of: plan, as: job, isolated: true) else {
@@ -84,34 +86,35 @@ import Testing
 
     @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: program)))
     func theProgramAsAChildMakesTheSameBlobFromAnotherNodesScene() throws {
-        let owner = try bench(24, child: [])
+        let provider = try bench(24, child: [])
         let reader = try bench(25, child: [Self.program, "render-task"], sees: false, members: [24])
         let plan = try planned(on: reader)
         #expect(try reader.render(TaskID(0), of: plan, as: job, isolated: true) == nil)
         let content = try #require(try reader.items.journal.content(plan.digest.bytes))
-        _ = try owner.shell.contents.keep(content, of: job)
-        _ = try owner.shell.contents.plan(plan.digest, of: job)
-        #expect(try owner.render(TaskID(0), of: plan, as: job) == nil)
+        _ = try provider.shell.contents.keep(content, of: job)
+        _ = try provider.shell.contents.plan(plan.digest, of: job)
+        #expect(try provider.render(TaskID(0), of: plan, as: job) == nil)
         let key = plan.tasks[0].key.hash
         let made = try #require(reader.items.store.find(key))
-        #expect(owner.items.store.find(key)?.digest == made.digest)
+        #expect(provider.items.store.find(key)?.digest == made.digest)
     }
 
     @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: program)))
     func aCrashOfTheRealProgramIsAFailedTask() throws {
         _ = try bench(26, child: [])
-        let note = folder + "/child"
+        let pidFile = folder + "/child"
         let reader = try bench(
-            27, child: ["/bin/sh", "-c", "echo $$ > \(note); exec \(Self.program) render-task"], sees: false,
+            27, child: ["/bin/sh", "-c", "echo $$ > \(pidFile); exec \(Self.program) render-task"],
+            sees: false,
             members: [26])
         let plan = try planned(on: reader)
-        // It dies in the middle of its work: as it asks for a range of a scene.
-        let struck = Mutex(0)
+        // Crash the child in the middle of its task, when it requests a byte range of a scene.
+        let kills = Mutex(0)
         peers.beforeCopy {
-            guard let text = FileManager.default.contents(atPath: note),
+            guard let text = FileManager.default.contents(atPath: pidFile),
                 let child = pid_t(String(decoding: text, as: UTF8.self).trimmingCharacters(in: .newlines))
             else { return }
-            struck.withLock { $0 += 1 }
+            kills.withLock { $0 += 1 }
             kill(child, SIGSEGV)
         }
         guard case .error(let reason)? = try reader.render(TaskID(0), of: plan, as: job, isolated: true)
@@ -120,50 +123,53 @@ import Testing
             return
         }
         #expect(reason.text.contains("signal 11"), "\(reason)")
-        #expect(struck.withLock { $0 } > 0)
+        #expect(kills.withLock { $0 } > 0)
     }
 }
 
+/// Tests the on-disk record that counts how often each task was running during a crash.
 @Suite(.tags(.sockets)) struct TaskLedgerTests {
     private let folder = NSTemporaryDirectory() + "arbutus-ledger-" + UUID().uuidString
 
-    @Test func whatWasAtWorkDiedWithItsProcess() throws {
+    @Test func tasksRunningDuringACrashAreCounted() throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let (job, other) = (JobID(high: 1, low: 2), JobID(high: 3, low: 4))
         let plan = Digest(1, 2, 3, 4)
-        let ledger = try TaskLedger(folder: folder)
-        for task in [3, 7, 9] { ledger.begin(TaskLedger.Name(job, plan, TaskID(task))) }
-        ledger.begin(TaskLedger.Name(other, plan, TaskID(3)))
-        ledger.end(TaskLedger.Name(job, plan, TaskID(9)))
+        let ledger = try TaskCrashLog(folder: folder)
+        for task in [3, 7, 9] { ledger.begin(TaskCrashLog.Name(job, plan, TaskID(task))) }
+        ledger.begin(TaskCrashLog.Name(other, plan, TaskID(3)))
+        ledger.end(TaskCrashLog.Name(job, plan, TaskID(9)))
         try Data().write(to: URL(filePath: folder + "/at-work/.swp"))
-        // The process dies, and its successor dies with one of them again.
-        let second = try TaskLedger(folder: folder)
+        // The process crashes, and the next one crashes again during one of the same tasks.
+        let second = try TaskCrashLog(folder: folder)
         #expect(
             second.count() == [
-                TaskLedger.Deaths(job: job, plan: plan, tasks: [TaskID(3): 1, TaskID(7): 1]),
-                TaskLedger.Deaths(job: other, plan: plan, tasks: [TaskID(3): 1]),
+                TaskCrashLog.Crashes(job: job, plan: plan, tasks: [TaskID(3): 1, TaskID(7): 1]),
+                TaskCrashLog.Crashes(job: other, plan: plan, tasks: [TaskID(3): 1]),
             ])
-        second.begin(TaskLedger.Name(job, plan, TaskID(3)))
-        let third = try TaskLedger(folder: folder)
+        second.begin(TaskCrashLog.Name(job, plan, TaskID(3)))
+        let third = try TaskCrashLog(folder: folder)
         #expect(third.count()[0].tasks == [TaskID(3): 2, TaskID(7): 1])
         third.forget(job)
-        #expect(third.count() == [TaskLedger.Deaths(job: other, plan: plan, tasks: [TaskID(3): 1])])
+        #expect(third.count() == [TaskCrashLog.Crashes(job: other, plan: plan, tasks: [TaskID(3): 1])])
     }
 }
 
+/// Tests the estimate of latency and bandwidth from completed transfers.
 @Suite(.tags(.sockets)) struct LinkMeterTests {
     @Test func averagesWhatTransfersGet() {
-        let told = Mutex<[LinkMeasure]>([])
-        let meter = LinkMeter { measure in told.withLock { $0.append(measure) } }
-        // Too short to say anything of the speed.
+        let reports = Mutex<[LinkMeasure]>([])
+        let meter = LinkMeter { measure in reports.withLock { $0.append(measure) } }
+        // This transfer is too small to measure the bandwidth.
         meter.answered(firstAfter: .seconds(0.004), bytes: 1000, in: .seconds(0.005))
-        #expect(told.withLock { $0 }.isEmpty)
+        #expect(reports.withLock { $0 }.isEmpty)
         meter.answered(firstAfter: .seconds(0.002), bytes: 10_000_000, in: .seconds(0.1))
         meter.answered(firstAfter: .seconds(0.002), bytes: 10_000_000, in: .seconds(0.1))
         #expect(
-            told.withLock { $0 } == [LinkMeasure(roundTrip: .milliseconds(2), bytesPerSecond: 100_000_000)])
+            reports.withLock { $0 } == [LinkMeasure(roundTrip: .milliseconds(2), bytesPerSecond: 100_000_000)]
+        )
         // 0.8 · 100 + 0.2 · 50 MB/s.
         meter.answered(firstAfter: .seconds(0.002), bytes: 10_000_000, in: .seconds(0.2))
-        #expect(told.withLock { $0 }.last?.bytesPerSecond == 90_000_000)
+        #expect(reports.withLock { $0 }.last?.bytesPerSecond == 90_000_000)
     }
 }

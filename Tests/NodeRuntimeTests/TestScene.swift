@@ -2,11 +2,12 @@ import CGDAL
 import Foundation
 import Testing
 
-@testable import Raster
+@testable import Files
+@testable import Projection
 
-/// A folder with B04 and B08 of made-up samples, at 10 m in UTM zone 33.
+/// Writes a test scene: a folder with synthetic bands B04 and B08, at 10 m in UTM zone 33.
 enum TestScene {
-    /// - Parameter hasSideCars: georeferencing lies beside the files, in `.aux.xml`.
+    /// - Parameter hasSideCars: whether to store the georeferencing in `.aux.xml` sidecar files.
     static func write(_ path: String, columns: Int, rows: Int, hasSideCars: Bool = false) throws -> String {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         GDALRuntime.start()
@@ -19,8 +20,8 @@ enum TestScene {
             defer { GDALClose(file) }
             var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]
             GDALSetGeoTransform(file, &transform)
-            let system = try CoordinateSystem(text: "EPSG:32633")
-            withExtendedLifetime(system) { _ = GDALSetSpatialRef(file, system.handle) }
+            let crs = try CoordinateSystem(text: "EPSG:32633")
+            withExtendedLifetime(crs) { _ = GDALSetSpatialRef(file, crs.handle) }
             // The samples repeat, and whole periods are copied much faster than they are computed.
             let period = (0..<4000).map { UInt16(1 + $0 * factor % 4000) }
             var samples: [UInt16] = []
@@ -33,7 +34,7 @@ enum TestScene {
         return path
     }
 
-    /// Packs a folder beside `archive` into it.
+    /// Packs a folder into a zip archive.
     static func zip(_ folder: String, to archive: String) throws {
         GDALRuntime.start()
         let parent = (folder as NSString).deletingLastPathComponent

@@ -1,10 +1,12 @@
+import Basics
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Projection
 import Testing
 
 @testable import Sample
 
+/// Tests writing synthetic Sentinel-2 sample scenes.
 @Suite struct SampleWriterTests {
     /// A folder that is gone when the test is over.
     private final class Scratch {
@@ -91,7 +93,7 @@ import Testing
         let centre = east.position(x: 5490, y: 5490)
         #expect(abs(centre.x - Landscape.origin - 5490 - 10_002) < 2)
         #expect(abs(centre.y - Landscape.origin - 5490) < 2)
-        // Between the nodes the bilinear way is within half a metre of PROJ's.
+        // Bilinear interpolation between the grid points is within half a metre of PROJ.
         let there = try CoordinateTransform(from: east.crs, to: west.crs)
         let pixel = (x: 1234.5, y: 9876.5)
         let exact = try #require(
@@ -126,7 +128,7 @@ import Testing
                 == ["S2A_33TWM_20240710_0_L2A"])
     }
 
-    /// It may be the current folder, or a mount point.
+    /// The folder may be the working directory or a mount point.
     @Test func theFolderItselfStaysInItsPlace() throws {
         let scratch = try Scratch()
         let number = {
@@ -157,6 +159,7 @@ import Testing
     }
 }
 
+/// Tests the MGRS tile names and product names of sample granules.
 @Suite struct GranuleNamesTests {
     @Test func squaresAreThoseOfTheMilitaryGrid() {
         #expect(GranuleNames.square(zone: 33, x: 510_000, y: 5_190_000) == "WM")

@@ -1,9 +1,13 @@
-import Mosaic
+import Basics
+import Requests
 import Testing
 
+@testable import Catalogues
+@testable import Products
 @testable import Scenes
 
-/// What catalogues list: products by their collections, acquisitions, and the passes that must be there.
+/// Tests recognising products in STAC items, grouping items into acquisitions, and detecting missing
+/// overpasses.
 @Suite struct CatalogueItemTests {
     private func found(
         _ id: String, in collection: String, assets: [String], more: String = "", properties: String = "",
@@ -36,7 +40,7 @@ import Testing
         #expect(heat.bands["lwir"]?.asset == "lwir11")
     }
 
-    @Test func anyOtherCollectionIsPlainNumbers() throws {
+    @Test func unknownCollectionsAreReadAsRawValues() throws {
         let declared = #", "raster:bands": [{"scale": 0.1, "nodata": 0}]"#
         let scene = try found(
             "a", in: "leaves", assets: ["Lai_500m", "Fpar_500m"], more: declared, indices: ["lai"])
@@ -47,14 +51,14 @@ import Testing
     @Test func aFileWithAFreeStoreIsFree() throws {
         let stores =
             #", "storage:schemes": {"own": {"requester_pays": false}, "sold": {"requester_pays": true}}"#
-        func isSold(_ refs: String) throws -> Bool? {
+        func isRequesterPays(_ refs: String) throws -> Bool? {
             try found(
                 "a", in: "x", assets: ["red", "nir"], more: #", "storage:refs": \#(refs)"#, properties: stores
             )
-            .bands["red"]?.isSold
+            .bands["red"]?.isRequesterPays
         }
-        #expect(try isSold(#"["own", "sold"]"#) == nil)
-        #expect(try isSold(#"["sold"]"#) == true)
+        #expect(try isRequesterPays(#"["own", "sold"]"#) == nil)
+        #expect(try isRequesterPays(#"["sold"]"#) == true)
     }
 
     private func scene(_ id: String, _ time: Double, latitude: Double = 47) -> FoundScene {
@@ -65,26 +69,26 @@ import Testing
     }
 
     @Test func oneSatelliteHasOneAcquisitionAndTwoHaveTwo() {
-        let own = scene("S2B_33TWN_20220803_0_L2A", 1_659_524_343)
+        let candidate = scene("S2B_33TWN_20220803_0_L2A", 1_659_524_343)
         let same = scene("S2B_MSIL2A_20220803T104629_R051_T33TWN", 1_659_523_589)
         let other = scene("S2A_MSIL2A_20220803T105701_R094_T33TWN", 1_659_524_221)
-        #expect(SceneFilter.fresh([same, other], besides: [own]) == [other])
-        #expect(SceneFilter.acquisitions(in: [own, same, other]) == 2)
+        #expect(SceneFilter.newScenes([same, other], besides: [candidate]) == [other])
+        #expect(SceneFilter.acquisitions(in: [candidate, same, other]) == 2)
     }
 
-    private func holes(
+    private func missingPasses(
         _ period: String, latitude: Double = 47, _ satellite: (_ day: Int, _ time: Double) -> String?
     ) throws -> [String] {
         let dates = try DateRange(period)
         let times = stride(from: try #require(dates.start) + 36_000, to: try #require(dates.end), by: 86_400)
         let scenes = times.enumerated().compactMap { day, time in
             satellite(day, time).map { name in
-                var own = scene(name, time, latitude: latitude)
-                own.product = name.hasPrefix("HLS") ? "hls-s30" : nil
-                return own
+                var candidate = scene(name, time, latitude: latitude)
+                candidate.product = name.hasPrefix("HLS") ? "hls-s30" : nil
+                return candidate
             }
         }
-        return PassRhythm(scenes).holes(in: dates, now: 2e9, isArchive: true).map(\.month)
+        return RevisitSchedule(scenes).incompleteMonths(in: dates, now: 2e9, isArchive: true).map(\.month)
     }
 
     @Test func expectedPassesKnowWhenEachSatelliteBegan() throws {
@@ -92,16 +96,19 @@ import Testing
             [0: "S2B", 5: time < 1_737_417_600 ? "S2A" : "S2C", 2: time > 1_741_824_000 ? "S2A" : nil][
                 day % 10] ?? nil
         }
-        #expect(try holes("2024-10/2025-06", flying) == [])
-        #expect(try holes("2024-10/2025-06") { (31..<61).contains($0) ? nil : flying($0, $1) } == ["2024-11"])
+        #expect(try missingPasses("2024-10/2025-06", flying) == [])
+        #expect(
+            try missingPasses("2024-10/2025-06") { (31..<61).contains($0) ? nil : flying($0, $1) } == [
+                "2024-11"
+            ])
     }
 
     @Test func noPassIsExpectedInThePolarNightOrOfHLS() throws {
         func lit(_ day: Int, _: Double) -> String? {
             (36..<308).contains(day) ? [0: "S2A", 5: "S2B"][day % 10] : nil
         }
-        #expect(try holes("2023", latitude: 68, lit) == [])
-        #expect(try holes("2023", lit) == ["2023-01", "2023-11", "2023-12"])
-        #expect(try holes("2023") { day, _ in day % 23 == 0 ? "HLS.S30.T33TWN" : nil } == [])
+        #expect(try missingPasses("2023", latitude: 68, lit) == [])
+        #expect(try missingPasses("2023", lit) == ["2023-01", "2023-11", "2023-12"])
+        #expect(try missingPasses("2023") { day, _ in day % 23 == 0 ? "HLS.S30.T33TWN" : nil } == [])
     }
 }

@@ -1,18 +1,18 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
-@testable import Scenes
+@testable import Basics
 
+/// Tests recognising scenes and their bands in folders of raster files.
 @Suite struct FolderScenesTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
 
     private func write(_ rasters: [String: TinyRaster]) throws {
-        for (name, raster) in rasters { try raster.write(try folder.place(name)) }
+        for (name, raster) in rasters { try raster.write(try folder.preparePath(name)) }
     }
 
     @Test func sentinelBandsByName() throws {
@@ -39,7 +39,7 @@ import Testing
     }
 
     /// Bands exported from a product keep its name.
-    @Test func theBaselineMayStandInTheFilesNames() throws {
+    @Test func theBaselineMayBeInTheFilesNames() throws {
         let name = "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057"
         try write(["a/\(name)_B04.tif": .band(10), "a/\(name)_B08.tif": .band(10)])
         let scene = try resolve("\(folder.path)/a")[0]
@@ -47,7 +47,7 @@ import Testing
         #expect(!scene.warnings.contains { $0.contains("the offset of") })
     }
 
-    /// Where a scene's folder was also the output folder.
+    /// This happens when a scene's folder was also used as the output folder.
     @Test func aMosaicsOwnItemIsNotTheScenes() throws {
         try write(["a/B04.tif": .band(10), "a/B08.tif": .band(10), "a/ndvi.tif": .band(10)])
         let item =
@@ -67,7 +67,7 @@ import Testing
         #expect(try resolve("\(folder.path)/a")[0].bands["nir"]?.file.address.hasSuffix("B08.tif") == true)
     }
 
-    /// An interrupted download leaves them so: red of one day and near infrared of another are no scene.
+    /// An interrupted download can leave red of one day and near infrared of another.
     @Test func bandsOfDifferentDaysAreNotOneScene() throws {
         try write([
             "T33UUU_20170216T102101_B04.tif": .band(10), "T33UUU_20170226T102101_B08.tif": .band(10),
@@ -87,7 +87,7 @@ import Testing
         } throws: { "\($0)".contains("scene test in ") }
     }
 
-    /// Of pieces and copies whose data strip nothing tells, the place decides.
+    /// Without a datastrip ID, the extent distinguishes pieces of a granule from duplicates.
     @Test func halvesOfAGranuleStayAndCopiesDoNot() throws {
         let name = "S2A_MSIL2A_20170216T102101_N0204_R065_T33UUU_20170216T102204"
         var south = TinyRaster.band(10)
@@ -101,7 +101,7 @@ import Testing
         #expect(scenes[0].warnings.contains { $0.hasSuffix("(1), a copy of the same product") })
     }
 
-    /// As Sentinel-2's buckets have them, and `aws s3 sync` brings them.
+    /// Sentinel-2's buckets have this layout, and `aws s3 sync` preserves it.
     @Test(arguments: [false, true]) func bandsMayLieInFoldersByResolution(hasItem: Bool) throws {
         try write([
             "a/R10m/B04.tif": .band(10), "a/R10m/B08.tif": .band(10), "a/R20m/B04.tif": .band(20),
@@ -118,7 +118,7 @@ import Testing
         #expect(scene.classification?.grid.pixelWidth == 20)
     }
 
-    /// As when the folder was downloaded in parts.
+    /// This happens when a folder was downloaded in parts.
     @Test func bandsThatTheItemDoesNotListAreFoundBesideIt() throws {
         try write(["a/B04.tif": .band(10), "a/B08.tif": .band(10), "a/B08_20m.tif": .band(20)])
         let item = """
@@ -174,7 +174,7 @@ import Testing
         let scene = try resolve(folder.path)[0]
         #expect(scene.sensor == .plain)
         #expect(scene.bands["red"]?.radiometry == Radiometry(scale: 1, offset: 0, origin: .assumed))
-        #expect(scene.bands["red"]?.nodata == nil)
+        #expect(scene.bands["red"]?.nodata.value == nil)
         #expect(scene.warnings == ["it has no scene classification (SCL), so its clouds are not masked"])
     }
 
@@ -190,7 +190,8 @@ import Testing
     @Test func namesThatCouldBeTwoSensorsAreRefused() throws {
         try write(["B4.tif": .band(10), "B5.tif": .band(10)])
         #expect(
-            sentence { try resolve(folder.path) }.contains("B4.tif could mean bands of Sentinel-2 or Landsat")
+            thrownMessage { try resolve(folder.path) }.contains(
+                "B4.tif could mean bands of Sentinel-2 or Landsat")
         )
     }
 
@@ -199,7 +200,7 @@ import Testing
         small.rows = 8
         try write(["a/B04.tif": .band(10), "a/B08.tif": small])
         #expect(
-            sentence { try resolve("\(folder.path)/a") }.contains(
+            thrownMessage { try resolve("\(folder.path)/a") }.contains(
                 "its bands differ in size: nir is 12 × 8 pixels of 10 × 10 from 600000, 5100000, red is 12 × "
                     + "12"
             ))
@@ -212,11 +213,11 @@ import Testing
         shifted.transform = [600_060, 20, 0, 5_100_000, 0, -20]
         try write(["b/B04.tif": .band(10), "b/SCL.tif": shifted])
         #expect(
-            sentence { try resolve("\(folder.path)/b") }.contains(
+            thrownMessage { try resolve("\(folder.path)/b") }.contains(
                 "the SCL does not cover the same area"))
         #expect(try resolve("\(folder.path)/b") { $0.mask = .none }[0].classification == nil)
         try write(["c/B04.tif": .band(10), "c/B8A.tif": .band(15)])
-        #expect(sentence { try resolve("\(folder.path)/c") }.contains("its bands differ in size"))
+        #expect(thrownMessage { try resolve("\(folder.path)/c") }.contains("its bands differ in size"))
     }
 
     @Test func gridsThatNoMosaicCanUseAreRefused() throws {
@@ -224,42 +225,43 @@ import Testing
         raster.crs = nil
         try write(["a/B04.tif": raster])
         #expect(
-            sentence { try resolve("\(folder.path)/a") }.contains("it has no coordinate reference system"))
+            thrownMessage { try resolve("\(folder.path)/a") }.contains(
+                "it has no coordinate reference system"))
         raster = .band(10)
         raster.transform = [600_000, 10, 2, 5_100_000, 2, -10]
         try write(["b/B04.tif": raster])
-        #expect(sentence { try resolve("\(folder.path)/b") }.contains("its grid is rotated"))
+        #expect(thrownMessage { try resolve("\(folder.path)/b") }.contains("its grid is rotated"))
         raster.transform = [600_000, 10, 0, 5_100_000, 0, 10]
         try write(["c/B04.tif": raster])
-        #expect(sentence { try resolve("\(folder.path)/c") }.contains("its grid is south-up"))
+        #expect(thrownMessage { try resolve("\(folder.path)/c") }.contains("its grid is south-up"))
         raster = .band(10, type: GDT_CFloat32)
         try write(["d/B04.tif": raster])
-        #expect(sentence { try resolve("\(folder.path)/d") }.contains("band 1 has CFloat32 samples"))
+        #expect(thrownMessage { try resolve("\(folder.path)/d") }.contains("band 1 has CFloat32 samples"))
     }
 
-    @Test func whatIsNoSceneEndsInASentence() throws {
+    @Test func invalidSceneEndsInAnError() throws {
         try folder.write("hello", to: "text/B04.tif")
         #expect(
-            sentence { try resolve("\(folder.path)/text") }.contains(
+            thrownMessage { try resolve("\(folder.path)/text") }.contains(
                 "B04.tif: not a raster that GDAL can read"))
         try write([
             "odd/picture.tif": .band(10),
             "lone/SCL.tif": .band(20, value: 4, type: GDALByte),
         ])
         #expect(
-            sentence { try resolve("\(folder.path)/odd") }.contains(
+            thrownMessage { try resolve("\(folder.path)/odd") }.contains(
                 "(picture.tif)"))
         try folder.write("x", to: "outer/inner/todo")
         #expect(
-            sentence { try resolve("\(folder.path)/outer") }.contains(
+            thrownMessage { try resolve("\(folder.path)/outer") }.contains(
                 "its folders (inner) contain no scene either"))
         #expect(
-            sentence { try resolve("\(folder.path)/lone/SCL.tif") }.contains("it has no spectral band"))
-        #expect(sentence { try resolve("\(folder.path)/none") }.contains("no such file or folder"))
-        #expect(sentence { try resolve("a\nb") }.contains("'a?b'"))
-        #expect(sentence { try resolve("<VRTDataset/>") }.contains("no such file or folder"))
-        #expect(sentence { try resolve() }.contains("the job has no scenes"))
-        #expect(sentence { try resolve("ftp://host/B04.tif") }.contains("unknown scheme ftp"))
+            thrownMessage { try resolve("\(folder.path)/lone/SCL.tif") }.contains("it has no spectral band"))
+        #expect(thrownMessage { try resolve("\(folder.path)/none") }.contains("no such file or folder"))
+        #expect(thrownMessage { try resolve("a\nb") }.contains("'a?b'"))
+        #expect(thrownMessage { try resolve("<VRTDataset/>") }.contains("no such file or folder"))
+        #expect(thrownMessage { try resolve() }.contains("the job has no scenes"))
+        #expect(thrownMessage { try resolve("ftp://host/B04.tif") }.contains("unknown scheme ftp"))
     }
 
     /// Harmonised Landsat has Landsat's numbers in Sentinel-2's form, and neither satellite's scale.
@@ -283,14 +285,14 @@ import Testing
         try write(["stack.tif": raster])
         let path = "\(folder.path)/stack.tif"
         #expect(
-            sentence { try resolve(path) }.contains(
-                "nothing names its 3 bands; assign them by number: `bands="))
+            thrownMessage { try resolve(path) }.contains(
+                "the file gives no name for its 3 bands; assign them by number: `bands="))
         let scene = try resolve(path) { $0.bands = ["RED": 1, "nir": 3] }[0]
         #expect(scene.id == "stack")
         #expect(scene.bands.mapValues(\.number) == ["red": 1, "nir": 3])
         #expect(scene.warnings.contains { $0.hasSuffix("baseline 04.00 and later needs `offset=-1000`") })
         #expect(
-            sentence { try resolve(path) { $0.bands = ["red": 4] } }.contains(
+            thrownMessage { try resolve(path) { $0.bands = ["red": 4] } }.contains(
                 "assigns band 4 to red, but the file has 3"))
         #expect(try resolve(path) { $0.bands = ["crimson": 1] }[0].bands.keys.sorted() == ["crimson"])
         raster.descriptions = ["green", "red", "nir"]
@@ -316,6 +318,6 @@ import Testing
             "stack.tif": raster, "lone/B04.tif": .band(10), "lone/SCL.tif": .band(10, type: GDT_Float32),
         ])
         #expect(try resolve("\(folder.path)/stack.tif")[0].classification?.number == 3)
-        #expect(sentence { try resolve("\(folder.path)/lone") }.contains("has float32 samples"))
+        #expect(thrownMessage { try resolve("\(folder.path)/lone") }.contains("has float32 samples"))
     }
 }

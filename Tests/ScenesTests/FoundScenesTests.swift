@@ -1,13 +1,17 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
+@testable import Catalogues
+@testable import Products
 @testable import Scenes
 
+/// Tests converting the STAC items of a catalogue search into the `FoundScene` records that a job stores.
 @Suite struct FoundScenesTests {
     private func json(_ text: String) throws -> Json { try Json(parsing: Array(text.utf8), called: "item") }
 
-    /// An item as Earth Search writes it, with the original of red in a bucket whose readers pay.
+    /// Returns an Earth Search item whose original JP2 of the red band is in a requester-pays bucket.
     private func item(
         red: String = "https://cogs.example.org/B04.tif", more: String = "", applied: Bool = false
     ) throws -> Json {
@@ -40,7 +44,7 @@ import Testing
         #expect(try ItemReader().scene(item()).bands.count == 4)
     }
 
-    /// Paths are for the nodes' own scenes: whatever a server writes, its items have none.
+    /// Only scenes on the nodes' disks have paths. A server's items cannot set one.
     @Test func anItemCannotNameAPathOrANode() throws {
         let names = #""address": "/etc", "nodes": ["0011"], "band_names": ["red"]"#
         let text = """
@@ -63,11 +67,11 @@ import Testing
             try ItemReader(required: ["swir16"]).scene(
                 json(#"{"type": "Feature", "id": "x", "assets": {"swir16": {"href": "/data/B11.tif"}}}"#))
         } throws: {
-            "\($0)" == "\"x\" has no file on a server for swir16"
+            "\($0)" == "\"x\" has no remote file for swir16"
         }
     }
 
-    /// The original in the bucket is used, unless the bucket is the way in.
+    /// HTTPS is preferred to a requester-pays bucket, unless S3 is the configured way of access.
     @Test func anAddressOfHTTPSComesBeforeAPaidBucket() throws {
         let alternate = """
             "B8A": {"href": "s3://paid/B8A.tif", "alternate": {"https": {"href": "https://free/B8A.tif"}}},
@@ -80,18 +84,18 @@ import Testing
         #expect(try reader.scene(item()).bands["red"]?.href == "s3://sentinel-s2-l2a/x/B04.jp2")
     }
 
-    /// Who set the variable pays for what a web server gives after a login alone.
-    @Test func aSoldCopyIsTakenByWhoPays() throws {
+    /// A user who enabled requester-pays reads from the bucket if the HTTPS copy needs a login.
+    @Test func aRequesterPaysCopyIsUsedWhenEnabled() throws {
         let sold = """
             "B8A": {"href": "https://login/B8A.tif", "alternate": {"s3": {"storage:requester_pays": true,
              "href": "s3://sold/B8A.tif"}}},
             """
         var reader = ItemReader()
         let band = try reader.scene(item(more: sold)).bands["nir08"]
-        #expect(band?.href == "https://login/B8A.tif" && band?.isSold == true)
-        reader.pays = true
+        #expect(band?.href == "https://login/B8A.tif" && band?.isRequesterPays == true)
+        reader.acceptsRequesterPays = true
         #expect(try reader.scene(item(more: sold)).bands["nir08"]?.href == "s3://sold/B8A.tif")
-        #expect(try reader.scene(item()).bands["red"]?.isSold == nil)
+        #expect(try reader.scene(item()).bands["red"]?.isRequesterPays == nil)
     }
 
     @Test(arguments: [
@@ -105,8 +109,8 @@ import Testing
         ("s3://bucket/x/x.json", "B04.tif", "s3://bucket/x/B04.tif"),
         ("https://files.example.org/x.json", "https://other/B04.tif", "https://other/B04.tif"),
     ])
-    func relativeAddressesBeginAtTheItem(_ own: String, _ href: String, _ whole: String) throws {
-        let links = own.isEmpty ? "" : "{\"rel\": \"self\", \"href\": \"\(own)\"}"
+    func relativeAddressesBeginAtTheItem(_ selfLink: String, _ href: String, _ whole: String) throws {
+        let links = selfLink.isEmpty ? "" : "{\"rel\": \"self\", \"href\": \"\(selfLink)\"}"
         var reader = ItemReader()
         reader.root = try APIRoot("https://stac.example.org/v1")
         let scene = try reader.scene(
@@ -139,7 +143,7 @@ import Testing
         #expect(try ItemReader().scene(#require(feature)).period == scene.period)
     }
 
-    /// A found scene has the numbers that the item itself would give.
+    /// A found scene has the same radiometry as the item itself.
     @Test(arguments: [true, false]) func nothingThatTellsTheNumbersIsLost(_ applied: Bool) throws {
         let item = try item(applied: applied)
         var request = MosaicRequest()
@@ -172,7 +176,7 @@ import Testing
         var filter = SceneFilter()
         filter.area = Area(west: 15, south: 46, east: 16, north: 47)
         (filter.dates, filter.maxCloud) = (try DateRange("2024-07"), 5)
-        var absence = SceneAbsence(filter, subject: "earth-search has no scene of sentinel-2-l2a")
+        var absence = EmptySearchReport(filter, subject: "earth-search has no scene of sentinel-2-l2a")
         let start =
             "earth-search has no scene of sentinel-2-l2a in the area (15–16° E, 46–47° N) from "
             + "2024-07-01 to 2024-07-31 with at most 5 % clouds; "
@@ -182,24 +186,28 @@ import Testing
         absence.cloudier = [uncounted]
         #expect(
             absence.sentence == start
-                + "nothing says how cloudy the acquisition then is; search without a cloud limit")
+                + "the cloud cover of the acquisition in that period is unknown; search without a cloud limit"
+        )
         absence.cloudier = [scene("2024-07-03", 31.2), scene("2024-07-08", 11.4)]
-        absence.others = [scene("2024-06-20", 2), scene("2024-06-28", 3), scene("2024-08-02", 1)]
+        absence.onOtherDates = [scene("2024-06-20", 2), scene("2024-06-28", 3), scene("2024-08-02", 1)]
         #expect(
             absence.sentence == start
-                + "the clearest of 2 acquisitions then has 11.4 % clouds; use a limit of 12; the "
-                + "nearest dates are 2024-06-28 (3 % clouds) and 2024-08-02 (1 % clouds)")
+                + "the clearest of 2 acquisitions in that period has 11.4 % clouds; use a cloud limit of 12; "
+                + "the nearest dates are 2024-06-28 (3 % clouds) and 2024-08-02 (1 % clouds)")
     }
 
     @Test func collectionsThatAreNotThereGetNearNames() {
         let known = ["sentinel-2-l2a", "sentinel-2-c1-l2a", "landsat-c2-l2", "naip"]
         #expect(
-            CollectionNames.complaint(about: ["sentinel2-l2a"], among: known, at: "earth-search")?.description
+            CollectionNames.unknownCollectionError(
+                about: ["sentinel2-l2a"], among: known, at: "earth-search")?.description
                 == "earth-search has no collection \"sentinel2-l2a\"; did you mean sentinel-2-l2a or "
                 + "sentinel-2-c1-l2a?")
-        #expect(CollectionNames.complaint(about: ["naip"], among: known, at: "earth-search") == nil)
         #expect(
-            CollectionNames.complaint(about: ["zzzzzz"], among: known, at: "earth-search")?.description
+            CollectionNames.unknownCollectionError(about: ["naip"], among: known, at: "earth-search") == nil)
+        #expect(
+            CollectionNames.unknownCollectionError(about: ["zzzzzz"], among: known, at: "earth-search")?
+                .description
                 .hasSuffix("landsat-c2-l2, naip, sentinel-2-c1-l2a, sentinel-2-l2a") == true)
     }
 }

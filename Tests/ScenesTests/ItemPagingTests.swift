@@ -1,10 +1,13 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
+@testable import Catalogues
+@testable import Products
 @testable import Scenes
 
-/// Each test is a conversation: what is asked, and what a server answers.
+/// Tests paging through STAC search results. Each test checks the requests that follow scripted responses.
 @Suite struct ItemPagingTests {
     private func search(pageSize: Int = 2, assets: [String] = []) -> ItemSearch {
         var search = ItemSearch(
@@ -36,9 +39,9 @@ import Testing
         return Data("{\"type\": \"FeatureCollection\", \"features\": [\(features)]\(links)\(count)}".utf8)
     }
 
-    /// Whether there is another way to ask after each of these refusals.
+    /// Returns, for each HTTP error status, whether the search has a fallback request.
     private func answers(_ paging: inout ItemPaging, to statuses: [Int?]) -> [Bool] {
-        statuses.map { paging.refused($0) }
+        statuses.map { paging.handleRejection($0) }
     }
 
     private func body(_ paging: ItemPaging) throws -> [String: Any] {
@@ -122,7 +125,7 @@ import Testing
         #expect(paging.request?.body == nil)
     }
 
-    /// Some links have lost the search, and lead through all that the server has.
+    /// Some next links drop the search parameters and page through the whole catalogue.
     @Test func itemsOfAnotherSearchAreLeft() throws {
         var paging = try paging(search())
         _ = try paging.take(
@@ -142,11 +145,11 @@ import Testing
         #expect(paging.request == nil)
     }
 
-    /// Switzerland's API says what it minds, others do not.
+    /// Switzerland's API names the parameter that it rejects; others do not.
     @Test func aPageSizeThatIsRefusedShrinks() throws {
         var paging = try paging(search(pageSize: 500))
         let words = #"{"code": 400, "description": ["limit query parameter too big"]}"#
-        let isShrunk = paging.refused(400, words)
+        let isShrunk = paging.handleRejection(400, words)
         #expect(isShrunk)
         #expect(try body(paging)["limit"] as? Int == 100)
         #expect(try body(paging)["fields"] != nil)
@@ -165,7 +168,7 @@ import Testing
         }
         #expect(paging.request?.url == "https://stac.example.org/v1/collections?limit=1000")
         for (refusal, limit) in ["?limit=100", ""].enumerated() {
-            let hasAnotherWay = paging.refused()
+            let hasAnotherWay = paging.handleRejection()
             #expect(hasAnotherWay, "\(refusal)")
             #expect(paging.request?.url == "https://stac.example.org/v1/collections" + limit)
         }
@@ -252,7 +255,7 @@ import Testing
         #expect(useful.read().scenes.count == 1)
     }
 
-    @Test func anAnswerThatIsNoneIsRefused() throws {
+    @Test func anInvalidResponseIsRefused() throws {
         var paging = try paging(search())
         for text in ["<html>", "{\"title\": \"Catalogue\"}"] {
             let result = Result { try paging.take(Data(text.utf8)) }

@@ -1,9 +1,10 @@
+import Basics
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Scenes
+@testable import Products
 
+/// Tests the JSON parser that reads STAC items.
 @Suite struct JsonTests {
     private func json(_ text: String) throws -> Json { try Json(parsing: Array(text.utf8), called: "item") }
 
@@ -25,7 +26,7 @@ import Testing
         #expect(item.members?.map(\.key).first == "café" && item["yes"]?.number == nil)
     }
 
-    /// What Foundation takes, and nothing else.
+    /// The parser accepts exactly what Foundation accepts.
     @Test(arguments: [
         "{}", " [ ] ", "[1,2]", "[1,]", "[,1]", "{\"a\":1,}", "{\"a\"}", "{a:1}", "[1 2]", "[01]", "[-]",
         "[1.]",
@@ -33,7 +34,7 @@ import Testing
         "[1]]", "",
         "[", "{\"a\":", "[0]", "[-0.0]", "[\"\\\\\"]", "<html>", "[1]\u{0}",
     ])
-    func whatIsNoJsonIsRefused(_ text: String) {
+    func invalidJsonIsRefused(_ text: String) {
         func passes(_ reading: () throws -> Any) -> Bool {
             if case .success = Result(catching: reading) { true } else { false }
         }

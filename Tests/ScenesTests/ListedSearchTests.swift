@@ -1,10 +1,11 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Scenes
+@testable import Catalogues
 
-/// A search among the scenes on the nodes' disks.
+/// Tests searching the scenes on the nodes' disks by area, date, cloud cover and bands.
 @Suite struct ListedSearchTests {
     private let area = Area(west: 15, south: 46, east: 16, north: 47)
 
@@ -61,22 +62,25 @@ import Testing
         #expect(outcome.request.found?.map(\.id) == ["cloudy", "july", "may"])
     }
 
-    @Test func whyThereIsNoneSaysWhatWouldFindSome() throws {
+    @Test func anEmptyResultSuggestsAWiderSearch() throws {
         let wanted = try request {
             $0.datetime = try DateRange("2024-07-10/2024-07-20")
             $0.maxCloud = 20
         }
-        let reason = sentence { try ListedSearch(scenes).find(wanted, in: area, bands: ["red"]) }
+        let reason = thrownMessage { try ListedSearch(scenes).find(wanted, in: area, bands: ["red"]) }
         #expect(reason.hasPrefix("the nodes have no scene"))
-        #expect(reason.contains("the clearest of 1 acquisition then has 80 % clouds; use a limit of 80"))
-        let lack = sentence { try ListedSearch(scenes).find(request(), in: area, bands: ["swir22"]) }
+        #expect(
+            reason.contains(
+                "the clearest of 1 acquisition in that period has 80 % clouds; use a cloud limit of 80")
+        )
+        let lack = thrownMessage { try ListedSearch(scenes).find(request(), in: area, bands: ["swir22"]) }
         #expect(lack.hasPrefix("the nodes have no scene with swir22"))
         #expect(
-            sentence { try ListedSearch([]).find(request(), in: area, bands: []) }
+            thrownMessage { try ListedSearch([]).find(request(), in: area, bands: []) }
                 .hasPrefix("the nodes have no scenes; add folders with scenes to work.scene_roots"))
         let unknown = try request { $0.collections = ["sentinel-2-l2"] }
         #expect(
-            sentence { try ListedSearch(scenes).find(unknown, in: area, bands: []) }
+            thrownMessage { try ListedSearch(scenes).find(unknown, in: area, bands: []) }
                 .contains("sentinel-2-l2a"))
     }
 

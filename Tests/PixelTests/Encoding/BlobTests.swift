@@ -1,10 +1,12 @@
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Writers
 
+/// Tests encoding and parsing the directory of a blob, the stored result of a task.
 @Suite struct BlobTests {
-    /// 1100 × 700 pixels of a 2048 task: 3 × 2 blocks, 2 × 1 and 1 × 1 in the overviews.
+    /// Describes 1100 × 700 pixels of a 2048-pixel task: 3 × 2 blocks, with overviews of 2 × 1 and 1 × 1.
     private func blob(provenance: Bool) -> Blob {
         var layer = Blob.Layer()
         layer.levels = [6, 2, 1].enumerated().map { level, count in
@@ -30,7 +32,7 @@ import Testing
         try bytes.withUnsafeBytes { try Blob(parsing: $0, byteCount: byteCount) }
     }
 
-    @Test(arguments: [false, true]) func aDirectoryComesBack(provenance: Bool) throws {
+    @Test(arguments: [false, true]) func aDirectoryRoundTrips(provenance: Bool) throws {
         let blob = blob(provenance: provenance)
         let bytes = blob.directory
         #expect(
@@ -54,9 +56,9 @@ import Testing
         }
     }
 
-    /// Damage ends in an error or in a blob whose numbers hold together; never in a crash.
+    /// Corrupt input gives an error or a consistent blob, never a crash.
     @Test func garbageNeverCrashes() {
-        var numbers = TestNumbers(state: 5)
+        var numbers = TestRandom(state: 5)
         let whole = blob(provenance: true).directory
         var accepted = 0
         for _ in 0..<4000 {

@@ -1,10 +1,13 @@
 import CGDAL
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Formats
+@testable import Projection
+@testable import Writers
 
+/// Tests the metadata, georeferencing and statistics of the Cloud Optimized GeoTIFFs that we write.
 @Suite struct CogImageTests {
     @Test func gdalFindsDescriptionStatisticsAndItemsWithMarkup() throws {
         let image = TestImage(columns: 600, rows: 40, seed: 1) { x, _ in x >= 150 }
@@ -80,7 +83,7 @@ import Testing
         #expect(abs(total.standardDeviation - 6.5.squareRoot()) < 1e-15)
     }
 
-    /// Two sums whose difference is the spread would leave nothing of it here.
+    /// Computing the variance as a difference of two sums would lose all its digits here.
     @Test func aSmallSpreadKeepsItsDigits() {
         let flat = [Float](repeating: 0.502_242_15, count: 600)
         #expect(PixelStatistics(flat, stride: 30, columns: 30, rows: 20).standardDeviation == 0)
@@ -89,7 +92,7 @@ import Testing
             let values = (0..<600).map { Float(10_000 + block + $0 % 2) }
             total += PixelStatistics(values, stride: 30, columns: 30, rows: 20)
         }
-        // Of 0 to 7 the variance is 5.25, of 0 and 1 a quarter.
+        // The variance of 0 to 7 is 5.25, and that of 0 and 1 is 0.25.
         #expect(total.standardDeviation == 5.5.squareRoot())
     }
 }

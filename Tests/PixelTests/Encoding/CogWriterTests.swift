@@ -1,12 +1,16 @@
 import CGDAL
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Formats
+@testable import Platform
+@testable import Writers
 
+/// Tests the Cloud Optimized GeoTIFF writer by reading its files back with GDAL.
 @Suite struct CogWriterTests {
-    /// Sizes that meet every edge: one pixel, one row, one short, several blocks, very wide.
+    /// The sizes cover the edge cases: one pixel, one row, just off the block size, several blocks, very
+    /// wide.
     @Test(arguments: [(1, 1), (700, 1), (513, 511), (512, 512), (1537, 1025), (50_000, 1), (3, 1300)])
     func gdalReadsBackEveryLevelToTheBit(columns: Int, rows: Int) throws {
         let image = TestImage(columns: columns, rows: rows, seed: UInt64(columns)) { x, y in
@@ -33,8 +37,8 @@ import Testing
         try check(image)
     }
 
-    /// Blocks that claim 5 GB make a BigTIFF; GDAL finds the real one behind them. The file is a hole but for
-    /// its header and that block.
+    /// Dummy blocks of 5 GB force a BigTIFF, and GDAL must find the real block after them. The file is sparse
+    /// except for its header and that block.
     @Test func beyondFourGibibytesTheFileIsABigTiff() throws {
         let image = TestImage(columns: 512, rows: 512, seed: 9)
         let sink = ByteSink()
@@ -43,7 +47,7 @@ import Testing
         grid.columns = 1536
         let claims = [3_000_000_000, 2_000_000_000, length]
         let plan = try CogPlan(CogImage(grid: grid, bandName: "ndvi")) { level, _, column in
-            level == 0 ? BlockPlace(fileDescriptor: -1, offset: 0, length: claims[column]) : nil
+            level == 0 ? BlockLocation(fileDescriptor: -1, offset: 0, length: claims[column]) : nil
         }
         #expect(plan.big)
         let folder = try TestFolder()
@@ -79,7 +83,7 @@ import Testing
             let error = #expect(throws: RasterError.self) {
                 try folder.stream("a.tif") { file in
                     try CogWriter.write(CogImage(grid: image.grid, bandName: "a"), to: file) { _, _, _ in
-                        BlockPlace(fileDescriptor: spool.descriptor, offset: 0, length: 1000)
+                        BlockLocation(fileDescriptor: spool.descriptor, offset: 0, length: 1000)
                     }
                 }
             }

@@ -2,22 +2,24 @@ import CGDAL
 import Foundation
 import Testing
 
-@testable import Raster
+@testable import Platform
+@testable import Projection
+@testable import Writers
 
+/// Tests our DEFLATE compression and decompression against zlib.
 @Suite struct DeflateTests {
-    @Test func anEmptyStreamAndKnownBytesComeBack() throws {
+    @Test func anEmptyStreamAndKnownBytesRoundTrip() throws {
         // RFC 1950 stream of "abc", made with Python's zlib.compress(b"abc").
         let stream: [UInt8] = [0x78, 0x9C, 0x4B, 0x4C, 0x4A, 0x06, 0x00, 0x02, 0x4D, 0x01, 0x27]
         #expect(try inflated(stream, count: 3) == Array("abc".utf8))
         #expect(try inflated([0x78, 0x9C, 0x03, 0, 0, 0, 0, 1], count: 0) == [])
     }
 
-    /// Our compressor against zlib's reader and zlib's writer against ours, from empty to larger than a
-    /// block.
+    /// Each side decodes the other's streams, at sizes from empty to larger than a block.
     @Test(arguments: [0, 1, 2, 100, 65_535, 65_536, 1 << 20]) func zlibReadsOursAndWeReadZlibs(count: Int)
         throws
     {
-        var numbers = TestNumbers(state: UInt64(count))
+        var numbers = TestRandom(state: UInt64(count))
         for spread in [UInt64(1), 7, 255] {
             let data = (0..<count).map { _ in UInt8(truncatingIfNeeded: numbers.next() % (spread + 1)) }
             let ours = compressed(data)
@@ -30,8 +32,8 @@ import Testing
 
     /// Runs of every length around those that one symbol holds (RFC 1951, 3.2.5: 3 to 258), of one byte and
     /// of two, alone and between noise.
-    @Test(arguments: [1, 2]) func runsOfEveryLengthComeBack(valueBytes: Int) throws {
-        var numbers = TestNumbers(state: UInt64(valueBytes))
+    @Test(arguments: [1, 2]) func runsOfEveryLengthRoundTrip(valueBytes: Int) throws {
+        var numbers = TestRandom(state: UInt64(valueBytes))
         var all: [UInt8] = []
         for length in Array(1...40) + Array(120...140) + Array(225...275) + Array(510...525) + [776, 5000] {
             let value = (0..<valueBytes).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
@@ -48,10 +50,10 @@ import Testing
         #expect(compressed(plain, valueBytes).count < 1500)
     }
 
-    /// Noise stays as long as it is, but for five bytes in 65,535.
+    /// Incompressible data grow by only five bytes per 65,535.
     @Test(arguments: [1, 1000, 65_535, 65_536, 1 << 20, 1 << 20 + 1]) func noiseDoesNotGrow(count: Int) throws
     {
-        var numbers = TestNumbers(state: UInt64(count))
+        var numbers = TestRandom(state: UInt64(count))
         let noise = (0..<count).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
         let ours = compressed(noise)
         #expect(ours.count <= count + 5 * (count / 65_535 + 2) + 6)
@@ -61,7 +63,7 @@ import Testing
 
     /// The literals that are counted (eight of each 32, in a large block) look nothing like the others.
     @Test func aMisleadingSampleCostsBytesAndNothingElse() throws {
-        var numbers = TestNumbers(state: 31)
+        var numbers = TestRandom(state: 31)
         let data = (0..<1 << 17).map { place in
             place % 32 < 8 ? UInt8(place % 2) : UInt8(truncatingIfNeeded: numbers.next())
         }
@@ -78,9 +80,9 @@ import Testing
         #expect(try zlibInflated(ours, count: data.count) == data)
     }
 
-    /// Parts that are raw deflate follow each other to one stream, whatever the parts hold.
+    /// Raw DEFLATE parts concatenate into one valid stream, whatever they hold.
     @Test func partsFollowEachOther() throws {
-        var numbers = TestNumbers(state: 3)
+        var numbers = TestRandom(state: 3)
         let deflater = Deflater(for: .pngPart)
         let sink = ByteSink()
         sink.append([0x78, 0x01])
@@ -101,7 +103,7 @@ import Testing
     }
 
     @Test func damageIsFoundAndNeverCrashes() throws {
-        var numbers = TestNumbers(state: 5)
+        var numbers = TestRandom(state: 5)
         let data = (0..<20_000).map { _ in UInt8(truncatingIfNeeded: numbers.next() % 9) }
         let stream = compressed(data)
         for length in Swift.stride(from: 0, to: stream.count, by: 37) {
@@ -128,7 +130,7 @@ import Testing
         #expect(throws: InflateError.tooLong(expected: 999)) { try inflated(stream, count: 999) }
     }
 
-    @Test func aFramedBlockComesBackAndDamageIsFound() throws {
+    @Test func aFramedBlockRoundTripsAndDamageIsFound() throws {
         let image = TestImage(columns: 512, rows: 512, seed: 8) { x, y in (x ^ y) % 3 != 0 }
         let coder = FloatBlockCoder()
         let sink = ByteSink()

@@ -1,10 +1,11 @@
 import Testing
 
-@testable import Raster
+@testable import Platform
+@testable import Writers
 
-/// The encoders' bytes depend on the pixels alone, never on what a worker did before (Outputs.md).
+/// Tests that encoded bytes depend only on the pixels, not on what an encoder processed before (Outputs.md).
 @Suite struct DeterminismTests {
-    /// A block as an index of noisy 12-bit samples gives it: floats that hardly shrink.
+    /// Returns a block of NDVI from noisy 12-bit samples, which hardly compresses.
     private func block(_ seed: UInt64) -> [Float] {
         var state = seed &* 0x9E37_79B9_7F4A_7C15 | 1
         func next() -> Float {

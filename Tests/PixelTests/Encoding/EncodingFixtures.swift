@@ -1,11 +1,14 @@
 import CGDAL
 import Foundation
-import Mosaic
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Formats
+@testable import Platform
+@testable import Writers
 
-/// A reproducible source of test numbers (SplitMix64, S. Vigna, public domain).
-struct TestNumbers: RandomNumberGenerator {
+/// A seeded random number generator for reproducible tests (SplitMix64, S. Vigna, public domain).
+struct TestRandom: RandomNumberGenerator {
     var state: UInt64
 
     mutating func next() -> UInt64 {
@@ -16,9 +19,9 @@ struct TestNumbers: RandomNumberGenerator {
         return z ^ (z >> 31)
     }
 
-    /// Values as an index has them, with NaN, infinities, zeros of both signs and odd bit patterns among
-    /// them.
-    mutating func wildPixels(_ count: Int) -> [Float] {
+    /// Returns random values in the range of an index, mixed with NaN, infinities, ±0 and random bit
+    /// patterns.
+    mutating func randomPixels(_ count: Int) -> [Float] {
         (0..<count).map { _ in
             switch UInt8.random(in: 0...40, using: &self) {
             case 0...9: .nan
@@ -33,7 +36,7 @@ struct TestNumbers: RandomNumberGenerator {
     }
 }
 
-/// A folder for one test, deleted with the value.
+/// A temporary folder for one test, deleted on deinitialisation.
 final class TestFolder {
     let path: String
 
@@ -71,7 +74,7 @@ final class TestFolder {
     }
 }
 
-/// An image of values in rows, and what GDAL reads from files.
+/// A float image that tests write as a COG and compare with what GDAL reads back.
 struct TestImage {
     var columns: Int
     var rows: Int
@@ -81,7 +84,7 @@ struct TestImage {
     init(columns: Int, rows: Int, seed: UInt64, valid: (_ x: Int, _ y: Int) -> Bool = { _, _ in true }) {
         self.columns = columns
         self.rows = rows
-        var numbers = TestNumbers(state: seed)
+        var numbers = TestRandom(state: seed)
         pixels = (0..<columns * rows).map { index in
             let (x, y) = (index % columns, index / columns)
             let noise = Float(numbers.next() >> 44) / Float(1 << 20)
@@ -123,7 +126,7 @@ struct TestImage {
         return half
     }
 
-    /// Encodes all levels to one sink and writes the COG; the file's length.
+    /// Encodes all levels, writes the COG and returns its length.
     @discardableResult
     func writeCog(
         to folder: TestFolder, name: String, items: [(key: String, value: String)] = [],
@@ -163,7 +166,7 @@ struct TestImage {
                     cog, to: file,
                     place: { level, row, column in
                         places[[level, row, column]].map {
-                            BlockPlace(
+                            BlockLocation(
                                 fileDescriptor: spool.descriptor, offset: $0.lowerBound, length: $0.count)
                         }
                     }, progress: progress)

@@ -1,7 +1,8 @@
 import Testing
 
-@testable import Raster
+@testable import Writers
 
+/// Tests the construction of length-limited Huffman codes for DEFLATE.
 @Suite struct HuffmanCodeTests {
     /// The example of RFC 1951, 3.2.2: the lengths (3, 3, 3, 3, 3, 2, 4, 4) of A to H give the codes 010,
     /// 011, 100, 101, 110, 00, 1110 and 1111.
@@ -15,7 +16,7 @@ import Testing
         #expect(code.entries() == entries)
     }
 
-    @Test func whatNeverComesHasNoCode() {
+    @Test func unusedSymbolsHaveNoCode() {
         #expect(HuffmanCode(frequencies: [0, 9, 0, 3, 0], limit: 15).lengths == [0, 1, 0, 1, 0])
         #expect(HuffmanCode(frequencies: [0, 9, 0], limit: 15).lengths == [0, 1, 0])
         #expect(HuffmanCode(frequencies: [0, 0], limit: 15).lengths == [0, 0])
@@ -36,9 +37,10 @@ import Testing
         }
     }
 
-    /// A code within the limit costs what Huffman's sum of inner nodes says; always complete and prefix-free.
+    /// Within the limit, the encoded size equals the sum of the Huffman tree's inner nodes. The code is
+    /// always complete and prefix-free.
     @Test(arguments: 0..<60) func costsTheLeast(seed: Int) {
-        var numbers = TestNumbers(state: UInt64(seed))
+        var numbers = TestRandom(state: UInt64(seed))
         let count = Int.random(in: 2...286, using: &numbers)
         let most = UInt32(1) << UInt32.random(in: 1...16, using: &numbers)
         let frequencies = (0..<count).map { _ in UInt32.random(in: 1...most, using: &numbers) }

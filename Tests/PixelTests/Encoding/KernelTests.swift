@@ -1,7 +1,7 @@
 import CKernels
 import Testing
 
-/// The AVX2 version of each kernel gives the bits of the baseline version, whatever the pixels and the size.
+/// Tests that the AVX2 and baseline versions of each C encoding kernel give identical bits.
 @Suite(.enabled(if: arb_has_avx2() == 1, "this processor has no AVX2"))
 struct KernelTests {
     static let sizes = [
@@ -11,7 +11,7 @@ struct KernelTests {
     ]
 
     @Test(arguments: sizes) func predictor3(columns: Int, rows: Int) {
-        let (pixels, stride) = wild(columns, rows)
+        let (pixels, stride) = randomImage(columns, rows)
         let size = rows * columns * 4
         let plain = filled(size) { arb_predictor3_encode_base(pixels, stride, columns, rows, $0) }
         #expect(plain == filled(size) { arb_predictor3_encode_avx2(pixels, stride, columns, rows, $0) })
@@ -29,7 +29,7 @@ struct KernelTests {
 
     @Test(arguments: sizes, [1, 3, 4]) func predictor2(size: (Int, Int), samples: Int) {
         let (columns, rows) = size
-        var numbers = TestNumbers(state: UInt64(columns * 31 + rows))
+        var numbers = TestRandom(state: UInt64(columns * 31 + rows))
         let count = columns * rows * samples
         check(count, &numbers, samples * columns, samples) { data, fast in
             (fast ? arb_predictor2_undo_u8_avx2 : arb_predictor2_undo_u8_base)(data, columns, rows, samples)
@@ -43,7 +43,7 @@ struct KernelTests {
     }
 
     private func check<Sample: FixedWidthInteger & UnsignedInteger>(
-        _ count: Int, _ numbers: inout TestNumbers, _ width: Int, _ samples: Int,
+        _ count: Int, _ numbers: inout TestRandom, _ width: Int, _ samples: Int,
         undo: (UnsafeMutablePointer<Sample>?, Bool) -> Void
     ) {
         let values = (0..<count).map { _ in Sample(truncatingIfNeeded: numbers.next()) }
@@ -59,7 +59,7 @@ struct KernelTests {
 
     @Test(arguments: [0, 1, 5, 6, 63, 64, 65, 70, 127, 1000, 4096, 30_001], [1, 2])
     func deflate(count: Int, distance: Int) {
-        var numbers = TestNumbers(state: UInt64(count * 2 + distance))
+        var numbers = TestRandom(state: UInt64(count * 2 + distance))
         var bytes: [UInt8] = []
         while bytes.count < count {
             let value = [
@@ -95,7 +95,7 @@ struct KernelTests {
         }
     }
 
-    /// The version for AVX-512, too, where the processor has it.
+    /// Also checks the AVX-512 version if the processor supports it.
     private func checkEmitting(_ bytes: [UInt8], _ runs: [arb_run], _ codes: [UInt32]) {
         let kernels =
             [arb_deflate_emit_base, arb_deflate_emit_avx2]
@@ -114,7 +114,7 @@ struct KernelTests {
     }
 
     @Test(arguments: sizes) func overview(columns: Int, rows: Int) {
-        let (pixels, stride) = wild(columns, rows)
+        let (pixels, stride) = randomImage(columns, rows)
         let (width, height) = ((columns + 1) / 2, (rows + 1) / 2)
         let plain = filled(width * height, Float(0)) {
             arb_overview_base(pixels, stride, columns, rows, $0, width)
@@ -126,7 +126,7 @@ struct KernelTests {
     }
 
     @Test(arguments: sizes) func quantise(columns: Int, rows: Int) {
-        let (pixels, stride) = wild(columns, rows)
+        let (pixels, stride) = randomImage(columns, rows)
         let size = columns * rows
         for (low, high) in [(Float(-1), Float(1)), (0.1, 0.4), (-3e38, 3e38)] {
             let plain = filled(size) {
@@ -140,7 +140,7 @@ struct KernelTests {
     }
 
     @Test(arguments: sizes) func pngFilters(columns: Int, rows: Int) {
-        var numbers = TestNumbers(state: UInt64(columns + 1000 * rows))
+        var numbers = TestRandom(state: UInt64(columns + 1000 * rows))
         let plane = (0..<columns * (rows + 1)).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
         let size = rows * (columns + 1)
         plane.withUnsafeBufferPointer { plane in
@@ -155,7 +155,7 @@ struct KernelTests {
     }
 
     @Test(arguments: sizes) func statistics(columns: Int, rows: Int) {
-        let (pixels, stride) = wild(columns, rows)
+        let (pixels, stride) = randomImage(columns, rows)
         var (plain, fast) = (arb_statistics(), arb_statistics())
         arb_statistics_of_base(pixels, stride, columns, rows, &plain)
         arb_statistics_of_avx2(pixels, stride, columns, rows, &fast)
@@ -171,10 +171,10 @@ struct KernelTests {
         #expect(arb_all_nan_avx2(pixels, columns, columns, rows) == 0)
     }
 
-    /// Random pixels with rows a little apart.
-    private func wild(_ columns: Int, _ rows: Int) -> (pixels: [Float], stride: Int) {
-        var numbers = TestNumbers(state: UInt64(columns * 7919 + rows))
-        return (numbers.wildPixels((columns + 3) * rows), columns + 3)
+    /// Returns random pixels with padding between the rows.
+    private func randomImage(_ columns: Int, _ rows: Int) -> (pixels: [Float], stride: Int) {
+        var numbers = TestRandom(state: UInt64(columns * 7919 + rows))
+        return (numbers.randomPixels((columns + 3) * rows), columns + 3)
     }
 
     private func filled(_ count: Int, _ body: (UnsafeMutablePointer<UInt8>) -> Void) -> [UInt8] {
@@ -190,7 +190,7 @@ struct KernelTests {
     }
 }
 
-/// Values computed by hand from the rules.
+/// Tests the encoding kernels against hand-computed values.
 @Suite struct KernelValueTests {
     @Test func predictor3PutsBytesInPlanesAndTakesDifferences() {
         // 1.0 = 3F800000, −2.0 = C0000000: planes 3F C0 | 80 00 | 00 00 | 00 00.

@@ -1,9 +1,8 @@
 import Foundation
-import Mosaic
 import TestSupport
 import Testing
 
-@testable import Raster
+// These tests run external programs, such as rasterio, on the files that our encoders write.
 
 private let python = PythonEnvironment.python(with: "rasterio", "rio-cogeo", "tifffile", "pillow")
 
@@ -23,6 +22,7 @@ private func run(_ program: String, _ arguments: [String]) throws -> (status: In
     return (process.terminationStatus, String(decoding: output, as: UTF8.self))
 }
 
+/// Tests that independent readers accept the GeoTIFF and PNG files that we write.
 @Suite(
     .enabled(
         if: python != nil,

@@ -2,15 +2,17 @@ import Foundation
 import Synchronization
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Writers
 
+/// Tests `OutputWriter`, the buffered file writer that can bypass the page cache.
 @Suite struct OutputWriterTests {
     private let buffer = 1 << 19
 
-    /// Bytes that tell their place.
+    /// Returns pseudo-random bytes, so that misplaced data are noticed.
     private func content(_ count: Int) -> [UInt8] {
-        var numbers = TestNumbers(state: UInt64(count))
-        // They repeat, for a debug build's sake, after a prime number of bytes.
+        var numbers = TestRandom(state: UInt64(count))
+        // The bytes repeat with a prime period, which keeps debug builds fast.
         var bytes = (0..<min(count, 65_521)).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
         while bytes.count < count { bytes += bytes }
         return Array(bytes[..<count])
@@ -26,9 +28,10 @@ import Testing
             OutputFile(descriptor: descriptor, path: path), bypassingCache: bypassingCache, observe: observe)
     }
 
-    /// Around a disk's block and a buffer, past the cache and through it, on a disk and in memory.
+    /// Covers lengths near the disk block and buffer sizes, with and without the page cache, on disk and
+    /// tmpfs.
     @Test(arguments: [false, true], ["", "/dev/shm"])
-    func whatIsAppendedIsWhatIsThere(bypassingCache: Bool, place: String) throws {
+    func theFileHoldsTheAppendedBytes(bypassingCache: Bool, place: String) throws {
         let folder = try TestFolder()
         let path = place.isEmpty ? folder.path + "/out" : "\(place)/arbutus-test-\(UUID().uuidString)"
         defer { unlink(path) }
@@ -43,7 +46,7 @@ import Testing
                 let bytes = [UInt8](bytes)
                 seen.withLock { $0 += bytes }
             }
-            var numbers = TestNumbers(state: UInt64(count + 1))
+            var numbers = TestRandom(state: UInt64(count + 1))
             var done = 0
             while done < count {
                 let length = min(count - done, Int(numbers.next() % 900_000) + 1)
@@ -57,7 +60,7 @@ import Testing
         }
     }
 
-    /// More than a disk may keep in its own cache.
+    /// The file is larger than what a disk may keep in its own cache.
     @Test func aLongFileIsWhole() throws {
         let folder = try TestFolder()
         let pieces = (0..<3).map { content(2 * buffer + $0 * 4096 + 1) }

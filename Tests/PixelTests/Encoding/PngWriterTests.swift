@@ -1,10 +1,15 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Formats
+@testable import Platform
+@testable import Writers
 
+/// Tests the writer of palette PNGs by reading its files back with GDAL.
 @Suite struct PngWriterTests {
     @Test(arguments: [(1, 1), (1, 1025), (700, 511), (513, 512), (333, 513), (1030, 1100), (120_000, 3)])
     func gdalReadsBackTheIndices(columns: Int, rows: Int) throws {
@@ -39,7 +44,7 @@ import Testing
             joined.append(Self.adler(Array(piece.utf8)), length: piece.count)
         }
         #expect(joined.value == 0x11E6_0398)
-        var numbers = TestNumbers(state: 1)
+        var numbers = TestRandom(state: 1)
         for _ in 0..<50 {
             let bytes = (0..<Int.random(in: 0...90_000, using: &numbers)).map { _ in
                 UInt8(truncatingIfNeeded: numbers.next() | 0xF0)
@@ -52,7 +57,7 @@ import Testing
         }
     }
 
-    @Test func aPictureTooLargeForTheFormatIsRefused() throws {
+    @Test func anImageTooLargeForTheFormatIsRefused() throws {
         let folder = try TestFolder()
         #expect(throws: RasterError.self) {
             try folder.stream("p.png") {
@@ -64,7 +69,7 @@ import Testing
         }
     }
 
-    /// A full device ends in a sentence.
+    /// A full device produces an error message.
     @Test func aFullDiskIsNamed() throws {
         let descriptor = open("/dev/full", O_WRONLY)
         try #require(descriptor >= 0)
@@ -79,9 +84,9 @@ import Testing
                 + "folder with `out`")
     }
 
-    /// Bands of one colour, ramps and noise, as pictures have them.
+    /// Bands of one colour, ramps and noise, as images have them.
     static func indices(_ columns: Int, _ rows: Int) -> [UInt8] {
-        var numbers = TestNumbers(state: UInt64(columns))
+        var numbers = TestRandom(state: UInt64(columns))
         return (0..<columns * rows).map { index in
             let (x, y) = (index % columns, index / columns)
             if (x / 97 + y / 31) % 3 == 0 { return 0 }

@@ -1,10 +1,12 @@
 import CGDAL
 import Foundation
-import Mosaic
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Projection
+@testable import Writers
 
+/// Tests the writer of `provenance.tif`, which records the source scene of each pixel.
 @Suite struct ProvenanceWriterTests {
     /// Other jobs of a node push blocks out of GDAL's cache at any moment.
     @Test func theBytesDoNotDependOnGDALsCache() throws {

@@ -1,10 +1,14 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Formats
+@testable import Projection
+@testable import Writers
 
+/// Tests the sidecar files of outputs: world files, GDAL's `.aux.xml` and QGIS styles.
 @Suite struct SideCarTests {
     @Test func aWorldFileNamesTheCentreOfTheFirstPixel() {
         let grid = Grid(
@@ -26,8 +30,8 @@ import Testing
         #expect(Double(text) == value)
     }
 
-    @Test func randomNumbersComeBackExactly() {
-        var numbers = TestNumbers(state: 11)
+    @Test func randomNumbersRoundTripExactly() {
+        var numbers = TestRandom(state: 11)
         for _ in 0..<5000 {
             let value = Double(bitPattern: numbers.next())
             guard value.isFinite else { continue }
@@ -36,7 +40,7 @@ import Testing
         }
     }
 
-    /// GDAL finds place and CRS of a PNG in its side-cars.
+    /// GDAL reads the position and CRS of a PNG from its sidecar files.
     @Test(arguments: ["EPSG:32760", "EPSG:4326"]) func gdalReadsTheSideCars(name: String) throws {
         let folder = try TestFolder()
         try PngWriterTests.write([1, 2, 3, 4, 5, 6], 3, 2, to: folder, name: "a.png")
@@ -48,7 +52,7 @@ import Testing
             toFile: folder.path + "/a.pgw", atomically: true, encoding: .utf8)
         var request = MosaicRequest()
         request.indices = ["ndvi"]
-        try WorldFile.auxiliaryXML(for: grid.crs, of: SpectralIndex.resolve(request)[0]).write(
+        try WorldFile.auxiliaryXML(for: grid.crs, of: OutputLayer.resolve(request)[0]).write(
             toFile: path + ".aux.xml", atomically: true, encoding: .utf8)
         // Tests of other suites read with GDAL's side-car metadata off, as the program does.
         CPLSetThreadLocalConfigOption("GDAL_PAM_ENABLED", "YES")

@@ -1,12 +1,13 @@
 import CKernels
 import Testing
 
-@testable import Raster
+@testable import Tables
 
-/// Shares of pixels, and values as tasks share them.
+/// Tests the C kernels of zonal statistics: the fraction of each pixel that a polygon covers, and the packing
+/// of weighted values into task results.
 @Suite struct FieldKernelTests {
-    /// Shares of 4 × 3 pixels in rings, row by row.
-    private static func shares(_ rings: [[(Double, Double)]]) -> [[Double]] {
+    /// Returns the fraction of each of 4 × 3 pixels that the rings cover, row by row.
+    private static func coverage(_ rings: [[(Double, Double)]]) -> [[Double]] {
         let (columns, rows) = (4, 3)
         var (x, y, ends) = ([Double](), [Double](), [UInt32]())
         for ring in rings {
@@ -14,38 +15,40 @@ import Testing
             y += ring.map(\.1) + [ring[0].1]
             ends.append(UInt32(x.count))
         }
-        var shares = [Double](repeating: .nan, count: (columns + 1) * rows)
-        _ = arb_field_shares(x, y, ends, ends.count, 0, 0, columns, rows, 1e-6, &shares)
-        return (0..<rows).map { Array(shares[$0 * (columns + 1)..<$0 * (columns + 1) + columns]) }
+        var coverage = [Double](repeating: .nan, count: (columns + 1) * rows)
+        _ = arb_field_shares(x, y, ends, ends.count, 0, 0, columns, rows, 1e-6, &coverage)
+        return (0..<rows).map { Array(coverage[$0 * (columns + 1)..<$0 * (columns + 1) + columns]) }
     }
 
-    @Test func pixelsCountByTheShareThatLiesInside() {
+    @Test func pixelsAreWeightedByCoverage() {
         #expect(
-            Self.shares([[(0.5, 0.25), (2.5, 0.25), (2.5, 2), (0.5, 2)]])
+            Self.coverage([[(0.5, 0.25), (2.5, 0.25), (2.5, 2), (0.5, 2)]])
                 == [[0.375, 0.75, 0.375, 0], [0.5, 1, 0.5, 0], [0, 0, 0, 0]])
-        let triangle = Self.shares([[(0, 0), (3, 3), (0, 3)]])
+        let triangle = Self.coverage([[(0, 0), (3, 3), (0, 3)]])
         #expect(triangle == [[0.5, 0, 0, 0], [1, 0.5, 0, 0], [1, 1, 0.5, 0]])
-        let hole = Self.shares([[(0, 0), (4, 0), (4, 3), (0, 3)], [(1, 1), (1, 2), (1.5, 2), (1.5, 1)]])
+        let hole = Self.coverage([[(0, 0), (4, 0), (4, 3), (0, 3)], [(1, 1), (1, 2), (1.5, 2), (1.5, 1)]])
         #expect(hole == [[1, 1, 1, 1], [1, 0.5, 1, 1], [1, 1, 1, 1]])
     }
 
-    @Test func whatLiesAroundTheWindowCountsForIt() {
+    @Test func polygonsMayExtendBeyondTheWindow() {
         let around = [(-10.0, -10.0), (30, -10), (30, 30), (-10, 30)]
-        #expect(Self.shares([around]) == [[Double]](repeating: [1, 1, 1, 1], count: 3))
+        #expect(Self.coverage([around]) == [[Double]](repeating: [1, 1, 1, 1], count: 3))
         // From (−4, −4) to (8, 8): its edge runs through the corners of pixels.
         #expect(
-            Self.shares([[(-4, -4), (8, 8), (-4, 8)]]) == [[0.5, 0, 0, 0], [1, 0.5, 0, 0], [1, 1, 0.5, 0]])
+            Self.coverage([[(-4, -4), (8, 8), (-4, 8)]]) == [
+                [0.5, 0, 0, 0], [1, 0.5, 0, 0], [1, 1, 0.5, 0],
+            ])
         #expect(
-            Self.shares([[(-9, 0), (-1, 0), (-1, 3), (-9, 3)]]) == [
+            Self.coverage([[(-9, 0), (-1, 0), (-1, 3), (-9, 3)]]) == [
                 [0, 0, 0, 0], [0, 0, 0, 0], [0, 0, 0, 0],
             ])
     }
 
     @Test func anEdgeBetweenPixelsBringsNoneBeyondIt() {
-        // As rounded corners lie: 2⁻²⁴ of a pixel too far.
+        // Rounding can put a vertex 2⁻²⁴ of a pixel too far.
         let edge = 2 + 0x1p-24
         #expect(
-            Self.shares([[(0, 0), (edge, 0), (edge, 1), (0, 1)]]) == [
+            Self.coverage([[(0, 0), (edge, 0), (edge, 1), (0, 1)]]) == [
                 [1, 1, 0, 0], [0, 0, 0, 0], [0, 0, 0, 0],
             ])
     }
@@ -83,7 +86,7 @@ import Testing
     }
 
     @Test func manyCloseValuesTakeFewBytesAndKeepTheirQuantiles() throws {
-        // Two heaps with a gap between them, in which the median lies.
+        // The values form two clusters, and the median lies in the gap between them.
         let pixels = (0..<20_000).map { number -> (Float, Double) in
             let noise = Float(number * 7919 % 10_007) / 100_070
             return (number % 2 == 0 ? 0.1 + noise : 0.8 + noise, 1)
@@ -96,8 +99,8 @@ import Testing
             let below = Int(place)
             return sorted[below] + (place - Double(below)) * (sorted[below + 1] - sorted[below])
         }
-        for (own, right) in zip(sum.quantiles([0.1, 0.25, 0.5, 0.75, 0.9]), exact) {
-            #expect(abs(own - right) < 5e-4)
+        for (estimate, right) in zip(sum.quantiles([0.1, 0.25, 0.5, 0.75, 0.9]), exact) {
+            #expect(abs(estimate - right) < 5e-4)
         }
     }
 

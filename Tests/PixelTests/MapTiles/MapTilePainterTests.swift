@@ -1,18 +1,22 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Formats
+@testable import MapTiles
+@testable import Projection
 
-/// Tiles against places worked out by hand.
+/// Tests the rendering of web map tiles against hand-computed pixel positions.
 @Suite struct MapTilePainterTests {
-    /// A mosaic on the web map's own lattice: at `zoom`, its pixels are the tile's.
-    private final class Checkers: MosaicPixels {
+    /// A mosaic with vertical stripes. If it is created for a zoom level, its pixels match that level's
+    /// tiles.
+    private final class StripedMosaic: MosaicPixels {
         let grid: Grid
         let deepestLevel = 0
 
-        /// In degrees, a pixel each, its top left corner at 10° north.
+        /// Creates a mosaic with pixels of one degree, whose top edge is at 10° north.
         init(west: Double, columns: Int) {
             grid = Grid(
                 crs: .wgs84, originX: west, originY: 10, pixelWidth: 1, pixelHeight: 1, columns: columns,
@@ -36,10 +40,10 @@ import Testing
         }
     }
 
-    private func ndvi() throws -> SpectralIndex {
+    private func ndvi() throws -> OutputLayer {
         var request = MosaicRequest()
         request.indices = ["ndvi"]
-        return try SpectralIndex.resolve(request)[0]
+        return try OutputLayer.resolve(request)[0]
     }
 
     /// The palette entries of a PNG, read by GDAL.
@@ -57,8 +61,8 @@ import Testing
     }
 
     @Test func aSampleHasTheValuesOfItsBox() throws {
-        // Pixels of a degree from 0° on: the box has four columns of them, and two without any.
-        let pixels = Checkers(west: 0, columns: 4)
+        // The mosaic has 1° pixels from 0° on. The bounding box covers its four columns and two empty ones.
+        let pixels = StripedMosaic(west: 0, columns: 4)
         let area = Area(west: -1, south: 0, east: 5, north: 6)
         let values = try MapTilePainter().sample(of: pixels, in: area)
         let middle = 128 * 256
@@ -81,7 +85,7 @@ import Testing
 
     @Test func pixelsFallWhereTheyBelong() throws {
         // The mosaic begins at 0°, 0° and goes south-east: tile 8/8 of zoom 4 begins there too.
-        let pixels = Checkers(zoom: 4, columns: 300, rows: 100)
+        let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
         let painter = MapTilePainter()
         let png = try #require(try painter.tile(zoom: 4, column: 8, row: 8, of: pixels, index: try ndvi()))
         let entries = try entries(png)
@@ -96,7 +100,7 @@ import Testing
     @Test(arguments: [(178.0, 4), (0, 360)]) func bothSidesOfTheDateLineAreShown(west: Double, columns: Int)
         throws
     {
-        let pixels = Checkers(west: west, columns: columns)
+        let pixels = StripedMosaic(west: west, columns: columns)
         // Zoom 6 has 64 tiles of 5.6°; the equator lies between rows 31 and 32.
         for column in [0, 63] {
             let png = try #require(
@@ -111,7 +115,7 @@ import Testing
     }
 
     @Test func aTileBesideTheMosaicIsEmpty() throws {
-        let pixels = Checkers(zoom: 4, columns: 300, rows: 100)
+        let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
         let painter = MapTilePainter()
         for (column, row) in [(7, 8), (8, 7), (10, 8), (8, 9)] {
             #expect(
@@ -123,7 +127,7 @@ import Testing
 
     @Test func aFarZoomShowsTheMosaicSmall() throws {
         // At zoom 1 the 300 × 100 pixels of zoom 4 are 37.5 × 12.5.
-        let pixels = Checkers(zoom: 4, columns: 300, rows: 100)
+        let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
         let png = try #require(
             try MapTilePainter().tile(zoom: 1, column: 1, row: 1, of: pixels, index: try ndvi()))
         let entries = try entries(png)

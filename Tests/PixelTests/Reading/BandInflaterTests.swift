@@ -2,15 +2,16 @@ import CGDAL
 import CKernels
 import Testing
 
-@testable import Raster
+@testable import Formats
 
+/// Tests `BandInflater`, our AVX2 decompressor for GeoTIFF blocks, and its fallback to the ISA-L library.
 @Suite(.enabled(if: arb_has_avx2() == 1, "this processor has no AVX2"))
 struct BandInflaterTests {
     private let inflater = BandInflater()
 
-    /// Differences of noisy samples, with stretches without data.
+    /// Returns delta-coded noisy 16-bit samples with runs of nodata.
     private func band(_ count: Int, noise: UInt64) -> [UInt8] {
-        var numbers = TestNumbers(state: noise)
+        var numbers = TestRandom(state: noise)
         let samples = (0..<(count + 1) / 2).map { place -> UInt16 in
             let difference = numbers.next() % noise &- numbers.next() % noise
             return place % 512 < place / 512 % 300 ? 0 : UInt16(truncatingIfNeeded: difference)
@@ -25,7 +26,7 @@ struct BandInflaterTests {
         return [UInt8](UnsafeRawBufferPointer(start: start, count: length))
     }
 
-    /// nil when the stream is left to ISA-L. No byte around the output is touched either way.
+    /// Returns nil if the stream is left to ISA-L. Checks that no byte outside the output is written.
     private func inflated(_ stream: [UInt8], count: Int) -> [UInt8]? {
         var output = [UInt8](repeating: 0xA5, count: count + 128)
         let isDone = stream.withUnsafeBytes { input in
@@ -37,12 +38,12 @@ struct BandInflaterTests {
         return isDone ? Array(output[64..<64 + count]) : nil
     }
 
-    private func inflated(_ script: DeflateScript) -> [UInt8]? {
+    private func inflated(_ script: DeflateStreamBuilder) -> [UInt8]? {
         inflated(script.stream, count: script.plain.count)
     }
 
     @Test(arguments: [1, 17, 2735, 2737, 40_000, 1 << 19], [UInt64(3), 40, 900])
-    func blocksOfGDALComeBack(count: Int, noise: UInt64) throws {
+    func blocksOfGDALRoundTrip(count: Int, noise: UInt64) throws {
         let data = band(count, noise: noise)
         let stream = try deflated(data)
         #expect(inflated(stream, count: count) == data)
@@ -51,9 +52,9 @@ struct BandInflaterTests {
         #expect(inflated(stream, count: count - 1) == nil)
     }
 
-    /// Matches that overlap themselves, too, after blocks without any code.
-    @Test func allLengthsAndDistancesComeBack() {
-        var script = DeflateScript()
+    /// The stream includes self-overlapping matches, which follow stored blocks.
+    @Test func allLengthsAndDistancesRoundTrip() {
+        var script = DeflateStreamBuilder()
         script.stored([])
         script.stored(band(33_000, noise: 5000))
         script.beginFixed(isLast: false)
@@ -68,10 +69,10 @@ struct BandInflaterTests {
         #expect(inflated(script) == script.plain)
     }
 
-    /// Codes that no table holds, and tokens of which two take more bits than one load has.
-    @Test(arguments: [(15, 15), (12, 10), (9, 11)]) func longCodesComeBack(literal: Int, distance: Int) {
-        var numbers = TestNumbers(state: 4)
-        var script = DeflateScript()
+    /// The codes are too long for the lookup tables, and two tokens exceed the bits of one load.
+    @Test(arguments: [(15, 15), (12, 10), (9, 11)]) func longCodesRoundTrip(literal: Int, distance: Int) {
+        var numbers = TestRandom(state: 4)
+        var script = DeflateStreamBuilder()
         script.stored(band(32_768, noise: 5000))
         script.begin(
             literals: [Int](repeating: literal, count: 286), distances: [Int](repeating: distance, count: 30))
@@ -86,9 +87,9 @@ struct BandInflaterTests {
 
     /// Valid streams that other decoders have refused: no distance, one distance of one bit, and codes for
     /// symbols that must not come.
-    @Test(arguments: [[0], [1], [Int](repeating: 5, count: 32)]) func oddCodesComeBack(distances: [Int]) {
-        var script = DeflateScript()
-        script.begin(literals: DeflateScript.fixedLengths, distances: distances)
+    @Test(arguments: [[0], [1], [Int](repeating: 5, count: 32)]) func oddCodesRoundTrip(distances: [Int]) {
+        var script = DeflateStreamBuilder()
+        script.begin(literals: DeflateStreamBuilder.fixedLengths, distances: distances)
         for literal in 0..<200 { script.symbol(literal) }
         if distances != [0] { script.match(40, back: 1) }
         script.symbol(256)
@@ -96,12 +97,12 @@ struct BandInflaterTests {
     }
 
     @Test func whatBreaksTheRulesIsLeftToISAL() {
-        let faults: [String: (inout DeflateScript) -> Void] = [
+        let faults: [String: (inout DeflateStreamBuilder) -> Void] = [
             "length 286": { $0.symbol(286) }, "length 287": { $0.symbol(287) },
             "distance 30": { $0.match(3, back: 32_769) }, "before the beginning": { $0.match(3, back: 5001) },
         ]
         for (name, fault) in faults {
-            var script = DeflateScript()
+            var script = DeflateStreamBuilder()
             script.beginFixed()
             for place in 0..<10_000 {
                 if place == 5000 { fault(&script) }
@@ -114,7 +115,7 @@ struct BandInflaterTests {
             "too many": [Int](repeating: 8, count: 257), "no end": [Int](repeating: 8, count: 256) + [0],
         ]
         for (name, lengths) in codes {
-            var script = DeflateScript()
+            var script = DeflateStreamBuilder()
             script.begin(literals: lengths, distances: [0])
             for symbol in 0...256 { script.symbol(symbol) }
             #expect(inflated(script) == nil, "\(name)")
@@ -122,7 +123,7 @@ struct BandInflaterTests {
     }
 
     @Test func damageIsNeverTakenForData() throws {
-        var numbers = TestNumbers(state: 5)
+        var numbers = TestRandom(state: 5)
         let data = band(120_000, noise: 40)
         let stream = try deflated(data)
         for missing in Array(1...9) + stride(from: 10, through: stream.count, by: 997) {
@@ -136,9 +137,9 @@ struct BandInflaterTests {
         }
     }
 
-    /// Each would cost a whole round of all cursors.
+    /// Each tiny block would cost a full round of all the decoder's parallel cursors.
     @Test func tinyBlocksAreReadByISAL() throws {
-        var script = DeflateScript()
+        var script = DeflateStreamBuilder()
         for block in 0..<700 {
             script.beginFixed(isLast: block == 699)
             for place in 0..<100 { script.symbol((block + place) % 256) }

@@ -1,10 +1,11 @@
 import Foundation
-import Mosaic
 import Synchronization
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Formats
 
+/// Tests the cache of decoded source blocks: concurrent access, eviction and its memory limit.
 @Suite struct BlockCacheTests {
     private func key(_ number: Int) -> BlockKey {
         BlockKey(address: "/a.tif", band: 1, column: number, row: 0)
@@ -63,9 +64,19 @@ import Testing
         #expect(decoded.last == 1, "the oldest is gone")
     }
 
-    /// Above a part of its limit it keeps what unfinished work wants, and nothing else.
+    /// The tasks of a function come back to their neighbours' blocks long after memory has filled up.
+    @Test func blocksThatSpillAreDecodedOnce() throws {
+        let cache = BlockCache(limit: 10_000, spillFolder: NSTemporaryDirectory(), spillsAllBlocks: true)
+        for number in (0..<150).map({ $0 % 50 }) {
+            let found = try cache.block(key(number)) { block(cache, UInt8(number)) }
+            #expect(found.bytes.count == 1000 && found.bytes.allSatisfy { $0 == UInt8(number) })
+        }
+        #expect(cache.decoded == 50)
+    }
+
+    /// Above a threshold, the cache keeps only the blocks that unfinished tasks need.
     @Test func whatNobodyWantsGoesFirst() throws {
-        let cache = BlockCache(limit: 20_000, tidyingAbove: 10_000) { _, window in window.x % 2 == 0 }
+        let cache = BlockCache(limit: 20_000, trimThreshold: 10_000) { _, window in window.x % 2 == 0 }
         func use(_ number: Int) throws {
             _ = try cache.block(key(number)) {
                 block(cache, 1, jobWindow: PixelWindow(x: number, y: 0, width: 1, height: 1))
@@ -82,10 +93,10 @@ import Testing
     /// What the cache holds stays within its limit, whatever passes through it; one block may be larger.
     @Test func theBoundHolds() throws {
         let cache = BlockCache(limit: 10_000)
-        final class Seen { weak var block: DecodedBlock? }
-        var all: [Seen] = []
+        final class WeakBlock { weak var block: DecodedBlock? }
+        var all: [WeakBlock] = []
         for number in 0..<200 {
-            let seen = Seen()
+            let seen = WeakBlock()
             _ = try cache.block(key(number)) {
                 let made = block(cache, 1, bytes: number % 3 == 0 ? 3000 : 500)
                 seen.block = made
@@ -99,12 +110,12 @@ import Testing
         #expect(all.allSatisfy { $0.block == nil })
     }
 
-    /// Decoding ahead passes by what is there and what somebody is at: it does not wait for it.
+    /// Decoding ahead skips blocks that are cached or being decoded, without waiting.
     @Test func decodingAheadWaitsForNobody() throws {
         let cache = BlockCache(limit: 10_000)
         var inner = 0
         let outer = try cache.block(key(1)) {
-            // Whoever waited here for block 1 would wait for ever.
+            // Waiting for block 1 here would deadlock.
             try cache.decodeAhead(key(1)) {
                 inner += 1
                 return block(cache, 9)

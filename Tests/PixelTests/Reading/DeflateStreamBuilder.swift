@@ -1,6 +1,6 @@
-/// Writes a zlib stream token by token, also as no compressor would (RFC 1950, 1951).
-struct DeflateScript {
-    /// What the stream holds.
+/// Builds a zlib stream token by token (RFC 1950, 1951), to test decoders with unusual or invalid streams.
+struct DeflateStreamBuilder {
+    /// The uncompressed content of the stream.
     private(set) var plain: [UInt8] = []
     private var bytes: [UInt8] = [0x78, 0x9C]
     private var bitCount = 16
@@ -17,7 +17,7 @@ struct DeflateScript {
         return bytes + [high >> 8, high, low >> 8, low].map { UInt8(truncatingIfNeeded: $0) }
     }
 
-    /// The lowest bit first.
+    /// Appends a value, least significant bit first.
     mutating func put(_ value: Int, bits: Int) {
         for bit in 0..<bits {
             if bitCount % 8 == 0 { bytes.append(0) }
@@ -49,7 +49,7 @@ struct DeflateScript {
         (self.literals, self.distances) = (Self.codes(literals), Self.codes(distances))
     }
 
-    /// A literal, the block's end, or what follows them in the alphabet.
+    /// Appends a literal, end-of-block or length symbol.
     mutating func symbol(_ symbol: Int) {
         put(literals[symbol])
         if symbol < 256 { plain.append(UInt8(symbol)) }
@@ -57,8 +57,8 @@ struct DeflateScript {
 
     /// A distance before the beginning repeats zeros.
     mutating func match(_ length: Int, back distance: Int) {
-        let (own, extra) = Self.split(length - 3, steps: 4)
-        symbol(length == 258 ? 285 : 257 + own)
+        let (lengthSymbol, extra) = Self.split(length - 3, steps: 4)
+        symbol(length == 258 ? 285 : 257 + lengthSymbol)
         if length < 258 { put(length - 3, bits: extra) }
         let (far, more) = Self.split(distance - 1, steps: 2)
         put(distances[far])

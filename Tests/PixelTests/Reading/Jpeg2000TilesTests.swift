@@ -1,32 +1,33 @@
 import CGDAL
 import CKernels
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Files
+@testable import Formats
 
-/// Files that GDAL writes, decoded by our own kernels and by GDAL.
+/// Tests our JPEG 2000 decoder against GDAL's, on files that GDAL writes.
 @Suite struct Jpeg2000TilesTests {
     private let path = NSTemporaryDirectory() + "arbutus-\(UUID().uuidString).jp2"
     private let columns = 700
     private let rows = 500
     private static let lossless = "QUALITY=100 REVERSIBLE=YES"
 
-    /// Hills, a lake, noise, and a corner without data. `options` are those of GDAL's driver.
+    /// Writes hills, a lake, noise and a nodata corner. `options` are creation options of GDAL's driver.
     private func write(_ type: GDALDataType, _ options: String, bands: Int32 = 1) throws {
         GDALRuntime.start()
         let (width, height) = (Int32(columns), Int32(rows))
         let memory = GDALCreate(GDALGetDriverByName("MEM"), "", width, height, bands, type, nil)
         defer { GDALClose(memory) }
-        var numbers = TestNumbers(state: 7)
-        let most: Double = type == GDALByte ? 250 : 9000
+        var numbers = TestRandom(state: 7)
+        let maxValue: Double = type == GDALByte ? 250 : 9000
         var samples = [Float](repeating: 0, count: columns * rows)
         for place in samples.indices where place % columns + place / columns > 150 {
             let (x, y) = (Double(place % columns), Double(place / columns))
             let hill = max(0.1, sin(x / 40) * cos(y / 55))
             let noise = Double(numbers.next() % 1000) / 10_000
-            samples[place] = Float((most * hill * (0.9 + noise)).rounded())
+            samples[place] = Float((maxValue * hill * (0.9 + noise)).rounded())
         }
         for band in 1...bands {
             let code = GDALRasterIO(
@@ -43,7 +44,7 @@ import Testing
 
     private func remove() {
         VSIUnlink(path)
-        // GDAL may leave notes beside it.
+        // GDAL may have written a sidecar file.
         VSIUnlink(path + ".aux.xml")
     }
 
@@ -76,12 +77,12 @@ import Testing
         let reader = try #require(tiles)
         let tools = DecodingTools()
         let size = width * height * sample.bytes
-        // From the last to the first: parts are looked for in the order of the file.
+        // Reads in reverse, because the decoder searches for tile-parts in file order.
         for row in (0...(rows - 1) / height).reversed() {
             for column in (0...(columns - 1) / width).reversed() {
-                var own = [UInt8](repeating: 1, count: size)
+                var decoded = [UInt8](repeating: 1, count: size)
                 var other = [UInt8](repeating: 2, count: size)
-                let read = try own.withUnsafeMutableBytes {
+                let read = try decoded.withUnsafeMutableBytes {
                     try reader.decode(column: column, row: row, into: $0, with: tools)
                 }
                 #expect(read != nil)
@@ -90,7 +91,7 @@ import Testing
                 let length = min(width, columns - column * width) * sample.bytes
                 let isSame = (0..<min(height, rows - row * height)).allSatisfy { line in
                     let start = line * width * sample.bytes
-                    return own[start..<start + length] == other[start..<start + length]
+                    return decoded[start..<start + length] == other[start..<start + length]
                 }
                 #expect(isSame, "block \(column), \(row)")
             }
@@ -107,7 +108,7 @@ import Testing
         #expect(!takesSigned, "samples with a sign")
     }
 
-    /// GDAL then says what is the matter.
+    /// GDAL then reports the error.
     @Test func aTileThatIsCutOffIsLeftToGDAL() throws {
         defer { remove() }
         try write(GDT_UInt16, Self.lossless)
@@ -123,8 +124,8 @@ import Testing
         #expect(read == nil)
     }
 
-    /// Whatever a damaged file holds, both versions of the kernels make the same of it. Only the one for
-    /// AVX2 decodes code blocks in flocks: here of unequal sizes, with all passes and cut off after any.
+    /// Both versions of the kernels agree even on damaged files. Only the AVX2 version decodes code blocks in
+    /// batches; here they have unequal sizes, and are complete or truncated after any pass.
     @Test(
         .enabled(if: arb_has_avx2() == 1, "this processor has no AVX2"),
         arguments: [
@@ -139,7 +140,7 @@ import Testing
         let known = arb_jp2_read_header(bytes, bytes.count, &header)
         try #require(known == ARB_JP2_DONE)
         let start = Int(header.first_part)
-        var numbers = TestNumbers(state: 11)
+        var numbers = TestRandom(state: 11)
         var memory = arb_jp2_memory()
         defer { arb_jp2_release(&memory) }
         for _ in 0..<20 {

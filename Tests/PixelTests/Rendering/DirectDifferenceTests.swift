@@ -1,14 +1,15 @@
 import CKernels
 import Testing
 
-/// One pass over two bands has the bits and the reasons of the five passes over planes of floats.
+/// Tests that the single-pass normalised difference kernel gives the same bits and nodata reasons as the
+/// general path, which makes five passes over float arrays.
 @Suite struct DirectDifferenceTests {
     private struct Plane: Equatable {
         var bits: [UInt32]
         var reasons: [UInt8]
     }
 
-    private func general(_ bands: [arb_numbers], _ clamp: Int32, _ hidden: [UInt8]?, count: Int) -> Plane {
+    private func general(_ bands: [arb_numbers], _ clamp: Int32, _ mask: [UInt8]?, count: Int) -> Plane {
         let planes = bands.map { band in
             var plane = [Float](repeating: 0, count: count)
             arb_to_float(
@@ -19,16 +20,16 @@ import Testing
         arb_normalised_difference(
             planes[0], planes[1], &values, &reasons, count, bands[0].offset, bands[1].offset, bands[0].factor,
             bands[1].factor, clamp)
-        if let hidden { arb_hide(hidden, &reasons, count) }
+        if let mask { arb_hide(mask, &reasons, count) }
         for (band, plane) in zip(bands, planes) where band.is_dark == 1 {
-            arb_dark(plane, hidden, &reasons, count)
+            arb_dark(plane, mask, &reasons, count)
         }
         let kept = zip(values, reasons).map { $1 == 0 ? $0 : .nan }
         return Plane(bits: kept.map(\.bitPattern), reasons: reasons)
     }
 
     @Test(arguments: 0..<200) func anyBands(seed: Int) {
-        var numbers = TestNumbers(state: UInt64(seed))
+        var numbers = TestRandom(state: UInt64(seed))
         let (columns, rows) = (Int.random(in: 1...70, using: &numbers), 3)
         let count = columns * rows
         let odd: [UInt16] = [0, 1, 7, 999, 1000, 1001, 32_767, 32_768, 65_036, 65_534, 65_535]
@@ -36,7 +37,7 @@ import Testing
             Bool.random(using: &numbers)
                 ? odd.randomElement(using: &numbers)! : .random(in: 0...9999, using: &numbers)
         }
-        let hidden = seed % 3 == 0 ? nil : (0..<count).map { _ in UInt8.random(in: 0...1, using: &numbers) }
+        let mask = seed % 3 == 0 ? nil : (0..<count).map { _ in UInt8.random(in: 0...1, using: &numbers) }
         let (clamp, isScaled) = (Int32(seed % 2), seed % 5 == 0)
         samples.withUnsafeBufferPointer { samples in
             let bands = (0..<2).map { band in
@@ -49,11 +50,11 @@ import Testing
                     type: Bool.random(using: &numbers) ? ARB_U16 : ARB_W16, alone: zero == 1 ? 1 : 0,
                     is_dark: zero == 2 ? 1 : 0)
             }
-            let expected = general(bands, clamp, hidden, count: count)
+            let expected = general(bands, clamp, mask, count: count)
             for kernel in [arb_direct_difference_base, arb_direct_difference_avx2] {
                 var values = [Float](repeating: 0, count: count)
                 var reasons = [UInt8](repeating: 9, count: count)
-                kernel(bands[0], bands[1], clamp, hidden, &values, &reasons, columns, columns, rows)
+                kernel(bands[0], bands[1], clamp, mask, &values, &reasons, columns, columns, rows)
                 #expect(Plane(bits: values.map(\.bitPattern), reasons: reasons) == expected)
             }
         }

@@ -1,7 +1,8 @@
 import Testing
 
-@testable import Raster
+@testable import Formats
 
+/// Tests growing a mask by a radius with the Euclidean distance transform.
 @Suite struct DistanceTransformTests {
     @Test func aPointBecomesADisc() {
         var plane = [UInt8](repeating: 0, count: 49)
@@ -22,12 +23,12 @@ import Testing
     @Test(
         arguments: [(1, 1), (1, 40), (40, 1), (23, 31), (40, 40)],
         [0, 0.5, 1, 1.4142135623730951, 2.5, 5, 13])
-    func asByBruteForce(size: (Int, Int), radius: Double) {
+    func matchesBruteForce(size: (Int, Int), radius: Double) {
         let (width, height) = size
-        for share in [0, 1, 4, 30] {
-            var numbers = TestNumbers(state: UInt64(width * 100 + height + share))
+        for density in [0, 1, 4, 30] {
+            var numbers = TestRandom(state: UInt64(width * 100 + height + density))
             let seeds = (0..<width * height).map { _ -> UInt8 in
-                Int.random(in: 0..<200, using: &numbers) < share ? 1 : 0
+                Int.random(in: 0..<200, using: &numbers) < density ? 1 : 0
             }
             var grown = seeds
             DistanceTransform.grow(&grown, width: width, height: height, radius: radius)
@@ -40,7 +41,7 @@ import Testing
                 }
                 return isNear ? 1 : 0
             }
-            #expect(grown == expected, "\(width) × \(height), radius \(radius), \(share) of 200")
+            #expect(grown == expected, "\(width) × \(height), radius \(radius), \(density) of 200")
         }
     }
 }

@@ -2,14 +2,14 @@ import CKernels
 import Foundation
 import Testing
 
-/// The AVX2 version of each pixel kernel gives the bits of the baseline version; NaN, infinities, zeros of
-/// both signs and odd lengths among the input.
+/// Tests that the AVX2 and baseline versions of each pixel kernel give identical bits. The input includes
+/// NaN, infinities, zeros of both signs and odd lengths.
 @Suite(.enabled(if: arb_has_avx2() == 1, "this processor has no AVX2"))
 struct PixelKernelPairTests {
     static let lengths = [1, 2, 7, 8, 9, 15, 16, 17, 31, 64, 100, 513]
 
     @Test(arguments: lengths) func samplesToFloat(count: Int) {
-        var numbers = TestNumbers(state: UInt64(count))
+        var numbers = TestRandom(state: UInt64(count))
         let bytes = (0..<count * 8).map { _ in
             UInt8.random(in: 0...3, using: &numbers) == 0 ? 0 : UInt8(truncatingIfNeeded: numbers.next())
         }
@@ -26,8 +26,8 @@ struct PixelKernelPairTests {
     }
 
     @Test(arguments: lengths) func normalisedDifference(count: Int) {
-        var numbers = TestNumbers(state: UInt64(count) + 1)
-        let (a, b) = (numbers.wildPixels(count), numbers.wildPixels(count))
+        var numbers = TestRandom(state: UInt64(count) + 1)
+        let (a, b) = (numbers.randomPixels(count), numbers.randomPixels(count))
         for (offset, factor, clamp) in [(Float(0), Float(1), Int32(1)), (-1000, 1, 0), (-0.5, 2.75e-5, 1)] {
             var (slowReason, fastReason) = (
                 [UInt8](repeating: 9, count: count), [UInt8](repeating: 9, count: count)
@@ -43,7 +43,7 @@ struct PixelKernelPairTests {
     }
 
     @Test(arguments: lengths) func accumulation(count: Int) {
-        var numbers = TestNumbers(state: UInt64(count) + 2)
+        var numbers = TestRandom(state: UInt64(count) + 2)
         let values = (0..<count).map { _ in Float.random(in: -1...1, using: &numbers) }
         let given = (0..<count).map { _ in UInt8.random(in: 0...5, using: &numbers) }
         let had = (0..<count).map { _ in UInt8.random(in: 0...5, using: &numbers) }
@@ -72,12 +72,12 @@ struct PixelKernelPairTests {
     }
 
     @Test(arguments: lengths) func settling(count: Int) {
-        var numbers = TestNumbers(state: UInt64(count) + 3)
+        var numbers = TestRandom(state: UInt64(count) + 3)
         let means = (0..<count).map { place in
             let whole = Float(Int.random(in: -100...65_535, using: &numbers))
             return place % 3 == 0 ? whole : place % 3 == 1 ? whole.nextUp.nextUp : whole + 0.25
         }
-        for values in [means, numbers.wildPixels(count)] {
+        for values in [means, numbers.randomPixels(count)] {
             var (slow, fast) = (values, values)
             arb_settle_base(&slow, count)
             arb_settle_avx2(&fast, count)
@@ -87,7 +87,7 @@ struct PixelKernelPairTests {
 
     @Test(arguments: lengths, [(1, 1), (2, 3), (5, 2), (18, 4)])
     func medoid(count: Int, size: (layers: Int, depth: Int)) {
-        var numbers = TestNumbers(state: UInt64(count * 64 + size.layers))
+        var numbers = TestRandom(state: UInt64(count * 64 + size.layers))
         let (layers, depth) = size
         // Few different samples, so that many sums are equal.
         let samples = (0..<layers * depth * count).map { _ in Float(Int.random(in: 0...6, using: &numbers)) }
@@ -132,7 +132,7 @@ struct PixelKernelPairTests {
     }
 
     @Test(arguments: [(1, 1), (2, 3), (9, 7), (16, 16), (33, 5)]) func bilinear(width: Int, height: Int) {
-        var numbers = TestNumbers(state: UInt64(width * 64 + height))
+        var numbers = TestRandom(state: UInt64(width * 64 + height))
         let source = raster(width, height, &numbers)
         let count = 301
         let xs = (0..<count).map { _ in coordinate(width, &numbers) } + [.nan, .infinity, -.infinity, 1e20]
@@ -151,7 +151,7 @@ struct PixelKernelPairTests {
     }
 
     @Test func eightPixelsAtOnceHaveTheBitsOfEachAlone() {
-        var numbers = TestNumbers(state: 8)
+        var numbers = TestRandom(state: 8)
         let source = raster(90, 70, &numbers)
         let xs = (0..<803).map { Float($0) * 0.1131 - 1 }
         let ys = (0..<803).map { 70 - Float($0) * 0.0877 }
@@ -173,7 +173,7 @@ struct PixelKernelPairTests {
     }
 
     @Test(arguments: [(1, 1), (2, 3), (9, 7), (17, 16), (33, 5)]) func bilinearRows(width: Int, height: Int) {
-        var numbers = TestNumbers(state: UInt64(width * 64 + height) + 9)
+        var numbers = TestRandom(state: UInt64(width * 64 + height) + 9)
         let source = raster(width, height, &numbers)
         let count = 77
         let places = (0..<count).map { _ in Int32.random(in: -3...Int32(width) + 2, using: &numbers) }
@@ -201,11 +201,10 @@ struct PixelKernelPairTests {
         }
     }
 
-    /// A lattice twice as fine has a way of its own; with one column more it goes the general way, to the
-    /// same bits.
+    /// Upsampling by two has a fast path. One more column forces the general path, which gives the same bits.
     @Test(arguments: [(2, -1, 0), (9, -1, -1), (16, 0, 0), (33, 3, 4), (257, -1, 0)])
-    func bilinearRowsOfADoubledLattice(width: Int, even: Int32, odd: Int32) {
-        var numbers = TestNumbers(state: UInt64(width) + 3)
+    func bilinearRowsOfADoubledGrid(width: Int, even: Int32, odd: Int32) {
+        var numbers = TestRandom(state: UInt64(width) + 3)
         let source = raster(width, 3, &numbers)
         let pairs = width - Int(max(even, odd, 0))
         let places: [Int32] = (0...pairs).flatMap { [even + Int32($0), odd + Int32($0)] }
@@ -231,15 +230,15 @@ struct PixelKernelPairTests {
         return out.map(\.bitPattern)
     }
 
-    private func raster(_ width: Int, _ height: Int, _ numbers: inout TestNumbers) -> [Float] {
+    private func raster(_ width: Int, _ height: Int, _ numbers: inout TestRandom) -> [Float] {
         (0..<width * height).map { _ in
             UInt8.random(in: 0...4, using: &numbers) == 0
                 ? .nan : Float.random(in: 0...10_000, using: &numbers)
         }
     }
 
-    /// From two samples before to two behind the raster, in eighths so that weights are exact.
-    private func coordinate(_ size: Int, _ numbers: inout TestNumbers) -> Float {
+    /// Returns a coordinate up to two samples outside the raster, in eighths so that weights are exact.
+    private func coordinate(_ size: Int, _ numbers: inout TestRandom) -> Float {
         Float(Int.random(in: -16...(size + 2) * 8, using: &numbers)) / 8
     }
 
@@ -266,6 +265,7 @@ struct PixelKernelPairTests {
     }
 }
 
+/// Tests the pixel kernels against hand-computed values.
 @Suite struct PixelKernelTests {
     @Test func zeroHighestAndNodataAreNoNumbers() {
         var out = [Float](repeating: 0, count: 6)
@@ -293,13 +293,13 @@ struct PixelKernelPairTests {
         #expect(reasons == [0, 2, 4, 2, 3])
     }
 
-    /// Keys' weights at t = 1/2 are −1/16, 9/16, 9/16, −1/16.
-    @Test func remainsOfAMeanAreNoFraction() {
+    @Test func roundingErrorsOfAMeanSnapToIntegers() {
         var values: [Float] = [1000.00006, 1000.001, 9999.99, 0.5, -5.000001, 0, 3e9, .infinity]
         arb_settle(&values, values.count)
         #expect(values == [1000, 1000.001, 9999.99, 0.5, -5, 0, 3e9, .infinity])
     }
 
+    /// Keys' weights at t = 1/2 are −1/16, 9/16, 9/16, −1/16.
     @Test func cubicByHand() {
         let row: [Float] = [100, 200, 400, 1000]
         var out: Float = 0

@@ -1,12 +1,13 @@
 import CKernels
 import Testing
 
-/// The median and the quartile against a sort, for few dates (a network) and many (counting).
+/// Tests the median and quartile kernels against sorting, for few dates (sorting network) and many
+/// (counting).
 @Suite struct SelectionKernelTests {
     enum Values: CaseIterable {
         case spread, few, close, extreme
 
-        func next(_ numbers: inout TestNumbers) -> Float {
+        func next(_ numbers: inout TestRandom) -> Float {
             switch self {
             case .spread: .random(in: -1...1, using: &numbers)
             case .few: Float(Int.random(in: -1...1, using: &numbers))
@@ -39,10 +40,10 @@ import Testing
     }
 
     @Test(arguments: [1, 2, 3, 6, 14, 15, 16, 17, 73, 256, 700], Values.allCases)
-    func theyAreThoseOfASort(dates: Int, kind: Values) {
-        var numbers = TestNumbers(state: UInt64(dates))
+    func resultsMatchSorting(dates: Int, kind: Values) {
+        var numbers = TestRandom(state: UInt64(dates))
         for count in [1, 16, 53] {
-            // From pixels that always have a value to those that never have one.
+            // The pixels range from always valid to never valid.
             let flat = (0..<dates * count).map { place in
                 Int.random(in: 0..<8, using: &numbers) < place % count % 9 ? .nan : kind.next(&numbers)
             }

@@ -1,9 +1,11 @@
 import Testing
 
-@testable import Raster
+@testable import Platform
+@testable import Render
 
+/// Tests the shared memory budget from which tasks borrow space for their time series.
 @Suite struct SeriesMemoryTests {
-    /// Whether it was lent without waiting.
+    /// Returns the number of bytes granted without waiting, or 0.
     private func tryToBorrow(_ bytes: Int, of memory: SeriesMemory) -> Int {
         memory.borrow(bytes, within: 100) { true }
     }
@@ -19,16 +21,16 @@ import Testing
 
     @Test func chunksStayWithinTheLimitAndAreUsedAgain() throws {
         let memory = SeriesMemory()
-        let chunk = try #require(memory.take(4096, within: 5000))
-        #expect(memory.take(4096, within: 5000) == nil)
-        memory.give(chunk, wasCounted: true)
-        let next = try #require(memory.take(4096, within: 5000))
+        let chunk = try #require(memory.takeChunk(4096, within: 5000))
+        #expect(memory.takeChunk(4096, within: 5000) == nil)
+        memory.returnChunk(chunk, wasCounted: true)
+        let next = try #require(memory.takeChunk(4096, within: 5000))
         #expect(next.bytes.baseAddress == chunk.bytes.baseAddress)
-        memory.give(next, wasCounted: true)
+        memory.returnChunk(next, wasCounted: true)
     }
 
-    /// As one whose server never answers.
-    @Test func nobodyWaitsForEverForATaskThatStandsStill() {
+    /// A task can stall while it holds memory, for example if its server never responds.
+    @Test func waitingForAStalledTaskTimesOut() {
         let memory = SeriesMemory(timeout: .milliseconds(1))
         #expect(tryToBorrow(100, of: memory) == 100)
         #expect(memory.borrow(100, within: 100) { false } == 0)
