@@ -1,11 +1,13 @@
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
-@testable import Scenes
+@testable import Basics
+@testable import Catalogues
+@testable import Files
+@testable import Formats
 
-/// What a node finds out of the folders on its disks.
+/// Tests how a node discovers scenes and their metadata in the folders on its disks.
 @Suite struct ListingReaderTests {
     private let folder: TemporaryFolder
 
@@ -15,23 +17,23 @@ import Testing
         ListingReader { now }.read(name.isEmpty ? folder.path : "\(folder.path)/\(name)")
     }
 
-    @Test func aProductTellsWhatASearchAsksFor() throws {
+    @Test func aProductIsListedWithItsSearchMetadata() throws {
         let path = try TinySafe.write(in: folder)
-        let place = read(TinySafe.name)
-        #expect(place.problem == nil && place.inner == [] && place.scenes.count == 1)
-        let scene = try #require(place.scenes.first)
+        let listing = read(TinySafe.name)
+        #expect(listing.problem == nil && listing.inner == [] && listing.scenes.count == 1)
+        let scene = try #require(listing.scenes.first)
         #expect(scene.id == "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
         #expect(scene.address == path && scene.collection == "sentinel-2-l2a" && scene.tile == "33TWM")
         #expect(scene.datetime?.text == "2023-08-15T09:57:57Z")
         #expect(scene.cloudCover == 12.5 && scene.baseline == 5.09)
         #expect(scene.bandNames == ["green", "nir", "red", "scl", "swir16"])
-        // 120 m at the corner of UTM zone 33 that the rasters name.
+        // The footprint is the 120 m square that the test rasters cover in UTM zone 33.
         let ring = try #require(scene.footprint?.rings.first)
         #expect(ring.count == 8 && abs(ring[0] - 16.29) < 0.01 && abs(ring[1] - 46.04) < 0.01)
         #expect(read().inner == [TinySafe.name])
     }
 
-    /// Outlines go by latitude and longitude in ESA's files, and the other way round everywhere else.
+    /// ESA's footprints list latitude first; all others list longitude first.
     @Test func theProductsOwnOutlineIsItsFootprint() throws {
         let path = try TinySafe.write(in: folder)
         let file = "\(path)/MTD_MSIL2A.xml"
@@ -53,15 +55,15 @@ import Testing
         #expect(scene.address == "\(folder.path)/\(archive)" && scene.cloudCover == 12.5)
     }
 
-    @Test func aSceneHasAPicture() throws {
+    @Test func aSceneHasAnImage() throws {
         for (band, value) in [("B04", 2500.0), ("B03", 1500), ("B02", 500)] {
             var raster = TinyRaster.band(10)
             raster.values = { _, x, _ in x < 6 ? 0 : value }
-            try raster.write(try folder.place("a/\(band).tif"))
+            try raster.write(try folder.preparePath("a/\(band).tif"))
         }
-        let picture = try ListedPicture.draw(try #require(read("a").scenes.first))
+        let picture = try LocalThumbnail.draw(try #require(read("a").scenes.first))
         #expect(picture.type == "image/png")
-        try picture.bytes.write(to: URL(filePath: try folder.place("a.png")))
+        try picture.bytes.write(to: URL(filePath: try folder.preparePath("a.png")))
         let image = try Dataset(opening: SourceAccess("\(folder.path)/a.png"))
         let corners = try (1...4).map { band in
             let sample = try image.sample(band: band)
@@ -73,47 +75,47 @@ import Testing
 
     /// Masks of a product lie beside its bands in some collections.
     @Test func aFolderOfBandsMayHaveLeftoversOfItsProduct() throws {
-        for band in ["B04", "B08"] { try TinyRaster.band(10).write(try folder.place("a/\(band).tif")) }
-        try TinyRaster.band(10).write(try folder.place("a/GRANULE/x/QI_DATA/MSK_DETFOO_B04.tif"))
-        let place = read("a")
-        #expect(place.scenes.map(\.id) == ["a"] && place.scenes[0].bandNames == ["nir", "red"])
-        #expect(place.inner == [])
+        for band in ["B04", "B08"] { try TinyRaster.band(10).write(try folder.preparePath("a/\(band).tif")) }
+        try TinyRaster.band(10).write(try folder.preparePath("a/GRANULE/x/QI_DATA/MSK_DETFOO_B04.tif"))
+        let listing = read("a")
+        #expect(listing.scenes.map(\.id) == ["a"] && listing.scenes[0].bandNames == ["nir", "red"])
+        #expect(listing.inner == [])
     }
 
     @Test func rastersThatSayTheirBandsAreScenesOfTheirOwn() throws {
         var raster = TinyRaster.band(10)
         (raster.bands, raster.descriptions) = (2, ["red", "nir"])
-        try raster.write(try folder.place("one.tif"))
-        try TinyRaster.band(10).write(try folder.place("height.tif"))
+        try raster.write(try folder.preparePath("one.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("height.tif"))
         try folder.write("notes", to: "README.txt")
-        let place = read()
-        #expect(place.problem == nil && place.scenes == [] && place.inner == ["height.tif", "one.tif"])
+        let listing = read()
+        #expect(listing.problem == nil && listing.scenes == [] && listing.inner == ["height.tif", "one.tif"])
         #expect(read("height.tif").scenes == [] && read("height.tif").problem == nil)
         let scene = try #require(read("one.tif").scenes.first)
         #expect(scene.id == "one" && scene.bandNames == ["nir", "red"] && scene.collection == "rasters")
     }
 
-    /// What cannot be read may still be being copied.
+    /// An unreadable product may be in the middle of being copied.
     @Test func aBrokenProductIsToldAndLookedAtAgain() throws {
         try folder.write("<xml", to: "\(TinySafe.name)/MTD_MSIL2A.xml")
-        let place = read(TinySafe.name)
-        #expect(place.scenes == [] && place.problem?.contains("MTD_MSIL2A.xml") == true)
-        #expect(!ListingReader.isCurrent(place, at: "\(folder.path)/\(TinySafe.name)"))
+        let listing = read(TinySafe.name)
+        #expect(listing.scenes == [] && listing.problem?.contains("MTD_MSIL2A.xml") == true)
+        #expect(!ListingReader.isCurrent(listing, at: "\(folder.path)/\(TinySafe.name)"))
     }
 
     @Test func aPlaceIsReadAgainWhenItChanges() throws {
-        let path = try folder.place("a/B04.tif")
+        let path = try folder.preparePath("a/B04.tif")
         let before = Date().timeIntervalSince1970
         try TinyRaster.band(10).write(path)
         #expect(read("a", at: before).stamp == 0, "what changed just now may change again")
-        let place = read("a", at: Date().timeIntervalSince1970 + 4)
-        #expect(place.stamp != 0 && ListingReader.isCurrent(place, at: "\(folder.path)/a"))
-        try TinyRaster.band(10).write(try folder.place("a/B08.tif"))
-        #expect(!ListingReader.isCurrent(place, at: "\(folder.path)/a"))
+        let listing = read("a", at: Date().timeIntervalSince1970 + 4)
+        #expect(listing.stamp != 0 && ListingReader.isCurrent(listing, at: "\(folder.path)/a"))
+        try TinyRaster.band(10).write(try folder.preparePath("a/B08.tif"))
+        #expect(!ListingReader.isCurrent(listing, at: "\(folder.path)/a"))
     }
 
     @Test func linksAreNotFollowed() throws {
-        try TinyRaster.band(10).write(try folder.place("a/B04.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("a/B04.tif"))
         try FileManager.default.createSymbolicLink(
             atPath: "\(folder.path)/b", withDestinationPath: "\(folder.path)/a")
         #expect(read().inner == ["a"])

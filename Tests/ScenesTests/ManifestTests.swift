@@ -1,16 +1,16 @@
 import Foundation
 import Testing
 
-@testable import Scenes
+@testable import Products
 
-/// Checksums against the values of their standards, and manifests against files.
+/// Tests checksums against published test vectors, and the verification of files against a SAFE manifest.
 @Suite struct ManifestTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
 
     private func sum(_ kind: ChecksumKind, _ bytes: [UInt8]) throws -> String {
-        let path = try folder.place("bytes")
+        let path = try folder.preparePath("bytes")
         try Data(bytes).write(to: URL(filePath: path))
         return try kind.ofFile(path)
     }
@@ -73,25 +73,25 @@ import Testing
     }
 
     @Test func aSoundFileIsFoundSound() throws {
-        #expect(try verdict(3, "MD5", "900150983CD24FB0D6963F7D28E17F72") == .sound)
+        #expect(try verdict(3, "MD5", "900150983CD24FB0D6963F7D28E17F72") == .intact)
         let sha3 = "3a985da74fe225b2045c172d6bd390bd855f086e3e9d525b46bfe24511431532"
-        #expect(try verdict(3, "SHA3-256", sha3, href: Self.band) == .sound)
+        #expect(try verdict(3, "SHA3-256", sha3, href: Self.band) == .intact)
     }
 
     @Test func aDamagedFileIsNamed() throws {
-        let size = sentence { try verdict(4, "MD5", "900150983cd24fb0d6963f7d28e17f72") }
+        let size = thrownMessage { try verdict(4, "MD5", "900150983cd24fb0d6963f7d28e17f72") }
         #expect(
             size.hasPrefix(
                 "\(folder.path)/P.SAFE/\(Self.band) is damaged: it has 3 bytes, but the product's "))
         #expect(size.hasSuffix("says 4; download the product again, or remove the scene from the job"))
-        let changed = sentence { try verdict(3, "MD5", "900150983cd24fb0d6963f7d28e17f73") }
+        let changed = thrownMessage { try verdict(3, "MD5", "900150983cd24fb0d6963f7d28e17f73") }
         #expect(
             changed.contains(
                 "its MD5 is 900150983cd24fb0d6963f7d28e17f72, but the product's manifest.safe "
                     + "says 9"))
     }
 
-    @Test func whatCannotBeComparedIsSaid() throws {
+    @Test func whatCannotBeComparedIsReported() throws {
         guard case .unknown(let kind) = try verdict(3, "CRC-77", "00") else {
             Issue.record("an unknown checksum vouches for nothing")
             return
@@ -106,7 +106,7 @@ import Testing
         #expect(try ProductManifest(around: "\(folder.path)/plain/B04.tif") == nil)
         try folder.write("no xml", to: "plain/manifest.safe")
         #expect(
-            sentence { try ProductManifest(around: "\(folder.path)/plain/B04.tif") }.contains(
+            thrownMessage { try ProductManifest(around: "\(folder.path)/plain/B04.tif") }.contains(
                 "the XML has no element"))
     }
 }

@@ -1,12 +1,14 @@
-import Mosaic
+import Basics
+import Requests
 import Testing
 
+@testable import Products
 @testable import Scenes
 
-/// Dates of acquisitions that only names tell.
+/// Tests extracting acquisition dates from file and folder names.
 @Suite struct NamedDateTests {
     private func day(_ names: String..., sensor: Scene.Sensor = .plain) -> String? {
-        Acquisition(id: "x", of: BandOwner(sensor: sensor), named: names).acquired.map(Timestamp.text)
+        Acquisition(id: "x", of: SensorIdentity(sensor: sensor), named: names).acquired.map(Timestamp.text)
     }
 
     @Test(
@@ -26,7 +28,7 @@ import Testing
             ("2020/07/03/rain.tif", "2020-07-03"),
             ("got_2024-03-01/rain_2020-07.tif", "2020-07-01"), ("2024-07-03/tile_2048.tif", "2024-07-03"),
             ("MOD15A2H.A2024193.h19v04.061.2024202034955.hdf", "2024-07-11"),
-            // Digits that may count time, and are not understood.
+            // These digits may denote a time, but their format is not recognised.
             ("chirps-v2.0.2020.07.1.tif", nil), ("rain_03.07.2020.tif", nil), ("rain_07_2020.tif", nil),
             ("rain_2020W27.tif", nil), ("rain_2020_27.tif", nil),
             ("rain_202007_d2.tif", nil), ("rain_2020_0703.tif", nil), ("2020/rain_07.tif", nil),
@@ -34,7 +36,7 @@ import Testing
             ("9e8449ee-9f27-440f-949b-69f98a200921.tif", nil),
             ("tile_12345678.tif", nil),
         ] as [(String, String?)])
-    func seriesOfPlainNumbers(name: String, date: String?) {
+    func datesInGenericFileNames(name: String, date: String?) {
         #expect(
             (NamedDate.of(name.split(separator: "/").reversed().map { String($0) })?.start).map(Timestamp.day)
                 == date)

@@ -1,12 +1,12 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
-@testable import Scenes
+@testable import Products
 
-/// What digital numbers mean where only names and the numbers themselves can tell.
+/// Tests inferring the reflectance scale and offset from file names and pixel values when metadata are
+/// missing.
 @Suite struct NamedRadiometryTests {
     private let folder: TemporaryFolder
     private let product = "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWL_20230815T154052"
@@ -20,7 +20,7 @@ import Testing
     {
         var raster = TinyRaster.band(10, value: value, type: type)
         (raster.bands, raster.descriptions) = (max(1, bands.count), bands)
-        let path = try folder.place(name)
+        let path = try folder.preparePath(name)
         try raster.write(path)
         return path
     }
@@ -32,7 +32,7 @@ import Testing
 
     private let corrected = Radiometry(scale: 1e-4, offset: -1000, origin: .processingBaseline)
 
-    @Test func theBaselineMayStandInAFolderAbove() throws {
+    @Test func theBaselineMayComeFromAParentFolder() throws {
         let images = "\(product).SAFE/GRANULE/L2A_T33TWL_A042557_20230815T095630/IMG_DATA"
         _ = try write("\(images)/R10m/T33TWL_20230815T095031_B04_10m.tif")
         #expect(try red("\(folder.path)/\(images)") == corrected)
@@ -44,7 +44,7 @@ import Testing
         #expect(try red(other)?.origin == .assumed)
     }
 
-    /// Also from inside the product, where its name is not typed.
+    /// The product is found even if the given path does not contain its name.
     @Test func aLinkLeadsToTheProduct() throws {
         _ = try write("\(product)/B04.tif")
         try FileManager.default.createSymbolicLink(
@@ -52,16 +52,16 @@ import Testing
         #expect(try red("\(folder.path)/latest") == corrected)
     }
 
-    /// Since 25 January 2022 all that ESA makes has the offset; what is older may have been made again.
+    /// All ESA products since 25 January 2022 have the offset. Older dates may have been reprocessed.
     @Test(arguments: [
         ("T33TWL_20220125T095031_B04_10m.jp2", true), ("T33TWL_20240815T095031_B04.jp2", true),
         ("L2A_T33TWL_20240815T095031_B04_10m.jp2", true), ("T33TWL_20220124T095031_B04_10m.jp2", false),
         ("B04.jp2", false), ("field_20240815T095031_B04.tif", false),
     ])
-    func aDateProvesTheOffsetOfESAsOwnFiles(_ name: String, _ isProof: Bool) throws {
-        #expect(RadiometryEvidence.isOriginalWithOffset(name) == isProof)
+    func aDateProvesTheOffsetOfESAsOwnFiles(_ name: String, _ provesOrder: Bool) throws {
+        #expect(RadiometryEvidence.isOriginalWithOffset(name) == provesOrder)
         let evidence = RadiometryEvidence(named: [name, "data"], sensor: .sentinel2)
-        #expect(evidence.baseline == (isProof ? 4 : nil))
+        #expect(evidence.baseline == (provesOrder ? 4 : nil))
     }
 
     @Test func harmonisedNumbersHaveNoOffset() throws {
@@ -86,22 +86,22 @@ import Testing
         #expect(try red(path) == asStored)
         // An offset in digital numbers is for the job's other scenes.
         #expect(try red(path, offset: -1000) == asStored)
-        // The scale of the numbers that it was made of is left in the file.
+        // The file still carries the scale of the integers from which it was converted.
         var raster = TinyRaster.band(10, value: 0.3, type: GDT_Float32)
         raster.scale = (1e-4, -0.1)
-        try raster.write(try folder.place("left/B04.tif"))
+        try raster.write(try folder.preparePath("left/B04.tif"))
         #expect(try red("\(folder.path)/left") == asStored)
     }
 
     @Test func slipsInTheOffsetAreCaught() throws {
         let path = try write("\(product).tif", ["B04", "B08"])
-        #expect(sentence { try red(path, offset: -0.1) }.hasSuffix("use `offset=-1000`"))
-        #expect(sentence { try red(path, offset: 1000) }.hasSuffix("use `offset=-1000`"))
+        #expect(thrownMessage { try red(path, offset: -0.1) }.hasSuffix("use `offset=-1000`"))
+        #expect(thrownMessage { try red(path, offset: 1000) }.hasSuffix("use `offset=-1000`"))
         #expect(try red(path, offset: -1000)?.origin == .option)
         #expect(try red(path, offset: 0)?.offset == 0)
     }
 
-    /// Their assets say scale 1 and offset 0, and their numbers have 1000 added all the same.
+    /// EarthDaily's assets declare scale 1 and offset 0, although their values have 1000 added.
     @Test func earthDailysMosaicsHaveTheOffset() throws {
         let evidence = RadiometryEvidence(item: BandFacts(scale: 1, offset: 0))
         let radiometry = evidence.decide(

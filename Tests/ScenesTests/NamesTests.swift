@@ -1,8 +1,10 @@
-import Mosaic
+import Basics
+import Requests
 import Testing
 
-@testable import Scenes
+@testable import Products
 
+/// Tests parsing of timestamps, Sentinel-2 product names, band file names and URLs.
 @Suite struct NamesTests {
     @Test(arguments: [
         ("2023-08-15T09:57:57.246000Z", 1_692_093_477.246), ("20170216T102101", 1_487_240_461),
@@ -17,7 +19,7 @@ import Testing
     @Test(arguments: [
         "", "yesterday", "2023-13-01", "2023-08-15T25:00:00Z", "2023-08-15T09:57:57 CET", "٢٠٢٣-٠٨-١٥",
     ])
-    func whatIsNoTimeIsNil(_ text: String) { #expect(Timestamp.seconds(text) == nil) }
+    func invalidTimeIsNil(_ text: String) { #expect(Timestamp.seconds(text) == nil) }
 
     @Test func aProductsNameTellsTheAcquisition() {
         let name = ProductName("S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057.SAFE")

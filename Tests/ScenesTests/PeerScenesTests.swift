@@ -1,11 +1,12 @@
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Files
+@testable import Formats
 @testable import Scenes
 
-/// The disk of this machine, as if it were another node's.
+/// Serves the local disk as if it were another node's, for the tests of remote scenes below.
 struct DiskSource: PeerFileSource {
     func status(node: String, path: String) throws -> PeerFileStatus? {
         guard node == "5f1c", let found = VirtualFile.status(path) else { return nil }
@@ -25,7 +26,7 @@ struct DiskSource: PeerFileSource {
     func list(node: String, path: String) throws -> [String] { try VirtualFile.list(path) }
 }
 
-/// Scenes on another node's disk are what they are on its own (LinksAndKeys.md, Bulk links).
+/// Tests that a scene resolves identically on a peer's disk and locally (LinksAndKeys.md, Bulk links).
 @Suite struct PeerScenesTests {
     private let folder: TemporaryFolder
     private let needed: Set = ["red", "nir", "swir16"]
@@ -40,8 +41,8 @@ struct DiskSource: PeerFileSource {
         let local = try resolve(path, needed: needed)[0]
         var request = MosaicRequest()
         request.scenes = [path]
-        let owners = SceneOwners([path: PeerDisk(node: "5f1c")])
-        try expectSame(local, SceneResolver(request: request, needed: needed, owners: owners))
+        let owners = SceneProviders([path: PeerDisk(node: "5f1c")])
+        try expectSame(local, SceneResolver(request: request, needed: needed, providers: owners))
         // The user may name the node, too.
         request.scenes = [PeerFileSystem.address(node: "5f1c", path: path)]
         try expectSame(local, SceneResolver(request: request, needed: needed))
@@ -59,7 +60,7 @@ struct DiskSource: PeerFileSource {
             let other = try #require(remote.bands[name])
             #expect(other.grid == band.grid)
             #expect(other.radiometry == band.radiometry)
-            // The plan does not tell who read what by which way.
+            // The plan does not record through which node a file was read.
             #expect(other.file == band.file)
             let dataset = try resolver.sources.open(other.file)
             #expect(dataset.path.contains("/vsipeer/5f1c/"))
@@ -80,8 +81,8 @@ struct DiskSource: PeerFileSource {
         try expectSame(zip)
     }
 
-    @Test func aProductThatIsNotThereIsSaidInASentence() throws {
+    @Test func aProductThatIsNotThereIsAnError() throws {
         let missing = PeerFileSystem.address(node: "77", path: "/data/none.SAFE")
-        #expect(sentence { try resolve(missing) }.contains(missing))
+        #expect(thrownMessage { try resolve(missing) }.contains(missing))
     }
 }

@@ -1,26 +1,31 @@
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Formats
+@testable import Products
 @testable import Scenes
 
-/// Profiles as people write them, their patterns, and axes of time.
+/// Tests product profiles (YAML descriptions of a product's files), their name patterns, and time axes.
 @Suite struct ProfileTests {
-    @Test(arguments: QualityFlags.allCases) func sharedMasksKeepTheKeysOfTheirTasks(flags: QualityFlags) {
+    @Test(arguments: QualityFlags.allCases) func profileMasksMatchTheBuiltInFlagCodings(flags: QualityFlags) {
         #expect(Product.Mask.shared(flags.rawValue).coding == flags.coding)
     }
 
-    @Test func filesAssetsAndBandsSayWhichFlagsTheyAre() {
+    @Test func maskKindsAreRecognisedByNameSuffix() {
         let names = [
             "LC08_02_T1_QA_PIXEL.TIF", "LT05_01_T1_pixel_qa.tif", "HLS.S30.v2.0.Fmask.tif", "LT5_cfmask.tif",
         ]
-        #expect(names.map { Product.Mask.ending($0)?.id } == ["qaPixel", "pixelQA", "fmask", "fmaskCodes"])
+        #expect(
+            names.map { Product.Mask.matchingSuffix(of: $0)?.id } == [
+                "qaPixel", "pixelQA", "fmask", "fmaskCodes",
+            ])
         for other in ["SR_QA_AEROSOL", "QA_RADSAT", "SCL", "B04.tif", "", "qa", "cfmask_conf"] {
-            #expect(Product.Mask.ending(other) == nil, "\(other)")
+            #expect(Product.Mask.matchingSuffix(of: other) == nil, "\(other)")
         }
     }
 
-    @Test func everyBuiltInProfileNamesItsSourceAndReadsAgain() throws {
+    @Test func everyBuiltInProfileCitesItsSourceAndParses() throws {
         #expect(Set(Product.builtIn.map(\.name)).count == Product.builtIn.count)
         for product in Product.builtIn where product != .plain {
             #expect(product.text.contains("\nsource: "), "\(product.name)")
@@ -31,8 +36,8 @@ import Testing
     @Test(arguments: [
         ("title: x", "it needs a name"),
         ("name: a\nscael: 2", "scael is an unknown key; did you mean scale?"),
-        ("name: a\nbands: {Red Edge: [B5]}", "bands.Red Edge is no name for expressions"),
-        ("name: a\nbands: {red: {number: 0}}", "bands.red.number must be a whole number from 1"),
+        ("name: a\nbands: {Red Edge: [B5]}", "bands.Red Edge is not a valid name in expressions"),
+        ("name: a\nbands: {red: {number: 0}}", "bands.red.number must be an integer from 1"),
         ("name: a\nfiles: {yyyy}_x", "put patterns in quotes"),
         ("name: a\nfiles: '{year}'", "unknown field {year}"),
         ("name: a\nmasks: [{names: qa}]", "masks[0] needs either a decoder"),
@@ -42,7 +47,7 @@ import Testing
         ("sentinel-3", "did you mean sentinel-"),
     ])
     func aWrongProfileIsRefusedAtItsKey(_ text: String, _ words: String) {
-        let error = sentence { try Product(requested: text) }
+        let error = thrownMessage { try Product(requested: text) }
         #expect(error.contains(words), "\(error)")
     }
 
@@ -56,7 +61,7 @@ import Testing
         #expect(pattern.match("HLS.L30.T33TWM.2020218T100601.v2.0") == nil)
     }
 
-    /// As a regular expression, this would not end.
+    /// A backtracking regular expression would take exponential time on this pattern.
     @Test func noPatternTakesLong() throws {
         let pattern = try NamePattern(String(repeating: "*a", count: 60) + "b")
         #expect(pattern.match(String(repeating: "a", count: 150)) == nil)

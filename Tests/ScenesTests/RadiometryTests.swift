@@ -1,11 +1,13 @@
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Formats
+@testable import Products
 @testable import Scenes
 
-/// The order of Radiometry.md, rule by rule.
+/// Tests the precedence of the sources of a band's reflectance scale and offset (Radiometry.md).
 @Suite struct RadiometryTests {
     private func decide(
         _ evidence: RadiometryEvidence, _ sensor: Scene.Sensor = .sentinel2, _ sample: SampleType = .uint16,
@@ -15,7 +17,7 @@ import Testing
             sensor: sensor, sample: sample, fileScale: fileScale, fileOffset: fileOffset, option: option)
     }
 
-    @Test func theFirstRuleThatSpeaksDecides() {
+    @Test func theFirstAvailableSourceWins() {
         var all = RadiometryEvidence(
             product: .init(quantification: 10_000, offset: -1000), isOffsetApplied: true,
             item: BandFacts(scale: 1e-4, offset: -0.05), baseline: 5.1)
@@ -37,7 +39,7 @@ import Testing
 
     /// Red 0.04 and nir 0.30 stored with 1000 added: 0.765 when right, 0.481 forgotten, 1.857 subtracted
     /// twice.
-    @Test func theCheckOfTheRules() {
+    @Test func ndviWithACorrectMissingOrDoubledOffset() {
         let radiometry = decide(RadiometryEvidence(product: .init(quantification: 10_000, offset: -1000)))
         func index(_ offset: Double) -> Double {
             let red = radiometry.scale * (1400 + offset)
@@ -65,7 +67,7 @@ import Testing
         #expect(decide(evidence) == Radiometry(scale: 1e-4, offset: 0, origin: .rasterBands))
     }
 
-    /// Beside no scale an offset is reflectance when it is small, and DN otherwise: no DN offset is below 1.
+    /// Without a scale, a small offset is in reflectance and a large one in DN: no DN offset is below 1.
     @Test func anOffsetWithoutScaleIsToldByItsSize() {
         for scale in [nil, 1.0, 0] {
             for (offset, dn) in [(-0.1, -1000.0), (-1000, -1000), (0, 0)] {
@@ -95,22 +97,23 @@ import Testing
     }
 }
 
+/// Tests detecting from pixel values whether Sentinel-2's offset of 1000 is present.
 @Suite struct OffsetEvidenceTests {
-    /// 1000 samples of a band, a share of which has another number.
+    /// Returns 1000 samples with the value `usual`, except for `count` with the value `other`.
     private func band(_ usual: Double, _ count: Int = 0, of other: Double = 0) -> BandSample {
         BandSample(columns: 100, rows: 10, values: (0..<1000).map { $0 < count ? other : usual })
     }
 
     @Test func overTwoPercentBelow1000Contradict() {
         #expect(OffsetEvidence(["red": band(1500, 21, of: 600)]).finding == .absent)
-        #expect(OffsetEvidence(["red": band(1500, 20, of: 600)]).finding == .open)
+        #expect(OffsetEvidence(["red": band(1500, 20, of: 600)]).finding == .inconclusive)
     }
 
     @Test func aHandfulOfPixelsProvesNothing() {
         let few = BandSample(columns: 50, rows: 1, values: Array(repeating: 600, count: 50))
-        #expect(OffsetEvidence(["red": few]).finding == .open)
-        #expect(OffsetEvidence(["red": band(0, 100, of: 600)]).finding == .open)
-        #expect(OffsetEvidence(["red": band(65_535, 100, of: 600)]).finding == .open)
+        #expect(OffsetEvidence(["red": few]).finding == .inconclusive)
+        #expect(OffsetEvidence(["red": band(0, 100, of: 600)]).finding == .inconclusive)
+        #expect(OffsetEvidence(["red": band(65_535, 100, of: 600)]).finding == .inconclusive)
     }
 
     /// Red and green of clear water lie around zero, a little below 1000 as DN, and so does its infrared.
@@ -123,10 +126,10 @@ import Testing
         bands["nir"] = infrared.map { dn in
             BandSample(columns: 50, rows: 10, values: (0..<500).map { $0 < 250 ? dn : 2500 })
         }
-        #expect(OffsetEvidence(bands).finding == (isRight ? .open : .absent))
+        #expect(OffsetEvidence(bands).finding == (isRight ? .inconclusive : .absent))
     }
 
-    /// −500 in numbers without a sign.
+    /// The value 65,036 is −500 wrapped to an unsigned integer.
     @Test func numbersThatFellBelowZeroAreLow() {
         #expect(OffsetEvidence(["red": band(1500, 100, of: 65_036)]).finding == .absent)
     }
@@ -134,7 +137,7 @@ import Testing
     /// A desert is dark in blue alone, and blue is a little below zero over dark forests.
     @Test func blueHasToBeLower() {
         let sand = ["red": band(3500), "green": band(2300), "nir": band(4500)]
-        #expect(OffsetEvidence(sand.merging(["blue": band(900)]) { $1 }).finding == .open)
+        #expect(OffsetEvidence(sand.merging(["blue": band(900)]) { $1 }).finding == .inconclusive)
         #expect(OffsetEvidence(sand.merging(["blue": band(700)]) { $1 }).finding == .absent)
     }
 
@@ -142,17 +145,18 @@ import Testing
     @Test func darkPlantsAbove1000ShowTheOffset() {
         let plants = ["blue": band(1250), "green": band(1450), "red": band(1350), "nir": band(4200)]
         #expect(OffsetEvidence(plants).finding == .added)
-        #expect(OffsetEvidence(plants.filter { $0.key != "blue" }).finding == .open)
-        #expect(OffsetEvidence(plants.merging(["nir": band(1600)]) { $1 }).finding == .open)
+        #expect(OffsetEvidence(plants.filter { $0.key != "blue" }).finding == .inconclusive)
+        #expect(OffsetEvidence(plants.merging(["nir": band(1600)]) { $1 }).finding == .inconclusive)
     }
 }
 
+/// Tests correcting an offset in the metadata that the pixels contradict.
 @Suite struct RadiometryGuardTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
 
-    /// A scene of one red band that says −1000.
+    /// Returns a scene with one red band whose declared offset is −1000.
     private func scene(_ path: String, _ origin: Radiometry.Origin = .productMetadata) throws -> Scene {
         let grid = Grid(
             crs: CRS("EPSG:32633"), originX: 0, originY: 0, pixelWidth: 10, pixelHeight: 10, columns: 10,
@@ -164,24 +168,24 @@ import Testing
     }
 
     @Test func anOffsetThatWasAppliedIsNotAppliedAgain() throws {
-        let path = try folder.place("B04.tif")
+        let path = try folder.preparePath("B04.tif")
         try TinyRaster(columns: 100, rows: 100, values: { _, _, _ in 600 }).write(path)
-        let found = try settled(scene(path))
+        let found = try offsetChecked(scene(path))
         #expect(
             found.bands["red"]?.radiometry
                 == Radiometry(scale: 1e-4, offset: 0, origin: .offsetAlreadyApplied))
-        #expect(found.bands["red"]?.zero == .dark)
+        #expect(found.bands["red"]?.nodata.zero == .dark)
         let expected =
-            "its XML specifies an offset of -1000, but its digital numbers are too low for that, so it was "
-            + "applied already; using 0 (`offset=-1000` overrides this)"
+            "its XML specifies an offset of -1000, but its digital numbers are so low that the offset "
+            + "must have been applied already; using 0 (`offset=-1000` overrides this)"
         #expect(found.warnings == [expected] && found.radiometryNote == expected)
         let chosen = try scene(path, .option)
-        #expect(settled(chosen) == chosen)
+        #expect(offsetChecked(chosen) == chosen)
     }
 
     /// Small clouds over dark land: the coarse level has a tenth of its pixels below 1000, the band none.
     @Test func whatOnlyACoarseLevelShowsContradictsNothing() throws {
-        let path = try folder.place("B04.jp2")
+        let path = try folder.preparePath("B04.jp2")
         func band(dark: Double) throws -> Scene {
             try TinyRaster(
                 columns: 1100, rows: 1100, values: { _, x, y in x % 41 < 12 && y % 41 < 12 ? 8000 : dark },
@@ -190,26 +194,26 @@ import Testing
             return try scene(path)
         }
         let clear = try band(dark: 1010)
-        let coarse = try Dataset(opening: path).sample(band: 1, side: RadiometryGuard.looks[0]).values
+        let coarse = try Dataset(opening: path).sample(band: 1, side: RadiometryGuard.sampleSizes[0]).values
         #expect(Double(coarse.count { $0 < 1000 }) > 0.05 * Double(coarse.count))
-        #expect(settled(clear) == clear)
+        #expect(offsetChecked(clear) == clear)
         let applied = try band(dark: 600)
-        #expect(settled(applied).bands["red"]?.radiometry.offset == 0)
-        // One that cannot be read proves nothing; its tasks will say what is missing.
+        #expect(offsetChecked(applied).bands["red"]?.radiometry.offset == 0)
+        // An unreadable band proves nothing; the tasks that read it will report the failure.
         try FileManager.default.removeItem(atPath: path)
-        let lost = settled(applied)
+        let lost = offsetChecked(applied)
         #expect(lost.bands == applied.bands)
         #expect(lost.warnings.count == 1 && lost.warnings[0].contains("B04.jp2"))
     }
 
     /// A file without overviews is not read whole: some blocks or lines of it tell enough.
     @Test(arguments: [true, false]) func aLargeFileIsLookedAtInParts(_ isTiled: Bool) throws {
-        let path = try folder.place("large.tif")
+        let path = try folder.preparePath("large.tif")
         try TinyRaster(
             columns: 2600, rows: 2500, values: { _, x, y in x < 1300 ? 700 : Double(2000 + y) },
             options: isTiled ? ["TILED=YES"] : []
         ).write(path)
-        let look = try Dataset(opening: path).look(band: 1, side: 256)
+        let look = try Dataset(opening: path).sparseSample(band: 1, side: 256)
         #expect(look.columns == 256)
         let seen = look.values.enumerated().filter { $0.element > 0 }
         #expect(seen.count > 500 && seen.count < look.values.count / 2)
@@ -222,14 +226,16 @@ import Testing
     }
 }
 
-/// The scene after a look at the bands that it has.
-func settled(_ scene: Scene) -> Scene {
-    let witnesses = scene.bands.mapValues { band in
-        RadiometryGuard.ReferenceBand(file: band.file, number: band.number, nodata: band.nodata, isNear: true)
+/// Returns the scene after its offset has been checked against the pixels of its bands.
+func offsetChecked(_ scene: Scene) -> Scene {
+    let referenceBands = scene.bands.mapValues { band in
+        RadiometryGuard.ReferenceBand(
+            file: band.file, number: band.number, nodata: band.nodata.value, isCheap: true)
     }
-    return RadiometryGuard(witnesses: witnesses, sources: SourceLocations()).settled(scene)
+    return RadiometryGuard(referenceBands: referenceBands, sources: SourceLocations()).corrected(scene)
 }
 
+/// Tests which of several versions of an acquisition is kept.
 @Suite struct SceneDuplicatesTests {
     private func draft(
         _ id: String, baseline: Double?, strip: String? = "20230815T095630", generated: Double = 1,
@@ -242,7 +248,7 @@ func settled(_ scene: Scene) -> Scene {
     }
 
     @Test func theHighestBaselineStaysAndSaysSo() {
-        let kept = SceneDuplicates.dropped([
+        let kept = SceneDuplicates.withoutSuperseded([
             draft("old", baseline: 2.09), draft("new", baseline: 5), draft("mid", baseline: 4),
         ])
         #expect(kept.map(\.about.id) == ["new"])
@@ -259,17 +265,19 @@ func settled(_ scene: Scene) -> Scene {
             draft("a1", baseline: 4, strip: "20220808T105906"),
             draft("a1old", baseline: 3, strip: "20220808T105906"),
         ]
-        #expect(SceneDuplicates.dropped(drafts).map(\.about.id) == ["a0", "a1"])
+        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["a0", "a1"])
     }
 
-    /// Names alone tell no strip: half a mosaic would be lost.
+    /// File names do not identify the datastrip, and dropping a piece would lose half the mosaic.
     @Test func piecesThatNobodyCanTellApartStayTogether() {
         let drafts = [draft("a", baseline: 4, strip: nil), draft("b", baseline: 4, strip: nil, generated: 2)]
-        #expect(SceneDuplicates.dropped(drafts).map(\.about.id) == ["a", "b"])
+        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["a", "b"])
     }
 
     @Test func ofEqualBaselinesTheLaterProcessingStays() {
-        let kept = SceneDuplicates.dropped([draft("b", baseline: 5, generated: 2), draft("a", baseline: 5)])
+        let kept = SceneDuplicates.withoutSuperseded([
+            draft("b", baseline: 5, generated: 2), draft("a", baseline: 5),
+        ])
         #expect(kept.map(\.about.id) == ["b"])
         #expect(
             kept[0].warnings == ["ignoring a, which has the same tile and datatake, different processing"])
@@ -277,15 +285,16 @@ func settled(_ scene: Scene) -> Scene {
 
     @Test func anUnknownStripLosesToAHigherBaseline() {
         let drafts = [draft("known", baseline: 5), draft("unknown", baseline: 2, strip: nil)]
-        #expect(SceneDuplicates.dropped(drafts).map(\.about.id) == ["known"])
-        let newer = SceneDuplicates.dropped([
+        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["known"])
+        let newer = SceneDuplicates.withoutSuperseded([
             draft("known", baseline: 2), draft("x", baseline: 5, strip: nil),
         ])
         #expect(newer.map(\.about.id) == ["x"])
         #expect(
             newer[0].warnings == ["ignoring known, which has the same tile and datatake, an older baseline"])
         #expect(
-            SceneDuplicates.dropped([draft("x", baseline: 5), draft("y", baseline: 5, strip: nil)]).count == 2
+            SceneDuplicates.withoutSuperseded([draft("x", baseline: 5), draft("y", baseline: 5, strip: nil)])
+                .count == 2
         )
     }
 
@@ -294,6 +303,6 @@ func settled(_ scene: Scene) -> Scene {
         var plain = draft("plain", baseline: nil)
         plain.about.tile = nil
         let drafts = [draft("l2a", baseline: 5), draft("l1c", baseline: 5, level: "L1C"), plain, plain]
-        #expect(SceneDuplicates.dropped(drafts).map(\.about.id) == ["l2a", "plain"])
+        #expect(SceneDuplicates.withoutSuperseded(drafts).map(\.about.id) == ["l2a", "plain"])
     }
 }

@@ -1,11 +1,12 @@
+import Basics
 import Foundation
-import Mosaic
 import RealData
+import Requests
 import Testing
 
 @testable import Scenes
 
-/// Scenes that no test has drawn.
+/// Tests scene recognition on real Sentinel-2 data.
 @Suite struct RealScenesTests {
     private func forest(_ day: String) throws -> Scene { try resolve(RealData.forest(day))[0] }
 
@@ -26,14 +27,14 @@ import Testing
                 && scenes.map(\.id) == request.scenes.map { URL(filePath: $0).lastPathComponent })
     }
 
-    /// Metadata that say −1000 of pixels which have it already is what the guard exists for.
+    /// `RadiometryGuard` must notice metadata that declare an offset of −1000 which is already applied.
     @Test(arguments: ["20160805", "20160815"]) func theGuardFindsAnOffsetAppliedTwice(day: String) throws {
         var scene = try forest(day)
         for key in scene.bands.keys { scene.bands[key]?.radiometry.offset = -1000 }
         for key in scene.bands.keys { scene.bands[key]?.radiometry.origin = .rasterBands }
-        #expect(settled(scene).bands.values.allSatisfy { $0.radiometry.offset == 0 })
+        #expect(offsetChecked(scene).bands.values.allSatisfy { $0.radiometry.offset == 0 })
         for key in scene.bands.keys { scene.bands[key]?.radiometry.origin = .option }
-        #expect(settled(scene) == scene)
+        #expect(offsetChecked(scene) == scene)
     }
 
     @Test func anL1CFolderOfJP2IsReadByFileNames() throws {

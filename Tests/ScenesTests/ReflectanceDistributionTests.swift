@@ -1,27 +1,32 @@
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
-@testable import Scenes
+@testable import Formats
+@testable import Products
 
-/// Radiometry.md, What the samples say.
-@Suite struct SceneNumbersTests {
-    private func numbers(_ red: [Double], _ nir: [Double], isInteger: Bool = true) throws -> SceneNumbers {
-        func band(_ values: [Double]) -> BandNumbers {
-            BandNumbers(
+/// Tests inferring a scene's reflectance scale and fill value from its pixels (Radiometry.md, What the
+/// samples say).
+@Suite struct ReflectanceDistributionTests {
+    private func numbers(_ red: [Double], _ nir: [Double], isInteger: Bool = true) throws
+        -> ReflectanceDistribution
+    {
+        func band(_ values: [Double]) -> SampledValues {
+            SampledValues(
                 BandSample(columns: values.count, rows: 1, values: values), nodata: nil, isInteger: isInteger)
         }
-        return try #require(SceneNumbers(["red": band(red), "nir": band(nir)]))
+        return try #require(ReflectanceDistribution(["red": band(red), "nir": band(nir)]))
     }
 
-    private func corrected(_ numbers: SceneNumbers, _ scale: Double, _ sensor: Scene.Sensor = .plain) throws
+    private func corrected(
+        _ numbers: ReflectanceDistribution, _ scale: Double, _ sensor: Scene.Sensor = .plain
+    ) throws
         -> Double?
     {
         let claimed = Radiometry(scale: scale, offset: 0, origin: .assumed)
         return try numbers.correction(of: claimed, sensor, in: "x")?.scale
     }
 
-    /// A lake's numbers are as small as per cent of land.
+    /// Dark water scaled by 10,000 has values as small as land reflectance in per cent.
     @Test func aLakeIsNotInPerCent() throws {
         #expect(try corrected(numbers([31, 35, 40], [8, 10, 12]), 1e-4) == nil)
         #expect(try corrected(numbers([0.003, 0.004], [0.001, 0.002], isInteger: false), 1) == nil)
@@ -29,22 +34,22 @@ import Testing
         #expect(try corrected(numbers([5.5, 7.2], [28.1, 31.9], isInteger: false), 1) == 0.01)
     }
 
-    @Test func numbersInNoUnitAreRefused() throws {
-        let sentence = sentence { try corrected(numbers([3e5, 4e5], [8e5, 9e5], isInteger: false), 1) }
-        #expect(sentence.hasPrefix("cannot use scene x: its numbers, about 900000 in the brightest band"))
+    @Test func valuesThatFitNoScaleAreRefused() throws {
+        let sentence = thrownMessage { try corrected(numbers([3e5, 4e5], [8e5, 9e5], isInteger: false), 1) }
+        #expect(sentence.hasPrefix("cannot use scene x: its values, about 900000 in the brightest band"))
     }
 
-    @Test func fillIsWhatNoReflectanceCanBe() {
+    @Test func impossibleReflectanceIsTakenAsFill() {
         func fill(_ values: [Double], nodata: Double? = nil, isInteger: Bool = true) -> Double? {
             let sample = BandSample(columns: values.count, rows: 1, values: values)
-            return BandNumbers(sample, nodata: nodata, isInteger: isInteger).fill
+            return SampledValues(sample, nodata: nodata, isInteger: isInteger).fill
         }
         #expect(fill([300, -9999, -9999, 400]) == -9999)
         #expect(fill([300, -999, 400]) == -999)
         #expect(fill([300, -20, 400]) == nil)
         #expect(fill([0.1, -1, 0.2], isInteger: false) == -1)
         #expect(fill([0.1, -0.01, 1e20], isInteger: false) == 1e20)
-        // What the file names and has says it all.
+        // If the declared nodata value occurs in the file, no other fill value is inferred.
         #expect(fill([300, -9999, -999], nodata: -999) == nil)
         #expect(fill([300, -9999], nodata: 0) == -9999)
     }

@@ -1,11 +1,13 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
 @testable import Scenes
 
+/// Tests reading Sentinel-2 products in ESA's SAFE format.
 @Suite struct SafeProductTests {
     private let folder: TemporaryFolder
 
@@ -44,8 +46,8 @@ import Testing
                 scene.bands["red"]?.radiometry
                     == Radiometry(scale: 1e-4, offset: 0, origin: .productMetadata), "\(baseline)")
             #expect(scene.warnings == [])
-            // Their tasks keep the keys that they had before zeros had a meaning.
-            #expect(scene.bands["red"]?.zero == nil)
+            // The field stays nil, so that these products keep the task keys of older releases.
+            #expect(scene.bands["red"]?.nodata.zero == nil)
         }
     }
 
@@ -70,23 +72,23 @@ import Testing
         #expect(
             scene.warnings == [
                 "files listed in the product's XML are missing: green, nir",
-                "the finest files of red are missing; using coarser ones",
+                "the highest-resolution files of red are missing; using coarser ones",
             ])
     }
 
-    /// A mosaic without its clouds' mask that says it has one would be wrong silently.
+    /// A mosaic that claims to be cloud-masked but is not would be silently wrong.
     @Test func aProductThatLostItsClassificationIsNotMaskedWithoutIt() throws {
         let path = try TinySafe.write(in: folder)
         for image in TinySafe.images where image.contains("_SCL_") {
             try FileManager.default.removeItem(atPath: "\(path)/\(image).jp2")
         }
-        #expect(sentence { try resolve(path) }.contains("the classification file (SCL)"))
+        #expect(thrownMessage { try resolve(path) }.contains("the classification file (SCL)"))
         #expect(try resolve(path) { $0.mask = .none }[0].classification == nil)
     }
 
     @Test func anOffsetThatNoSensorHasIsRefused() throws {
         let path = try TinySafe.write(in: folder, offset: 99_999_999)
-        #expect(sentence { try resolve(path) }.contains("an impossible offset of 99999999.0"))
+        #expect(thrownMessage { try resolve(path) }.contains("an impossible offset of 99999999.0"))
         #expect(throws: Never.self) { try resolve(path) { $0.offset = 0 } }
     }
 
@@ -120,7 +122,7 @@ import Testing
         }
     }
 
-    /// A scene that is missing from a mosaic without a word is the worst of all.
+    /// No scene may be silently missing from a mosaic.
     @Test func aFolderOfProductsGivesThemAll() throws {
         let (b, c) = ("S2B_MSIL2A_B.SAFE", "S2B_MSIL2A_C.SAFE")
         try TinySafe.write(in: folder, name: "all/\(TinySafe.name)")
@@ -137,7 +139,7 @@ import Testing
                 ].sorted())
         try folder.write("incomplete", to: "all/S2B_MSIL2A_D.SAFE/manifest.safe")
         #expect(
-            sentence { try resolve(all) }.contains(
+            thrownMessage { try resolve(all) }.contains(
                 "\(all)/S2B_MSIL2A_D.SAFE: it has neither images nor the product's XML"))
     }
 
@@ -148,7 +150,7 @@ import Testing
         for (image, pixel) in zip(images, [10.0, 10, 60]) {
             var raster = TinyRaster.band(pixel)
             raster.driver = "JP2OpenJPEG"
-            try raster.write(try folder.place("\(name)/\(image).jp2"))
+            try raster.write(try folder.preparePath("\(name)/\(image).jp2"))
         }
         let xml = TinySafe.xml(images: images, level: "1C", granule: granule, uri: name)
         try folder.write(xml, to: "\(name)/MTD_MSIL1C.xml")
@@ -174,7 +176,7 @@ import Testing
             let images = ["B04", "B08"].map { granule.replacing("_N02.02", with: "_\($0)") }
             for image in images {
                 try TinyRaster.band(10).write(
-                    try folder.place("\(name)/GRANULE/\(granule)/IMG_DATA/\(image).jp2"))
+                    try folder.preparePath("\(name)/GRANULE/\(granule)/IMG_DATA/\(image).jp2"))
             }
             let ids = images.map { "<IMAGE_ID>\($0)</IMAGE_ID>" }.joined()
             list +=
@@ -201,29 +203,32 @@ import Testing
     @Test(arguments: ["../../etc/B04", "/etc/B04", "GRANULE/./B04", "GRANULE//B04", "GRANULE/a\\b_B04"])
     func anImageOutsideTheProductIsRefused(_ image: String) throws {
         try folder.write(TinySafe.xml(images: [image]), to: "p.SAFE/MTD_MSIL2A.xml")
-        #expect(sentence { try resolve("\(folder.path)/p.SAFE") }.contains("outside the product"))
+        #expect(thrownMessage { try resolve("\(folder.path)/p.SAFE") }.contains("outside the product"))
     }
 
-    @Test func brokenMetadataEndInASentence() throws {
+    @Test func brokenMetadataEndInAnError() throws {
         try folder.write("<a><b></a>", to: "a.SAFE/MTD_MSIL2A.xml")
-        #expect(sentence { try resolve("\(folder.path)/a.SAFE") }.contains("not valid XML"))
+        #expect(thrownMessage { try resolve("\(folder.path)/a.SAFE") }.contains("not valid XML"))
         try folder.write("<html/>", to: "b.SAFE/MTD_MSIL2A.xml")
         #expect(
-            sentence { try resolve("\(folder.path)/b.SAFE") }.contains("not a Sentinel-2 L1C or L2A product"))
+            thrownMessage { try resolve("\(folder.path)/b.SAFE") }.contains(
+                "not a Sentinel-2 L1C or L2A product"))
         let odd = TinySafe.xml(images: TinySafe.images).replacing(
             "band_id=\"3\">-1000", with: "band_id=\"3\">lots")
         try folder.write(odd, to: "c.SAFE/MTD_MSIL2A.xml")
         #expect(
-            sentence { try resolve("\(folder.path)/c.SAFE") }.contains("the offset 'lots' of band_id '3'"))
+            thrownMessage { try resolve("\(folder.path)/c.SAFE") }.contains(
+                "the offset 'lots' of band_id '3'"))
         try folder.write(TinySafe.xml(images: TinySafe.images), to: "d.SAFE/MTD_MSIL2A.xml")
         #expect(
-            sentence { try resolve("\(folder.path)/d.SAFE") }.contains(
+            thrownMessage { try resolve("\(folder.path)/d.SAFE") }.contains(
                 "all images listed in its XML are missing"))
         let bomb = "<!DOCTYPE a [<!ENTITY x \"yyyyyyyy\">]><a>&x;&x;</a>"
         #expect(try MetadataElement(parsing: Array(bomb.utf8), called: "bomb").text.contains("yyyy") == false)
         let deep = String(repeating: "<a>", count: 500) + String(repeating: "</a>", count: 500)
         #expect(
-            sentence { try MetadataElement(parsing: Array(deep.utf8), called: "deep") }.contains("deeper"))
+            thrownMessage { try MetadataElement(parsing: Array(deep.utf8), called: "deep") }.contains(
+                "deeper"))
     }
 
     @Test func missingImagesOfTheListAreToldAndOthersUsed() throws {
@@ -234,19 +239,19 @@ import Testing
         #expect(scene.bands.keys.sorted() == ["nir"])
         #expect(scene.warnings == ["files listed in the product's XML are missing: green"])
         #expect(
-            sentence { try resolve(product, needed: ["green"]) }.contains(
+            thrownMessage { try resolve(product, needed: ["green"]) }.contains(
                 "has no band green; it has nir, red, swir16"))
     }
 
     @Test func theGuardComparesMetadataAndPixels() throws {
         let applied = try resolve(TinySafe.write(in: folder, value: 600))[0]
         // 144 pixels of red and as many of green are too few to prove anything.
-        #expect(settled(applied) == applied)
+        #expect(offsetChecked(applied) == applied)
         let fine = try resolve(TinySafe.write(in: folder, value: 1600, name: "fine.SAFE"))[0]
-        #expect(settled(fine) == fine)
+        #expect(offsetChecked(fine) == fine)
     }
 
-    /// NDMI reads neither red nor green; they bear witness all the same.
+    /// NDMI reads neither red nor green, but the offset is still checked against them.
     @Test func theGuardLooksAtBandsThatTheJobDoesNotRead() throws {
         let product = try TinySafe.write(in: folder, value: 600)
         let red = "\(product)/GRANULE/\(TinySafe.granule)/IMG_DATA/R10m/T33TWM_20230815T095031_B04_10m.jp2"

@@ -1,13 +1,13 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Archives
-@testable import Raster
+@testable import Basics
 @testable import Scenes
 
-/// Landsat's tars, as USGS delivers them.
+/// Tests reading Landsat scenes from tar archives, as USGS delivers them.
 @Suite struct SceneArchiveTests {
     private static let name = "LC08_L2SP_191027_20200805_20200916_02_T1"
     private let folder: TemporaryFolder
@@ -15,7 +15,8 @@ import Testing
     init() throws {
         folder = try TemporaryFolder()
         for band in ["SR_B4", "SR_B5", "QA_PIXEL"] {
-            try TinyRaster.band(30, value: 20_000).write(try folder.place("in/\(Self.name)_\(band).TIF"))
+            try TinyRaster.band(30, value: 20_000).write(
+                try folder.preparePath("in/\(Self.name)_\(band).TIF"))
         }
         let metadata = """
             GROUP = LANDSAT_METADATA_FILE
@@ -50,7 +51,7 @@ import Testing
 
     @Test func aFolderOfTarsIsItsScenes() throws {
         _ = try pack("\(Self.name).tar", "-cf")
-        let all = try folder.place("all/x")
+        let all = try folder.preparePath("all/x")
         let target = URL(filePath: all).deletingLastPathComponent()
         try FileManager.default.moveItem(
             at: URL(filePath: "\(folder.path)/\(Self.name).tar"),
@@ -61,10 +62,11 @@ import Testing
     /// Browsers unpack some downloads and keep the name.
     @Test func aTarUnderAnotherName() throws {
         #expect(
-            sentence { try resolve(pack("a.tar.gz", "-cf")) }.contains(
-                "not packed, although its name says so"))
+            thrownMessage { try resolve(pack("a.tar.gz", "-cf")) }.contains(
+                "not compressed, although its name says so"))
         #expect(
-            sentence { try resolve(pack("b.tar", "-czf")) }.contains("rename it to \(folder.path)/b.tar.gz"))
+            thrownMessage { try resolve(pack("b.tar", "-czf")) }.contains(
+                "rename it to \(folder.path)/b.tar.gz"))
     }
 
     @Test func theMetadataMayBeJSON() {
@@ -77,29 +79,29 @@ import Testing
     }
 
     /// GDAL lists the members that are whole, and says nothing of the others.
-    @Test func aPartOfATarIsNone() throws {
+    @Test func aTruncatedTarIsRefused() throws {
         let path = try pack("\(Self.name).tar", "-cf")
         let bytes = try Data(contentsOf: URL(filePath: path))
         for length in [1, 700, 1500, 2100] {
-            let part = try folder.place("part-\(length).tar")
+            let part = try folder.preparePath("part-\(length).tar")
             try bytes.prefix(length).write(to: URL(filePath: part))
-            #expect(sentence { try resolve(part) }.contains("cannot read \(part)"), "\(length) bytes")
+            #expect(thrownMessage { try resolve(part) }.contains("cannot read \(part)"), "\(length) bytes")
         }
         try TarDirectory.check(path)
-        #expect(PeerAddress.archive("/vsitar//data/a.tar.gz/B04.tif") == "/data/a.tar.gz")
-        #expect(PeerAddress.isOnDisk("/vsitar//data/a.tar/B04.tif"))
+        #expect(Location("/vsitar//data/a.tar.gz/B04.tif").archive == "/data/a.tar.gz")
+        #expect(Location(fileOf: "/vsitar//data/a.tar/B04.tif").isOnDisk)
     }
 
-    /// What a download leaves that went wrong.
+    /// Failed downloads leave files with these contents.
     @Test(arguments: [
         ("", "the file is empty"),
         ("\n<!DOCTYPE html><html><head><title>Earthdata Login", "it is a web page"),
-        ("<?xml version=\"1.0\"?><Error><Code>AccessDenied</Code></Error>", "error message of a server"),
+        ("<?xml version=\"1.0\"?><Error><Code>AccessDenied</Code></Error>", "a server's error message"),
     ])
     func failedDownloadsAreCalledThat(text: String, reason: String) throws {
         for name in ["B04.tif", "scene.zip", "scene.tar", "S2/B04.tif", "T33UUU_20170216T102101_B04.jp2"] {
             try folder.write(text, to: name)
-            let message = sentence { try resolve("\(folder.path)/\(name)") }
+            let message = thrownMessage { try resolve("\(folder.path)/\(name)") }
             #expect(message.contains(reason), "\(name): \(message)")
         }
     }

@@ -1,32 +1,32 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Formats
 @testable import Scenes
 
-/// What people have on their disks beside scenes, and in what forms scenes come.
+/// Tests finding scenes of various formats among unrelated files on disk.
 @Suite struct SceneFinderTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
 
     private func write(_ rasters: [String: TinyRaster]) throws {
-        for (name, raster) in rasters { try raster.write(try folder.place(name)) }
+        for (name, raster) in rasters { try raster.write(try folder.preparePath(name)) }
     }
 
     private func path(_ name: String) -> String { "\(folder.path)/\(name)" }
 
-    private func resolved(_ paths: String...) throws -> (
-        scenes: [Scene], warnings: [JobWarning], ownBands: [String]
-    ) {
+    private func resolved(_ paths: String...) throws -> SceneResolver.Resolution {
         var request = MosaicRequest()
         request.scenes = paths
         return try SceneResolver(request: request).resolved()
     }
 
-    @Test func whatAPatternCatchesBesideScenesIsPassedOverAndNamed() throws {
+    @Test func unrelatedFilesAreSkippedAndReported() throws {
         try write(["a/B04.tif": .band(10), "b/B04.tif": .band(10), "out/ndvi.tif": .band(10)])
         let mosaic = """
             {"type": "Feature", "id": "arbutus-1", "properties": {"processing:software": {"arbutus": "0"}},
@@ -38,7 +38,7 @@ import Testing
             "notes/todo": "x",
         ]
         for (name, text) in others { try folder.write(text, to: name) }
-        let (scenes, warnings, _) = try resolved(
+        let (scenes, _, warnings) = try resolved(
             path("README.txt"), path("a"), path(".DS_Store"), path("area.geojson"), path("notes"),
             path("out"), path("b"))
         #expect(scenes.map(\.id) == ["a", "b"])
@@ -48,7 +48,7 @@ import Testing
                 + ["README.txt", ".DS_Store", "area.geojson", "notes", "out"].map(path).joined(
                     separator: ", ")
         )
-        #expect(sentence { try resolve(path("README.txt")) }.contains("not a raster that GDAL can read"))
+        #expect(thrownMessage { try resolve(path("README.txt")) }.contains("not a raster that GDAL can read"))
     }
 
     /// A scene that is damaged, or whose download failed, must not be missing without a word.
@@ -59,7 +59,7 @@ import Testing
         let empty = "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057"
         try folder.write("", to: "\(empty)/INSPIRE.xml")
         for name in ["b.tif", "c.json", empty, "gone"] {
-            #expect(sentence { try resolve(path("a"), path(name)) }.contains(name), "\(name)")
+            #expect(thrownMessage { try resolve(path("a"), path(name)) }.contains(name), "\(name)")
         }
     }
 
@@ -68,12 +68,12 @@ import Testing
             "all/2023/a/B04.tif": .band(10), "all/2023/b/B04.tif": .band(10), "all/c/B04.tif": .band(10),
         ])
         try folder.write("x", to: "all/notes/todo")
-        let (scenes, warnings, _) = try resolved(path("all"))
+        let (scenes, _, warnings) = try resolved(path("all"))
         #expect(scenes.map(\.id) == ["a", "b", "c"])
         #expect(warnings.contains { $0.text.hasSuffix("not scenes: \(path("all/notes"))") })
     }
 
-    /// Its file begins with the low byte of the first sample: 379 is 0x7B and 0x01.
+    /// An ENVI file begins with the low byte of its first sample: 379 is 0x7B (a brace) and 0x01.
     @Test func aRasterThatBeginsWithABraceIsNoJSON() throws {
         let header = """
             ENVI
@@ -89,7 +89,7 @@ import Testing
         for first in [UInt16(379), 8827] {
             for name in ["\(first)/stack.img", "\(first)/plain/stack"] {
                 let samples = [first] + [UInt16](repeating: 1500, count: 287)
-                try samples.withUnsafeBytes { Data($0) }.write(to: URL(filePath: folder.place(name)))
+                try samples.withUnsafeBytes { Data($0) }.write(to: URL(filePath: folder.preparePath(name)))
                 try folder.write(header, to: name.replacing(".img", with: "") + ".hdr")
                 #expect(try resolve(path(name))[0].bands.keys.sorted() == ["nir", "red"])
             }
@@ -105,23 +105,23 @@ import Testing
         (raster.driver, raster.bands) = ("netCDF", 2)
         try write(["cube.nc": raster])
         let cube = path("cube.nc")
-        #expect(sentence { try resolve(cube) }.contains("but 1 Band1, 2 Band2; assign them by number"))
+        #expect(thrownMessage { try resolve(cube) }.contains("has 1 Band1, 2 Band2; assign them by number"))
         let scene = try resolve(cube) { $0.bands = ["red": 1, "nir": 2] }[0]
         #expect(
             scene.bands.mapValues(\.file.address)
                 == ["red": "NETCDF:\"\(cube)\":Band1", "nir": "NETCDF:\"\(cube)\":Band2"])
         #expect(scene.bands["red"]?.file.size == VirtualFile.status(cube)?.size)
-        #expect(scene.bands["red"]?.file.isHere == true)
+        #expect(scene.bands["red"]?.file.isAvailableLocally == true)
         #expect(!scene.warnings.contains { $0.contains("`bands`") && $0.contains("has no effect") })
         let one = try resolve("NETCDF:\"\(cube)\":Band2") { $0.bands = ["nir": 1] }[0]
         #expect(one.id == "Band2" && one.bands.keys.sorted() == ["nir"])
-        #expect(sentence { try resolve("NETCDF:\"\(cube)x\":Band2") }.contains("no such file"))
+        #expect(thrownMessage { try resolve("NETCDF:\"\(cube)x\":Band2") }.contains("no such file"))
         var request = MosaicRequest()
         request.scenes = ["NETCDF:\"\(cube)\":Band2"]
-        #expect(try SceneOwners.paths(of: request).count == 1)
+        #expect(try SceneProviders.paths(of: request).count == 1)
     }
 
-    /// GDAL's names of a product's rasters mean the product: offset, classification and all.
+    /// A GDAL subdataset name selects the whole product, including its offset and classification.
     @Test func aSentinel2SubdatasetIsItsProduct() throws {
         let product = try TinySafe.write(in: folder)
         let name = "SENTINEL2_L2A:\(product)/MTD_MSIL2A.xml"
@@ -131,10 +131,10 @@ import Testing
         #expect(try resolve("\(name):20m:EPSG_32633")[0].bands["red"]?.grid.pixelWidth == 20)
         var request = MosaicRequest()
         request.scenes = ["\(name):20m:EPSG_32633"]
-        #expect(try SceneOwners.paths(of: request).map(\.file) == ["\(product)/MTD_MSIL2A.xml"])
+        #expect(try SceneProviders.paths(of: request).map(\.file) == ["\(product)/MTD_MSIL2A.xml"])
         PeerFileSystem.use(DiskSource(), onlyFor: "5f1c")
-        let owners = SceneOwners([request.scenes[0]: PeerDisk(node: "5f1c")])
-        let resolver = SceneResolver(request: request, owners: owners)
+        let owners = SceneProviders([request.scenes[0]: PeerDisk(node: "5f1c")])
+        let resolver = SceneResolver(request: request, providers: owners)
         let red = try #require(try resolver.resolve()[0].bands["red"])
         #expect(red.grid.pixelWidth == 20 && resolver.sources.places.disks[red.file.address]?.node == "5f1c")
     }
@@ -151,6 +151,7 @@ import Testing
     }
 }
 
+/// Tests parsing of GDAL subdataset names.
 @Suite struct SubdatasetNameTests {
     @Test func theFileStandsBetweenFormatAndRaster() throws {
         let names = [

@@ -1,19 +1,20 @@
+import Basics
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
 @testable import Scenes
 
-/// `datetime` and `max_cloud` among scenes that a request names.
+/// Tests filtering the scenes that a request lists by `datetime` and `max_cloud`.
 @Suite struct SceneSelectorTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
 
-    /// Folders of bands with the item that tells their date and clouds.
+    /// Writes scene folders, each with a STAC item that gives its date and cloud cover.
     private func scenes(_ scenes: [(name: String, day: String, cloud: Double?)]) throws -> [String] {
         try scenes.map { name, day, cloud in
-            try TinyRaster.band(10).write(try folder.place("\(name)/B04.tif"))
+            try TinyRaster.band(10).write(try folder.preparePath("\(name)/B04.tif"))
             let clouds = cloud.map { ", \"eo:cloud_cover\": \($0)" } ?? ""
             try folder.write(
                 """
@@ -24,40 +25,38 @@ import Testing
         }
     }
 
-    private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws -> (
-        scenes: [Scene], warnings: [JobWarning], ownBands: [String]
-    ) {
+    private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws
+        -> SceneResolver.Resolution
+    {
         var request = MosaicRequest()
         (request.scenes, request.maxCloud) = (paths, maxCloud)
         request.datetime = try dates.map { try DateRange($0) }
         return try SceneResolver(request: request).resolved()
     }
 
-    @Test func otherDatesAndCloudsAreLeftOutAndNamed() throws {
+    @Test func onlyScenesWithUnknownValuesCauseAWarning() throws {
         let paths = try scenes([
             ("june", "2024-06-30", 5), ("july", "2024-07-01", 10), ("cloudy", "2024-07-31", 60.04),
             ("uncounted", "2024-07-15", nil),
         ])
         let inJuly = try chosen(paths, "2024-07")
         #expect(inJuly.scenes.map(\.id) == ["july", "cloudy", "uncounted"])
-        #expect(
-            inJuly.warnings.map(\.sentence).contains(
-                "left out 1 of 4 scenes for `datetime=2024-07`: june (2024-06-30)"))
+        #expect(!inJuly.warnings.contains { $0.sentence.contains("left out") })
         let clear = try chosen(paths, "2024-07", 20)
         #expect(clear.scenes.map(\.id) == ["july"])
         #expect(
             clear.warnings.map(\.sentence).contains(
-                "left out 3 of 4 scenes for `datetime=2024-07` and `max_cloud=20`: june (2024-06-30), "
-                    + "cloudy (60.04 % clouds), uncounted (unknown cloud cover)"))
+                "left out 1 of 4 scenes for `datetime=2024-07` and `max_cloud=20`: "
+                    + "uncounted (unknown cloud cover)"))
         #expect(try chosen(paths, nil).scenes.count == 4)
     }
 
-    @Test func noSceneLeftIsASentence() throws {
+    @Test func noSceneLeftIsAnError() throws {
         let paths = try scenes([("june", "2024-06-30", 5)])
         #expect(
-            sentence { try chosen(paths, "2025") }
+            thrownMessage { try chosen(paths, "2025") }
                 == "no scene is left for `datetime=2025`: june (2024-06-30); choose other limits, or name "
-                + "other scenes" + BandWords.pointer)
+                + "other scenes" + FormulaNames.inspectHint)
     }
 
     @Test func aRequestsLimitsAreThoseOfItsSearch() throws {

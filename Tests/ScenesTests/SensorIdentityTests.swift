@@ -1,13 +1,12 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 import Testing
 
-@testable import Raster
-@testable import Scenes
+@testable import Products
 
-/// Whose bands are meant, and which is which.
-@Suite struct BandOwnerTests {
+/// Tests inferring the satellite from band codes and file names, and mapping the codes to bands.
+@Suite struct SensorDetectionTests {
     private let folder: TemporaryFolder
 
     init() throws { folder = try TemporaryFolder() }
@@ -15,13 +14,13 @@ import Testing
     private func stack(_ name: String, _ bands: [String], type: GDALDataType = GDT_UInt16) throws -> String {
         var raster = TinyRaster.band(30, value: 9000, type: type)
         (raster.bands, raster.descriptions) = (bands.count, bands)
-        let path = try folder.place(name)
+        let path = try folder.preparePath(name)
         try raster.write(path)
         return path
     }
 
     private func files(_ names: String...) throws {
-        for name in names { try TinyRaster.band(30, value: 9000).write(try folder.place(name)) }
+        for name in names { try TinyRaster.band(30, value: 9000).write(try folder.preparePath(name)) }
     }
 
     @Test(
@@ -44,7 +43,7 @@ import Testing
         #expect(BandCodes(bands, in: [file, "data"]).satellites == Set(expected))
     }
 
-    /// A folder far up may be called anything.
+    /// The names of distant parent folders are arbitrary.
     @Test func shortWordsCountInTheFilesOwnNameOnly() {
         #expect(BandCodes(["SR_B3"], in: ["a.tif", "x", "tm"]).satellites.count == 2)
         #expect(BandCodes(["SR_B3"], in: ["tm.tif", "x"]).satellites == [.landsat7])
@@ -74,7 +73,9 @@ import Testing
     @Test func aNumberOfAnotherBandIsRefused() throws {
         let path = try stack("drone.tif", ["blue", "green", "red", "nir"])
         func read(_ formula: String, _ path: String) -> String {
-            sentence { try resolve(path) { $0.expressions = [NamedExpression(name: "x", formula: formula)] } }
+            thrownMessage {
+                try resolve(path) { $0.expressions = [NamedExpression(name: "x", formula: formula)] }
+            }
         }
         #expect(
             read("b4", path).contains(
@@ -82,13 +83,13 @@ import Testing
         #expect(read("B3 / nir", path).contains("use red or green"))
         #expect(read("b2 - nir", path).contains("use green or blue"))
         #expect(read("(nir - red) / 2", path) == "")
-        // There the name says it.
+        // In this file the band descriptions resolve the codes.
         #expect(read("b4 / B8", try stack("T33TWM.tif", ["B8", "B4"])) == "")
     }
 
     @Test func whatNamesCannotDecideIsSettledByBands() throws {
         let path = try stack("a.tif", ["SR_B3", "SR_B4", "SR_B5"])
-        let error = sentence { try resolve(path) }
+        let error = thrownMessage { try resolve(path) }
         #expect(error.contains("`bands=red=1,nir=2,swir16=3` (Landsat 4 to 7)"))
         #expect(error.contains("`bands=green=1,red=2,nir=3` (Landsat 8 and 9)"))
         let scene = try resolve(path) { $0.bands = ["red": 1, "nir": 2] }[0]
@@ -97,7 +98,7 @@ import Testing
         #expect(abs(red.radiometry.scale * (20_000 + red.radiometry.offset) - 0.35) < 1e-12)
     }
 
-    /// As Earth Engine writes them, with and without a reducer.
+    /// Earth Engine writes these names, with or without a reducer suffix.
     @Test func sentinelCodesMayLackTheZero() throws {
         for names in [["B3", "B4", "B8"], ["B3_median", "B4_median", "B8_median"]] {
             let scene = try resolve(stack("export.tif", names))[0]
@@ -111,7 +112,7 @@ import Testing
 
     @Test func aFolderOfLandsatFilesNeedsTheSatellite() throws {
         try files("a/SR_B3.tif", "a/SR_B4.tif", "b_landsat7/SR_B3.tif", "b_landsat7/SR_B4.tif")
-        let error = sentence { try resolve("\(folder.path)/a/") }
+        let error = thrownMessage { try resolve("\(folder.path)/a/") }
         #expect(error.contains("mv '\(folder.path)/a' '\(folder.path)/a_landsat8'"))
         let bands = try resolve("\(folder.path)/b_landsat7")[0].bands
         #expect(
@@ -133,25 +134,27 @@ import Testing
     @Test func level1IsNeverReadAsLevel2() throws {
         let start = "LC08_L1TP_190027_20230815_20230825_02_T1"
         try files("d/\(start)_B4.TIF", "d/\(start)_B5.TIF")
-        #expect(sentence { try resolve("\(folder.path)/d") }.contains("_B4.TIF is a Landsat level 1 file"))
+        #expect(
+            thrownMessage { try resolve("\(folder.path)/d") }.contains("_B4.TIF is a Landsat level 1 file"))
         let item = """
             {"type": "Feature", "id": "x", "collection": "landsat-c2l1",
              "properties": {"platform": "LANDSAT_8"},
              "assets": {"red": {"href": "./\(start)_B4.TIF"}, "nir08": {"href": "./\(start)_B5.TIF"}}}
             """
         try folder.write(item, to: "d/item.json")
-        #expect(sentence { try resolve("\(folder.path)/d") }.contains("is a Landsat level 1 file"))
+        #expect(thrownMessage { try resolve("\(folder.path)/d") }.contains("is a Landsat level 1 file"))
         #expect(
-            sentence { try resolve("\(folder.path)/d/\(start)_B4.TIF") }.contains("is a Landsat level 1 file")
+            thrownMessage { try resolve("\(folder.path)/d/\(start)_B4.TIF") }.contains(
+                "is a Landsat level 1 file")
         )
         let path = try stack("\(start).tif", ["red", "nir"])
-        #expect(sentence { try resolve(path) }.contains("is a Landsat level 1 file"))
+        #expect(thrownMessage { try resolve(path) }.contains("is a Landsat level 1 file"))
     }
 
     /// Bands called `B4` are of any level, unless their values are reflectance.
     @Test func landsatNumbersOfNoKnownLevelAreRefused() throws {
         let path = try stack("landsat8.tif", ["B4", "B5"])
-        #expect(sentence { try resolve(path) }.contains("`offset=-7272.7`"))
+        #expect(thrownMessage { try resolve(path) }.contains("`offset=-7272.7`"))
         #expect(try resolve(path) { $0.offset = 0 }[0].bands["nir"]?.radiometry.scale == 1e-4)
     }
 
@@ -167,7 +170,7 @@ import Testing
         #expect(bands.count == 2 && bands.allSatisfy { $0.file.address.contains("_FRE_") })
         #expect(
             bands.allSatisfy { $0.radiometry.offset == 0 && $0.radiometry.origin == .offsetAlreadyApplied })
-        #expect(scenes[0].warnings.contains { $0.contains("(FRE), not the other (SRE)") })
+        #expect(scenes[0].warnings.contains { $0.contains("(FRE) and ignoring those without it (SRE)") })
         #expect(scenes[0].tile == "31TCJ" && scenes[0].acquired == 1_687_343_423)
     }
 
@@ -181,12 +184,12 @@ import Testing
     @Test func aMissingBandComesWithItsRemedy() throws {
         let drone = try stack("altum.tif", ["Blue", "Green", "Red", "Gray-0", "Gray-0"])
         #expect(
-            sentence { try resolve(drone, needed: ["red", "nir"]) }.contains(
+            thrownMessage { try resolve(drone, needed: ["red", "nir"]) }.contains(
                 "its other bands are 4 (Gray-0), 5 (Gray-0); assign them by number: "
                     + "`bands=blue=1,green=2,red=3,nir=N`"))
         try files("f/B04.tif", "f/B08.tif", "f/B04 (1).tif")
         #expect(
-            sentence { try resolve("\(folder.path)/f/B04.tif", needed: ["red", "nir"]) }.hasSuffix(
+            thrownMessage { try resolve("\(folder.path)/f/B04.tif", needed: ["red", "nir"]) }.hasSuffix(
                 "give the folder with all bands as the scene: \(folder.path)/f"))
         let scene = try resolve("\(folder.path)/f", needed: ["red", "nir"])[0]
         #expect(scene.bands["red"]?.file.address.hasSuffix("/B04.tif") == true)

@@ -1,12 +1,15 @@
 import CGDAL
 import Foundation
-import Mosaic
 import RealData
+import Requests
 import Testing
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Products
 @testable import Scenes
 
+/// Tests reading scenes from the STAC items of various catalogues: their assets, bands and offsets.
 @Suite struct StacItemTests {
     private let folder: TemporaryFolder
 
@@ -37,9 +40,9 @@ import Testing
 
     @Test func localFilesComeBeforeRemoteOnesAndTheGridFromTheFile() throws {
         try folder.write(earthSearch(applied: true), to: "s/S2.json")
-        try TinyRaster.band(10).write(try folder.place("s/B04.tif"))
-        try TinyRaster.band(10).write(try folder.place("s/T33TWM_20230815T095031_B08_10m.jp2"))
-        try TinyRaster.band(20, value: 4, type: GDALByte).write(try folder.place("s/SCL.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("s/B04.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("s/T33TWM_20230815T095031_B08_10m.jp2"))
+        try TinyRaster.band(20, value: 4, type: GDALByte).write(try folder.preparePath("s/SCL.tif"))
         for address in ["\(folder.path)/s", "\(folder.path)/s/S2.json"] {
             let scene = try resolve(address)[0]
             #expect(scene.id == "S2A_33TWM_20230815_0_L2A")
@@ -54,13 +57,13 @@ import Testing
         }
     }
 
-    /// Items of a search answer lie together, and the bands beside them are at most one scene's.
+    /// The items of a search result share a folder, and band files there belong to at most one of them.
     @Test func severalItemsDoNotShareTheFilesBesideThem() throws {
         let one = earthSearch(applied: true, red: "https://127.0.0.1:9/B04.tif")
         try folder.write(
             "{\"type\": \"FeatureCollection\", \"features\": [\(one), \(one)]}", to: "s/found.json")
         try folder.write("{\"type\": \"FeatureCollection\", \"features\": [\(one)]}", to: "s/alone.json")
-        try TinyRaster.band(10).write(try folder.place("s/B04.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("s/B04.tif"))
         func red(_ name: String) throws -> String? {
             try ItemScenes.drafts(file: "\(folder.path)/s/\(name)", called: name)[0].sources["red"]?.address
         }
@@ -69,7 +72,7 @@ import Testing
     }
 
     @Test func relativeAddressesInAListCountFromTheSelfLink() throws {
-        try TinyRaster.band(10).write(try folder.place("a/B04.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("a/B04.tif"))
         let item = """
             {"type": "Feature", "id": "a", "assets": {"red": {"href": "./B04.tif"}},
              "links": [{"rel": "self", "href": "\(folder.path)/a/item.json"}]}
@@ -96,7 +99,7 @@ import Testing
     }
 
     @Test func theAppliedFlagDecidesBeforeRasterBands() throws {
-        try TinyRaster.band(10).write(try folder.place("B04.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("B04.tif"))
         let expected: [(Bool?, Radiometry)] = [
             (true, Radiometry(scale: 0.0001, offset: 0, origin: .offsetAlreadyApplied)),
             (false, Radiometry(scale: 0.0001, offset: -1000, origin: .rasterBands)),
@@ -117,13 +120,13 @@ import Testing
 
     @Test func theFlagDoesNotSpeakOfTheOriginalJP2() throws {
         try folder.write(earthSearch(applied: true, red: "https://127.0.0.1:9/B04.tif"), to: "s/item.json")
-        try TinyRaster.band(10).write(try folder.place("s/B04.jp2"))
+        try TinyRaster.band(10).write(try folder.preparePath("s/B04.jp2"))
         let scene = try resolve("\(folder.path)/s") { $0.mask = .none }[0]
         #expect(
             scene.bands["red"]?.radiometry == Radiometry(scale: 0.0001, offset: -1000, origin: .rasterBands))
     }
 
-    /// Nor where the item lists none.
+    /// The flag does not apply to an original JP2 even if the item does not list that file.
     @Test func anOriginalJP2BesideAnItemOfCOGsKeepsItsOffset() throws {
         try folder.write(
             """
@@ -131,7 +134,9 @@ import Testing
              "properties": {"sentinel:boa_offset_applied": true, "sentinel:processing_baseline": "04.00"},
              "assets": {"B04": {"href": "https://127.0.0.1:9/B04.tif"}}}
             """, to: "s/item.json")
-        for name in ["B04.jp2", "B08.jp2"] { try TinyRaster.band(10).write(try folder.place("s/\(name)")) }
+        for name in ["B04.jp2", "B08.jp2"] {
+            try TinyRaster.band(10).write(try folder.preparePath("s/\(name)"))
+        }
         let scene = try resolve("\(folder.path)/s") { $0.mask = .none }[0]
         #expect(["red", "nir"].allSatisfy { scene.bands[$0]?.radiometry.offset == -1000 })
     }
@@ -161,7 +166,7 @@ import Testing
              "assets": {"B04": {"href": "B04.tif", "roles": ["data"]}}}
             """
         }
-        try TinyRaster.band(10).write(try folder.place("B04.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("B04.tif"))
         for (baseline, offset) in [("02.12", 0.0), ("03.01", 0), ("04.00", -1000), ("05.10", -1000)] {
             try folder.write(item(baseline), to: "item.json")
             let scene = try resolve("\(folder.path)/item.json") { $0.mask = .none }[0]
@@ -181,14 +186,14 @@ import Testing
             """, to: "item.json")
         var raster = TinyRaster.band(10)
         raster.bands = 4
-        try raster.write(try folder.place("m.tif"))
+        try raster.write(try folder.preparePath("m.tif"))
         let scene = try resolve("\(folder.path)/item.json", needed: ["red", "nir"])[0]
         #expect(scene.sensor == .earthDaily)
         #expect(scene.bands.mapValues(\.number) == ["red": 3, "nir": 4])
         #expect(scene.bands["nir"]?.radiometry == Radiometry(scale: 1e-4, offset: -1000, origin: .earthDaily))
     }
 
-    /// `SR_B4` is near infrared there and red on Landsat 8.
+    /// `SR_B4` is near infrared on Landsat 7 and red on Landsat 8.
     @Test(arguments: [("landsat-7", "swir16", "nir"), ("landsat-8", "nir", "red")])
     func landsatBandsAreThoseOfThePlatform(platform: String, fifth: String, fourth: String) throws {
         let item = try item(
@@ -206,7 +211,7 @@ import Testing
              "assets": {"red": {"href": "./part%201/a.tif"}, "nir": {"href": "part%202/b.tif"}}}
             """, to: "item.json")
         for path in ["part 1/a.tif", "part%202/b.tif"] {
-            try TinyRaster.band(10).write(try folder.place(path))
+            try TinyRaster.band(10).write(try folder.preparePath(path))
         }
         let scene = try resolve("\(folder.path)/item.json", needed: ["red", "nir"])[0]
         #expect(
@@ -215,7 +220,7 @@ import Testing
             ])
     }
 
-    /// NASA's catalogue tells no platform and no names of bands; others tell the satellite's.
+    /// NASA's catalogue gives neither platform nor band names; others give those of the satellite.
     @Test func harmonizedItemsSayWhatTheyAreByTheirNames() throws {
         func item(_ id: String, _ collection: String, _ properties: String = "") throws -> StacItem {
             let assets = ["B04", "B05", "B8A", "B10", "Fmask"].map {
@@ -252,8 +257,8 @@ import Testing
         #expect(item.about.baseline == baseline)
     }
 
-    @Test func itemsNobodyCanTrustEndInASentence() throws {
-        func error(_ text: String) -> String { sentence { try item(text) } }
+    @Test func itemsNobodyCanTrustEndInAnError() throws {
+        func error(_ text: String) -> String { thrownMessage { try item(text) } }
         #expect(error("{").contains("not valid JSON"))
         #expect(error("[1, 2]").contains("not a STAC item"))
         #expect(error(#"{"type": "Feature", "assets": [1]}"#).contains("not a STAC item"))
@@ -286,21 +291,22 @@ import Testing
         try folder.write(
             "{\"type\": \"Feature\", \"id\": \"x\", \"assets\": {\"red\": {\"href\": \"\(href)\"}}}",
             to: "item.json")
-        #expect(sentence { try resolve("\(folder.path)/item.json", needed: ["red"]) }.contains(reason))
+        #expect(thrownMessage { try resolve("\(folder.path)/item.json", needed: ["red"]) }.contains(reason))
     }
 
     @Test func aCollectionOfItemsGivesItsScenesInOrder() throws {
-        try TinyRaster.band(10).write(try folder.place("B04.tif"))
+        try TinyRaster.band(10).write(try folder.preparePath("B04.tif"))
         let one = #"{"type": "Feature", "id": "a", "assets": {"red": {"href": "./B04.tif"}}}"#
         let two = one.replacing("\"a\"", with: "\"b\"")
         try folder.write("{\"type\": \"FeatureCollection\", \"features\": [\(two), \(one)]}", to: "items")
         #expect(try resolve("\(folder.path)/items").map(\.id) == ["b", "a"])
         try folder.write(one, to: "one.json")
         try folder.write(two, to: "two.json")
-        #expect(sentence { try resolve(folder.path) }.contains("it contains 2 STAC items; choose one"))
+        #expect(thrownMessage { try resolve(folder.path) }.contains("it contains 2 STAC items; choose one"))
     }
 }
 
+/// Tests STAC items recorded from real catalogues.
 @Suite struct RealItemsTests {
     /// Every recorded item of Sentinel-2 and Landsat gives bands; no file is opened.
     @Test func everyRecordedItemIsUnderstood() throws {
@@ -322,7 +328,7 @@ import Testing
     /// A draft of STAC named assets after their files, and gave bands as numbers.
     @Test func anItemWithoutNamesOfBandsIsRefused() throws {
         let path = try RealData.path("stac/LC08_L2SR_081119_20200101_20200823_02_T2.json")
-        let refusal = sentence { try ItemScenes.drafts(file: path, called: path) }
+        let refusal = thrownMessage { try ItemScenes.drafts(file: path, called: path) }
         #expect(refusal.contains("none of its assets has a known band name"))
     }
 

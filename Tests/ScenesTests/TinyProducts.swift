@@ -1,11 +1,13 @@
 import CGDAL
 import Foundation
-import Mosaic
+import Requests
 
-@testable import Raster
+@testable import Basics
+@testable import Files
+@testable import Projection
 @testable import Scenes
 
-/// A folder that vanishes with the test that made it.
+/// A temporary folder in which tests write small satellite products. It is deleted on deinitialisation.
 final class TemporaryFolder {
     let path: String
 
@@ -20,9 +22,9 @@ final class TemporaryFolder {
         }
     }
 
-    /// Writes a text file, with the folders on the way to it.
+    /// Writes a text file, creating its parent folders.
     func write(_ text: String, to name: String) throws {
-        try text.write(toFile: try place(name), atomically: true, encoding: .utf8)
+        try text.write(toFile: try preparePath(name), atomically: true, encoding: .utf8)
     }
 
     /// Packs the folder `name` and all below it into an archive.
@@ -39,7 +41,7 @@ final class TemporaryFolder {
     }
 
     /// The path of `name` in the folder; its parent exists afterwards.
-    func place(_ name: String) throws -> String {
+    func preparePath(_ name: String) throws -> String {
         let full = "\(path)/\(name)"
         try FileManager.default.createDirectory(
             atPath: URL(filePath: full).deletingLastPathComponent().path, withIntermediateDirectories: true)
@@ -189,7 +191,7 @@ enum TinySafe {
             let pixel = image.hasSuffix("10m") ? 10.0 : image.hasSuffix("20m") ? 20 : 60
             var raster = TinyRaster.band(pixel, value: value)
             if image.contains("SCL") { raster = TinyRaster.band(pixel, value: 4, type: GDALByte) }
-            try raster.write(try folder.place("\(name)/\(image).jp2"))
+            try raster.write(try folder.preparePath("\(name)/\(image).jp2"))
         }
         if hasXML {
             try folder.write(
@@ -201,7 +203,7 @@ enum TinySafe {
     }
 }
 
-/// The scenes at some addresses.
+/// Resolves paths or URLs into scenes.
 func resolve(
     _ addresses: String..., needed: Set<String>? = nil, change: (inout MosaicRequest) -> Void = { _ in }
 ) throws -> [Scene] {
@@ -211,8 +213,8 @@ func resolve(
     return try SceneResolver(request: request, needed: needed).resolve()
 }
 
-/// The sentence that `body` ends in; empty when it ends well.
-func sentence(_ body: () throws -> some Any) -> String {
+/// Returns the message of the error that `body` throws, or an empty string.
+func thrownMessage(_ body: () throws -> some Any) -> String {
     do {
         _ = try body()
         return ""

@@ -1,10 +1,13 @@
+import Basics
 import Foundation
 import HTTP
-import Mosaic
+import Requests
 
 @testable import Services
 
-/// An item of tile 33TWM as catalogues write it.
+// These fixtures build the requests and mock STAC responses of the catalogue search tests.
+
+/// Returns the JSON of a STAC item for Sentinel-2 tile 33TWM.
 func item(
     _ id: String, _ time: String, cloud: Double? = 10, collection: String = "sentinel-2-l2a",
     files: String = "https://files.example.org", bands: [String] = ["red", "nir", "scl"]
@@ -17,27 +20,26 @@ func item(
         """
 }
 
-/// What a search answers.
+/// Returns one page of search results.
 func page(_ items: [String], next: String? = nil) -> MockServer.Answer {
     let links = next.map { ", \"links\": [{\"rel\": \"next\", \"href\": \"\($0)\"}]" } ?? ""
     return .json("{\"type\": \"FeatureCollection\", \"features\": [\(items.joined(separator: ","))]\(links)}")
 }
 
-/// The list of collections.
+/// Returns a response that lists collections.
 func collections(_ names: String...) -> MockServer.Answer {
     .json("{\"collections\": [\(names.map { "{\"id\": \"\($0)\"}" }.joined(separator: ","))]}")
 }
 
-/// A client that does not wait long.
-func impatient() -> HTTPClient {
+/// Returns an HTTP client that retries once, after a short pause.
+func fastRetryClient() -> HTTPClient {
     var http = HTTPClient()
-    (http.attempts, http.firstPause) = (2, 0.01)
+    (http.policy.maxAttempts, http.policy.firstPause) = (2, 0.01)
     return http
 }
 
 extension SceneSearch {
-    /// A search at noon of 1 September 2024 in which these names lead to a server on loopback, and no other
-    /// name leads anywhere.
+    /// Creates a search whose only services are `names`, all on loopback. Its clock is at noon on 2024-09-01.
     init(
         _ names: String..., at address: String, environment: [String: String] = [:],
         change: (inout SceneService) -> Void = { _ in }
@@ -49,7 +51,7 @@ extension SceneSearch {
             return service
         }
         self.init(
-            ServiceList(services), environment: environment, http: impatient(),
+            ServiceList(services), environment: environment, http: fastRetryClient(),
             now: Timestamp.seconds("2024-09-01T12:00:00Z") ?? 0)
     }
 }

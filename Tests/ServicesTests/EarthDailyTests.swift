@@ -1,12 +1,13 @@
 import Foundation
-import Mosaic
+import Requests
 import Scenes
 import TestSupport
 import Testing
 
 @testable import Services
 
-/// EarthDaily as its own programs see it: a token for client credentials, then a STAC API that signs items.
+/// Tests searching EarthDaily against a mock that issues OAuth tokens and serves a STAC API with signed
+/// assets.
 @Suite(.tags(.sockets)) struct EarthDailyTests {
     private func server(mosaics: [String]) throws -> MockServer {
         try MockServer { request in
@@ -21,8 +22,8 @@ import Testing
                 return collections("sentinel-2-c1-l2a", "ai-ready-mosaics-sample", "ai-ready-mosaics")
             }
             if request.fields["x-signed-asset-urls"] == "True" {
-                let way = #"{"download": {"href": "https://a.example.org/r?sig=1"}}"#
-                return .json("{\"assets\": {\"red\": {\"alternate\": \(way)}}}")
+                let alternate = #"{"download": {"href": "https://a.example.org/r?sig=1"}}"#
+                return .json("{\"assets\": {\"red\": {\"alternate\": \(alternate)}}}")
             }
             let names = request.json["collections"] as? [String] ?? []
             if names == ["ai-ready-mosaics"] { return page(mosaics) }
@@ -59,7 +60,7 @@ import Testing
         #expect(outcome.request.found?.map(\.id) == ["clear", "cloudy"])
         #expect(
             outcome.notes == [
-                "earthdaily has no mosaic of its own there; using single scenes, the clearest first",
+                "earthdaily has no ready-made mosaic there; using single scenes, the clearest first",
                 "no dates given; searching the last 12 months, 2023-09-02 to 2024-09-01",
                 "earthdaily: 2 acquisitions (sentinel-2-c1-l2a), 2024-05-03 to 2024-08-03",
             ])

@@ -1,17 +1,17 @@
 import Foundation
 import Synchronization
 
-/// A server on loopback whose answers a test writes; one request a connection.
+/// An HTTP server on loopback whose responses a test supplies. It handles one request per connection.
 final class MockServer: Sendable {
     struct Request: Sendable {
         var method: String
-        /// With the query.
+        /// The path, including the query.
         var target: String
-        /// Names in small letters.
+        /// The header fields, with lowercase names.
         var fields: [String: String]
         var body: Data
 
-        /// The body's members.
+        /// The body parsed as a JSON object.
         var json: [String: Any] {
             do { return try JSONSerialization.jsonObject(with: body) as? [String: Any] ?? [:] } catch {
                 return [:]
@@ -27,7 +27,7 @@ final class MockServer: Sendable {
         static func json(_ text: String) -> Answer { Answer(body: Data(text.utf8)) }
     }
 
-    /// `http://127.0.0.1:PORT`
+    /// The base URL, `http://127.0.0.1:PORT`.
     let address: String
     private let answer: @Sendable (Request) -> Answer
     private let seen = Mutex<[Request]>([])
@@ -46,7 +46,7 @@ final class MockServer: Sendable {
         }
         address = "http://127.0.0.1:\(UInt16(bigEndian: place.sin_port))"
         guard status == 0 else { throw POSIXError(.EADDRINUSE) }
-        // It lives as long as the tests: a request may come when nobody holds it any more.
+        // The thread keeps the server alive, because a request may arrive after the test has released it.
         Thread.detachNewThread {
             while true {
                 let connection = accept(listener, nil, nil)

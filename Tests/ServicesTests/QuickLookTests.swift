@@ -1,17 +1,17 @@
+import Catalogues
 import Foundation
-import Mosaic
-import Scenes
+import Requests
 import TestSupport
 import Testing
 
 @testable import Services
 
-/// Quick looks: asked for by item, fetched from where a server's item may lead.
+/// Tests fetching the thumbnail (quick look) of a STAC item, and the limits on which hosts it may come from.
 @Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct QuickLookTests {
     private static let jpeg = Data([0xFF, 0xD8, 0xFF, 0xE0, 1, 2, 3])
     private let name = SceneName(service: "earth-search", collection: "sentinel-2-l2a", id: "S2A_1")
 
-    /// An item with the assets, and whatever else is asked for.
+    /// Starts a server with one item that has these assets. `other` handles all other requests.
     private func server(
         _ assets: String, _ other: @escaping @Sendable (MockServer.Request) -> MockServer.Answer
     ) throws -> MockServer {
@@ -25,9 +25,9 @@ import Testing
         "\"\(key)\": {\"href\": \"\(place)\", \"type\": \"\(type)\", \"roles\": [\"\(key)\"]}"
     }
 
-    /// What becomes of the question: `image/jpeg`, or the sentence of its error.
+    /// Fetches the thumbnail and returns its media type, or the error message.
     ///
-    /// - Parameter isPrivate: whether the service counts as one on this machine, where it is.
+    /// - Parameter isPrivate: whether the mock service is treated as local rather than public.
     private func outcome(
         _ server: MockServer, at address: String? = nil, _ name: SceneName? = nil, isPrivate: Bool = true
     ) async -> String {
@@ -36,7 +36,7 @@ import Testing
             guard !isPrivate else { return try await search.quickLook(of: name ?? self.name).type }
             var catalogue = try search.catalogue(search.services.services[0])
             catalogue.isPrivate = { _ in false }
-            return try await SceneSearch.picture(of: self.name, from: catalogue).type
+            return try await SceneSearch.thumbnail(of: self.name, from: catalogue).type
         } catch {
             return "\(error)"
         }
@@ -46,15 +46,15 @@ import Testing
         let addresses = Addresses()
         let server = try MockServer { request in
             guard request.target.hasSuffix("/items/S2A_1") else { return MockServer.Answer(body: Self.jpeg) }
-            let own = addresses.own
+            let baseURL = addresses.baseURL
             let assets = [
-                self.picture("\(own)/large.png", type: "image/png", key: "overview"),
-                self.picture("\(own)/small.jpg"),
-                self.picture("\(own)/preview.tif", type: "image/tiff", key: "preview"),
+                self.picture("\(baseURL)/large.png", type: "image/png", key: "overview"),
+                self.picture("\(baseURL)/small.jpg"),
+                self.picture("\(baseURL)/preview.tif", type: "image/tiff", key: "preview"),
             ]
             return .json("{\"assets\": {\(assets.joined(separator: ","))}}")
         }
-        addresses.own = server.address
+        addresses.baseURL = server.address
         #expect(await outcome(server) == "image/jpeg")
         #expect(
             server.requests.map(\.target) == ["/collections/sentinel-2-l2a/items/S2A_1", "/small.jpg"])
@@ -63,37 +63,37 @@ import Testing
     @Test func aPublicServicesItemLeadsToNoAddressOfThisMachine() async throws {
         let other = try MockServer { _ in MockServer.Answer(body: Self.jpeg) }
         let server = try server(picture("\(other.address)/a.jpg")) { _ in MockServer.Answer(status: 404) }
-        // The service is called localhost here, and the picture's host 127.0.0.1.
+        // The service is called localhost here, and the image's host 127.0.0.1.
         let home = server.address.replacing("127.0.0.1", with: "localhost")
         #expect(
             await outcome(server, at: home, isPrivate: false)
-                == "earth-search did not return a quick look: its address is not that of a public server")
+                == "earth-search did not return a quick look: its address is not a public IP address")
         let redirecting = Addresses()
-        redirecting.own = other.address
+        redirecting.baseURL = other.address
         let second = try MockServer { request in
             guard !request.target.hasSuffix("/items/S2A_1") else {
-                let own = "http://localhost:\(request.fields["host"]?.split(separator: ":").last ?? "")"
-                return .json("{\"assets\": {\(self.picture("\(own)/a.jpg"))}}")
+                let baseURL = "http://localhost:\(request.fields["host"]?.split(separator: ":").last ?? "")"
+                return .json("{\"assets\": {\(self.picture("\(baseURL)/a.jpg"))}}")
             }
-            return MockServer.Answer(status: 302, fields: ["Location": "\(redirecting.own)/a.jpg"])
+            return MockServer.Answer(status: 302, fields: ["Location": "\(redirecting.baseURL)/a.jpg"])
         }
         let secondHome = second.address.replacing("127.0.0.1", with: "localhost")
         let refusal = await outcome(second, at: secondHome, isPrivate: false)
-        #expect(refusal.contains("not that of a public server"))
+        #expect(refusal.contains("not a public IP address"))
         #expect(other.requests.isEmpty)
-        // One on this machine may have its pictures at another of its addresses.
+        // One on this machine may have its images at another of its addresses.
         #expect(await outcome(server, at: home) == "image/jpeg")
     }
 
-    @Test func whatIsNoPictureIsNotPassedOn() async throws {
+    @Test func invalidImageIsNotPassedOn() async throws {
         let addresses = Addresses()
         let server = try MockServer { request in
             guard !request.target.hasSuffix("/items/S2A_1") else {
-                return .json("{\"assets\": {\(self.picture("\(addresses.own)/a.jpg"))}}")
+                return .json("{\"assets\": {\(self.picture("\(addresses.baseURL)/a.jpg"))}}")
             }
             return MockServer.Answer(fields: ["Content-Type": "image/jpeg"], body: Data("<html>".utf8))
         }
-        addresses.own = server.address
+        addresses.baseURL = server.address
         #expect(await outcome(server) == "earth-search has no quick look of \"S2A_1\"")
     }
 
@@ -112,7 +112,7 @@ import Testing
         #expect(await outcome(server, name).contains("unknown service"))
     }
 
-    /// A job reads no file that only this machine reaches because a public service lists it.
+    /// A public catalogue must not make a job read files from private addresses.
     @Test(arguments: ["http://10.0.0.5/a/", "http://localhost:8080/", "http://[::1]/", "http://2130706433/"])
     func scenesWithPrivateFilesAreLeftOut(origin: String) async throws {
         func scene(_ id: String, _ origin: String) -> FoundScene {
@@ -122,7 +122,7 @@ import Testing
         }
         let search = SceneSearch("earth-search", at: "http://127.0.0.1:9")
         var catalogue = try search.catalogue(search.services.services[0])
-        let findings = Catalogue.Findings(
+        let findings = Catalogue.SearchResults(
             scenes: [scene("good", "https://files.example.org/"), scene("bad", origin)])
         #expect(await catalogue.withoutPrivateFiles(findings).scenes.count == 2)
         catalogue.isPrivate = { _ in false }
@@ -142,6 +142,6 @@ import Testing
 
 /// The address of a server, for answers that are written before it exists.
 private final class Addresses: @unchecked Sendable {
-    // Set before the first question.
-    var own = ""
+    // The URL is set before the first request.
+    var baseURL = ""
 }

@@ -1,19 +1,20 @@
+import Basics
 import Foundation
-import Mosaic
-import Scenes
+import Requests
 import Synchronization
 import TestSupport
 import Testing
 
 @testable import Services
 
+/// Tests searching a STAC catalogue for scenes, against a mock server.
 @Suite(.tags(.sockets)) struct SceneSearchTests {
     private func find(_ search: SceneSearch, _ request: MosaicRequest) async throws -> SceneSearch.Outcome {
         try await search.find(request, in: place, bands: ["red", "nir"])
     }
 
-    /// The sentence with which a search ends.
-    private func refusal(_ search: SceneSearch, _ request: MosaicRequest) async -> String {
+    /// Returns the error message of a search, or the scenes found if it succeeds.
+    private func errorMessage(_ search: SceneSearch, _ request: MosaicRequest) async -> String {
         do {
             let found = try await find(search, request).request.found ?? []
             return "found \(found.map(\.id))"
@@ -29,7 +30,7 @@ import Testing
         #expect(outcome.request.found?.map(\.id) == ["b"])
         #expect(outcome.request.search?.collections == ["sentinel-2-l2a"])
         #expect(outcome.notes.first == "earth-search: 1 acquisition (sentinel-2-l2a), 2024-07-08")
-        // The cloudy pass counts, too.
+        // The overpass that was dropped as too cloudy still counts as present in the catalogue.
         #expect(outcome.notes.dropFirst() == ["earth-search lacks passes; 2024-07: 2 of 6 expected passes"])
         let asked = try #require(server.requests.first)
         #expect(asked.target == "/search")
@@ -57,7 +58,7 @@ import Testing
         let twice = try MockServer { _ in
             page([item("b", "2003-02-20T00:00:00Z"), item("a", "2000-02-20T00:00:00Z")])
         }
-        let said = await refusal(SceneSearch("earth-search", at: twice.address), request)
+        let said = await errorMessage(SceneSearch("earth-search", at: twice.address), request)
         #expect(said.hasSuffix("2000-02-20 to 2003-02-20; choose dates, such as `datetime=2003`"))
     }
 
@@ -76,15 +77,16 @@ import Testing
         #expect(fields?["include"]?.contains("properties.sat:orbit_state") == true)
         request.filter = "id = a"
         #expect(
-            await refusal(search, request).contains("none has a; id is 'a', 'b'; text goes in single quotes"))
+            await errorMessage(search, request).contains(
+                "none has a; id is 'a', 'b'; text goes in single quotes"))
     }
 
     @Test func anUnknownServiceIsNamedWithThoseThereAre() async throws {
         let search = SceneSearch("earth-search", "cdse", at: "http://127.0.0.1:9")
         #expect(
-            await refusal(search, try request("earthsearch"))
+            await errorMessage(search, try request("earthsearch"))
                 == "unknown service \"earthsearch\"; did you mean earth-search? Use one of "
-                + "earth-search, cdse, or the address of any STAC API")
+                + "earth-search, cdse, or the URL of any STAC API")
     }
 
     @Test func aCollectionThatIsNotThereGetsNearNames() async throws {
@@ -94,7 +96,7 @@ import Testing
         var request = try request("earth-search", "2024-07")
         request.search?.collections = ["sentinel-2-l2"]
         #expect(
-            await refusal(SceneSearch("earth-search", at: server.address), request)
+            await errorMessage(SceneSearch("earth-search", at: server.address), request)
                 == "earth-search has no collection \"sentinel-2-l2\"; did you mean sentinel-2-l2a?")
     }
 
@@ -109,23 +111,23 @@ import Testing
                 item("july", "2024-07-08T10:00:00Z", cloud: 40),
             ])
         }
-        let sentence = await refusal(
+        let sentence = await errorMessage(
             SceneSearch("earth-search", at: server.address),
             try request("earth-search", "2024-07", maxCloud: 5))
         #expect(
-            sentence.hasSuffix("use a limit of 40; the nearest dates are 2024-06-28 (3 % clouds)"),
+            sentence.hasSuffix("use a cloud limit of 40; the nearest dates are 2024-06-28 (3 % clouds)"),
             "\(sentence)")
     }
 
     @Test func aServerThatRefusesIsQuoted() async throws {
         let server = try MockServer { _ in .init(status: 403, body: Data("key needed".utf8)) }
         #expect(
-            await refusal(SceneSearch("mine", at: server.address), try request("mine", "2024-07"))
+            await errorMessage(SceneSearch("mine", at: server.address), try request("mine", "2024-07"))
                 == "mine rejected the search with status 403 (\"key needed\"); if it needs a key, name the "
-                + "file with it in the settings (token_file and token_as below sources)")
+                + "key's file in the settings (token_file and token_as under sources)")
     }
 
-    /// As addresses are pasted from a portal. The key is in no message.
+    /// URLs pasted from a portal contain an API key, which must not appear in any message.
     @Test func aKeyInTheAddressOpensEachPage() async throws {
         let server = try MockServer { request in
             guard request.target.contains("key=K%2B1") else { return .init(status: 401) }
@@ -134,7 +136,7 @@ import Testing
             }
             return page([item("a", "2024-07-03T10:00:00Z")])
         }
-        let search = SceneSearch(ServiceList(), environment: [:], http: impatient())
+        let search = SceneSearch(ServiceList(), environment: [:], http: fastRetryClient())
         var request = try request(server.address + "/v1?key=K%2B1", "2024-07")
         request.search?.collections = ["sentinel-2-l2a"]
         let outcome = try await find(search, request)
@@ -143,7 +145,7 @@ import Testing
         #expect(outcome.notes.first?.hasPrefix(server.address + "/v1: 2 acquisitions") == true)
     }
 
-    /// Pages that are too large fail between answers that ask for patience.
+    /// Failures of oversized pages alternate with responses that ask the client to retry later.
     @Test func aBusyServerIsAskedForSmallerPages() async throws {
         let count = Mutex(0)
         let server = try MockServer { request in
@@ -160,7 +162,7 @@ import Testing
         #expect(outcome.request.found?.count == 1)
     }
 
-    /// As stac-server does: it compares `datetime`, which a composite leaves empty.
+    /// Like stac-server, the mock compares `datetime`, which a composite leaves empty.
     @Test func compositesThatTheServerDoesNotDateAreFound() async throws {
         let server = try MockServer { request in
             let july = item("july", "", bands: ["red", "nir"]).replacing(
@@ -189,13 +191,13 @@ import Testing
         #expect(outcome.request.found?.map(\.id) == ["c3"])
     }
 
-    @Test func nobodyListeningIsSaid() async throws {
-        let sentence = await refusal(
+    @Test func nobodyListeningIsReported() async throws {
+        let sentence = await errorMessage(
             SceneSearch("earth-search", at: "http://127.0.0.1:9"), try request("earth-search", "2024-07"))
         #expect(sentence.hasPrefix("cannot reach earth-search: nothing listens"), "\(sentence)")
     }
 
-    /// A token opens its own service, and is nobody else's business.
+    /// A token must be sent only to its own service.
     @Test func credentialsDoNotFollowARedirectElsewhere() async throws {
         let other = try MockServer { _ in page([item("a", "2024-07-03T10:00:00Z")]) }
         let server = try MockServer { [address = other.address] request in

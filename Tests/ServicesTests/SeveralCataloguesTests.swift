@@ -1,12 +1,12 @@
+import Basics
 import Foundation
-import Mosaic
-import Scenes
+import Requests
 import TestSupport
 import Testing
 
 @testable import Services
 
-/// Catalogues that complete each other.
+/// Tests searching several catalogues, where later ones supply the acquisitions that earlier ones lack.
 @Suite(.tags(.sockets)) struct SeveralCataloguesTests {
     /// Times of passes every five days, with those of some days left out.
     private func passes(besides missing: Set<Int> = []) -> [String] {
@@ -15,7 +15,7 @@ import Testing
         }
     }
 
-    /// Two services on one server: earth-search, and the one with these items.
+    /// Serves two catalogues from one server: earth-search with the items `first`, and cdse with `second`.
     private func search(_ first: [String], _ second: [String]) throws -> (SceneSearch, MockServer) {
         let server = try MockServer { request in
             page(request.target.hasPrefix("/second") ? second : first)
@@ -27,7 +27,9 @@ import Testing
         }
         services[1].url += "/second"
         let now = Timestamp.seconds("2024-09-01T12:00:00Z") ?? 0
-        return (SceneSearch(ServiceList(services), environment: [:], http: impatient(), now: now), server)
+        return (
+            SceneSearch(ServiceList(services), environment: [:], http: fastRetryClient(), now: now), server
+        )
     }
 
     @Test func theSecondCatalogueFillsWhatTheFirstLacks() async throws {
@@ -70,8 +72,8 @@ import Testing
             request("earth-search", "2024-07"), in: place, bands: ["red", "nir"])
         #expect(
             outcome.notes.last
-                == "earth-search lacks passes; 2024-07: 3 of 6 expected passes. cdse has 6 there, and "
-                + "earth-search 3; search there, too")
+                == "earth-search lacks passes; 2024-07: 3 of 6 expected passes. cdse has 6 passes in "
+                + "that period, and earth-search has 3; search cdse too")
         #expect(outcome.request.found?.first?.warnings == outcome.notes.suffix(1))
         var both = try request("earth-search", "2024-07")
         both.search?.also = ["cdse"]

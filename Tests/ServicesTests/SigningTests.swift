@@ -1,5 +1,6 @@
+import Basics
 import Foundation
-import Mosaic
+import HTTP
 import Scenes
 import Synchronization
 import TestSupport
@@ -7,6 +8,7 @@ import Testing
 
 @testable import Services
 
+/// Tests the tokens and URL signatures that give access to catalogues and their files.
 @Suite(.tags(.sockets)) struct SigningTests {
     private func file(_ stac: String, _ href: String) -> FoundFile {
         FoundFile(stac: stac, collection: "sentinel-2-l2a", scene: "x", asset: "B04", href: href)
@@ -23,7 +25,7 @@ import Testing
         }
     }
 
-    /// One token for a container, however many files are signed.
+    /// One token is fetched per Azure container, however many files are signed.
     @Test func containersHaveOneToken() async throws {
         let server = try MockServer { request in
             request.target == "/account/container"
@@ -41,9 +43,9 @@ import Testing
         #expect(server.requests.count == 1)
     }
 
-    /// Nobody can do anything about a signature that the catalogue gives: the token is to be named. The
-    /// server's clock counts.
-    @Test func aTokenThatHasEndedIsSaid() async throws {
+    /// Users cannot fix a signature from the catalogue, so the error names the token. Expiry is judged by the
+    /// server's clock.
+    @Test func anExpiredTokenIsReported() async throws {
         let server = try MockServer { _ in
             .init(
                 fields: ["Date": "Thu, 11 Jul 2024 12:00:01 GMT"],
@@ -55,12 +57,12 @@ import Testing
             try await signatures.sign(file, isRefused: false)
         } throws: {
             "\($0)".hasPrefix(
-                "planetary-computer issued a token for account/container that had ended on 2024-07-11"
+                "planetary-computer issued a token for account/container that expired on 2024-07-11"
             )
         }
     }
 
-    /// A key opens the catalogue's own files, and is nobody else's business.
+    /// An API key must be sent only for the catalogue's own files.
     @Test(arguments: [TokenForm.bearer, .field("X-Api-Key"), .parameter("api_key")])
     func theKeyOfACatalogueOpensItsFiles(_ form: TokenForm) async throws {
         let key = FileManager.default.temporaryDirectory.appending(path: "arbutus-\(UUID().uuidString)").path
@@ -89,7 +91,7 @@ import Testing
     @Test func tokensAreForBlobStorageAlone() async throws {
         let service = SceneService.builtIn[1]
         let tokens = ContainerTokens(
-            Catalogue(service: service, http: impatient()),
+            Catalogue(service: service, http: fastRetryClient()),
             at: "https://planetarycomputer.microsoft.com/api/sas/v1/token")
         #expect(
             tokens.container(of: "https://sentinel2l2a01.blob.core.windows.net/sentinel2-l2/06/B04.tif")
@@ -100,18 +102,16 @@ import Testing
 
     /// The example of Amazon's documentation ("Authenticating Requests: Using Query Parameters").
     @Test func signaturesForObjectStorageAreThoseOfTheStandard() throws {
-        let keys = StorageKeys(
-            key: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", endpoint: "",
-            region: "us-east-1")
+        var keys = S3Signer(
+            key: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")
+        (keys.region, keys.fields) = ("us-east-1", ["range": "bytes=0-9"])
         let time = Date(timeIntervalSince1970: try #require(Timestamp.seconds("2013-05-24")))
-        let signed = try keys.signed(
-            "https://examplebucket.s3.amazonaws.com:443/test.txt", at: time, with: ["range": "bytes=0-9"])
+        let fields = keys.sign("https://examplebucket.s3.amazonaws.com:443/test.txt", at: time)
         #expect(
-            signed.fields?["Authorization"]
+            fields?["Authorization"]
                 == "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, "
                 + "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date, "
                 + "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41")
-        #expect(signed.ends == time + 300)
     }
 
     @Test func keysMayPayInTheirRegion() async throws {
@@ -121,6 +121,7 @@ import Testing
                 "CDSE_ACCESS_KEY_ID": "k", "CDSE_SECRET_ACCESS_KEY": "s", "AWS_REQUEST_PAYER": "requester",
             ])
         let signed = try await FileSignatures(search).sign(file("cdse", "s3://a/b.tif"), isRefused: false)
+        #expect(try #require(signed.ends) <= Date() + 300)
         let authorization = try #require(signed.fields?["Authorization"])
         #expect(authorization.contains("/eu-west-1/s3/") && authorization.contains(";x-amz-request-payer,"))
         #expect(signed.fields?["x-amz-request-payer"] == "requester")

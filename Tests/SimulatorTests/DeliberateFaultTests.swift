@@ -3,10 +3,11 @@ import Foundation
 import Simulator
 import Testing
 
-/// Each fault that can be switched on in the protocol must be noticed, by the invariant that its
-/// documentation names.
+/// Tests the simulator's checks: each bug that can be switched on in the protocol must violate the invariant
+/// that its documentation names.
 @Suite struct DeliberateFaultTests {
-    /// Which invariant notices which fault, as the documentation of `DeliberateFault` has it in its tables.
+    /// Returns the invariant for each fault, parsed from the tables in the documentation of
+    /// `DeliberateFault`.
     private static func documented() throws -> [String: String] {
         let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
         let file = root.appending(path: "Sources/Protocol/Cluster/DeliberateFault.swift")
@@ -23,14 +24,14 @@ import Testing
         #expect(try Self.documented().keys.sorted() == DeliberateFault.allCases.map(\.rawValue).sorted())
     }
 
-    /// The compiler takes any name after `fault.is`.
-    @Test func theProtocolAsksForTheseAndNoOthers() throws {
+    /// The compiler accepts any name after `fault.isInjected`, so this finds misspelt and unused names.
+    @Test func theSourcesUseExactlyTheDeclaredFaults() throws {
         let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../Sources")
         var asked: Set<String> = []
         for path in try FileManager.default.subpathsOfDirectory(atPath: root.path)
         where path.hasSuffix(".swift") && (path.contains("Cluster/") || path.contains("Simulator/")) {
             let code = try String(contentsOf: root.appending(path: path), encoding: .utf8)
-            for rest in code.components(separatedBy: "fault.is.").dropFirst() {
+            for rest in code.components(separatedBy: "fault.isInjected.").dropFirst() {
                 asked.insert(String(rest.prefix { $0.isLetter }))
             }
         }

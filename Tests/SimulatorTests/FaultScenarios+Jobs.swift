@@ -1,7 +1,7 @@
 import Cluster
 import Simulator
 
-/// The same for faults about jobs.
+/// Provides the simulations that should expose deliberately injected bugs in the job protocol.
 extension FaultScenarios {
     static func jobRuns(for fault: DeliberateFault) -> [Simulation.Options]? {
         switch fault {
@@ -10,7 +10,7 @@ extension FaultScenarios {
             return [job(fault, nodes: 3, tasks: 24)]
         case .pullsUnbounded: return [job(fault, nodes: 24, tasks: 240)]
         case .idleNeverAsks:
-            // A node that was away when the tasks were dealt out.
+            // Node 4 is down while the tasks are distributed.
             return [job(fault, nodes: 5, tasks: 60, of: 6, [(2, .crash(4)), (15, .start(4))])]
         case .nobodyTakesOver, .doneForgottenAtTakeOver:
             return [job(fault, nodes: 3, tasks: 60, [(9, .crash(0)), (40, .start(0))])]
@@ -23,13 +23,13 @@ extension FaultScenarios {
         case .lostBlobsIgnored:
             return [job(fault, nodes: 5, tasks: 80, [(9, .crash(0)), (9, .crash(1))])]
         case .keepersNeverReplaced:
-            // One of the survivors is no keeper.
+            // In one of the runs, the survivor has no replica of the job's record.
             return (1...3).map { survivor in
                 let victims = (1...5).filter { $0 != survivor }
                 let crashes = victims.enumerated().map { (Double(16 + 12 * $0), Fault.crash($1)) }
                 var options = job(fault, nodes: 6, tasks: 500, crashes)
                 options.faultSpan = .seconds(90)
-                options.restSpan = .seconds(300)
+                options.convergenceSpan = .seconds(300)
                 return options
             }
         case .termsByCounter: return twoSuccessors(fault)
@@ -41,12 +41,12 @@ extension FaultScenarios {
         case .lateGrantAccepted: return lateGrants(fault)
         case .forgeryAccepted: return [job(fault, nodes: 5, tasks: 0, [(15, .flood(1, seed: 3))])]
         case .mismatchAccepted:
-            let rots = (0..<24).map { (0.0, Fault.trouble(job: 0, task: $0, .rots(1))) }
+            let rots = (0..<24).map { (0.0, Fault.taskFault(job: 0, task: $0, .corruptsBlob(1))) }
             return [job(fault, nodes: 3, tasks: 24, rots)]
         case .oldHeartbeatObeyed:
             return mixedJobs(fault, kinds: [.network]).map { options in
                 var options = options
-                options.extra = [ScheduledFault(at: .zero, .spoil(.heartbeat, .doubled))]
+                options.extra = [ScheduledFault(at: .zero, .messageFault(.heartbeat, .doubled))]
                 return options
             }
         case .cancelNamesNoRun:
@@ -72,7 +72,7 @@ extension FaultScenarios {
         }
     }
 
-    /// How finished mosaics were lost while sheets and leaving were decided beside the protocol.
+    /// Returns the runs for faults that lose finished mosaics, such as those around sheets and leaving nodes.
     private static func mosaicRuns(for fault: DeliberateFault) -> [Simulation.Options]? {
         switch fault {
         case .contentsNeverCopied:
@@ -94,7 +94,7 @@ extension FaultScenarios {
         case .sheetGapsIgnored, .sheetsOutliveDeletion:
             let event: (Double, Fault) =
                 fault == .sheetGapsIgnored
-                ? (0, .trouble(job: 0, task: 5, .isPoison)) : (40, .delete(job: 0, 1))
+                ? (0, .taskFault(job: 0, task: 5, .isPoison)) : (40, .delete(job: 0, 1))
             var options = job(fault, nodes: 3, tasks: 13, [event])
             (options.jobs[0].sheets, options.jobSpan) = (4, .seconds(30))
             return [options]
@@ -102,8 +102,8 @@ extension FaultScenarios {
         }
     }
 
-    /// The coordinator dies and its keepers cannot hear each other: both take counter 2. One of the two
-    /// splits at least parts them. The job outlasts the partition by far.
+    /// The coordinator dies and its replica nodes cannot reach each other, so both take term 2. At least one
+    /// of the two splits separates them. The job outlasts the partition by far.
     private static func twoSuccessors(_ fault: DeliberateFault) -> [Simulation.Options] {
         [[0, 0, 0, 1, 1], [0, 0, 1, 0, 1]].map { groups in
             var options = job(
@@ -114,8 +114,8 @@ extension FaultScenarios {
         }
     }
 
-    /// The tasks of a dead node are free when one way takes 1.2 s: what the coordinator grants of them comes
-    /// over 2 s after it was asked for. Else by chance.
+    /// A dead node's tasks become free while the latency is 1.2 s, so their grants arrive over 2 s after the
+    /// request. Random runs follow as a fallback.
     private static func lateGrants(_ fault: DeliberateFault) -> [Simulation.Options] {
         var slow = NetworkConditions()
         slow.latency = .milliseconds(1200)
@@ -127,7 +127,7 @@ extension FaultScenarios {
         return narrow + mixedJobs(fault, kinds: [.network])
     }
 
-    /// A job that machine 0 gets after five seconds, of tasks that take `seconds`.
+    /// Returns a run in which machine 0 gets a job after five seconds. Each task takes `seconds`.
     private static func job(
         _ fault: DeliberateFault, nodes: Int, tasks: Int, of seconds: Double = 1,
         _ extra: [(Double, Fault)] = []
@@ -136,7 +136,7 @@ extension FaultScenarios {
         options.fault = fault
         options.nodes = nodes
         options.faultSpan = .seconds(60)
-        options.restSpan = .seconds(90)
+        options.convergenceSpan = .seconds(90)
         options.joinSpan = .milliseconds(100)
         options.jobs = [Workload(at: .seconds(5), machine: 0, costs: Array(repeating: seconds, count: tasks))]
         options.extra = extra.map { ScheduledFault(at: .seconds($0.0), $0.1) }

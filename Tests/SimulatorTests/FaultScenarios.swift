@@ -1,11 +1,11 @@
 import Cluster
 import Simulator
 
-/// The runs in which a deliberate fault must be noticed: mixed ones, or a scenario of its own where chance
-/// would take too long.
+/// Provides simulations that should expose each `DeliberateFault`, a bug that is switched on in the protocol
+/// to test the invariant checks.
 enum FaultScenarios {
-    /// The runs that look for a fault: the mixed ones, or a scenario of its own where chance would take too
-    /// long.
+    /// Returns runs with random failures, or a scripted scenario if chance would take too long to expose the
+    /// bug.
     static func runs(for fault: DeliberateFault) -> [Simulation.Options] {
         if let runs = jobRuns(for: fault) { return runs }
         var options = Simulation.Options()
@@ -67,7 +67,7 @@ enum FaultScenarios {
             options.jobs = []
             options.faultSpan = .seconds(120)
             options.fault = fault
-            options.restSpan = .seconds(90)
+            options.convergenceSpan = .seconds(90)
             return options
         }
     }

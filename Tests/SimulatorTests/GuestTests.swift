@@ -3,11 +3,13 @@ import Testing
 
 @testable import Simulator
 
-/// Guests render, and nothing depends on them (S16).
+/// Tests guests, the temporary nodes that only render tasks. Losing them must lose no job and no output
+/// (invariant S16 of Invariants.md).
 @Suite struct GuestTests {
     private let job = Workload.id(0)
 
-    /// Six machines after these faults, at seconds from the start. The last one gets the job after three.
+    /// Simulates six machines with faults at the given seconds. The first `hosts` are regular nodes, the rest
+    /// are guests, and the last one gets the job after three seconds.
     private func run(
         hosts: Int, sheets: Int = 0, for seconds: Int = 70, _ faults: [(Double, Fault)]
     ) -> Simulation {
@@ -18,15 +20,16 @@ import Testing
         options.jobs[0].sheets = sheets
         options.extra = faults.map { ScheduledFault(at: .seconds($0.0), $0.1) }
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         return simulation
     }
 
-    /// The job and its sheets are complete in their first run, and each of the first machines has all files.
+    /// Expects that the job and its sheets completed in their first run, and that each regular node has all
+    /// files.
     private func expectKept(_ simulation: Simulation, hosts: Int, sheets: Int = 0) throws {
         #expect(simulation.world.checks.violation == nil)
-        let book = try #require(simulation.world.machines[0].node.jobs?.book)
-        let all = [try #require(book[job])] + book.sheets(of: job)
+        let table = try #require(simulation.world.machines[0].node.jobs?.jobTable)
+        let all = [try #require(table[job])] + table.sheets(of: job)
         #expect(all.count == 1 + sheets)
         for header in all {
             let files = try #require(header.files)
@@ -39,7 +42,7 @@ import Testing
         }
     }
 
-    /// From the moment at which the job is accepted, at a guest, until after its end.
+    /// The crash times range from just after a guest accepts the job until after its end.
     @Test(arguments: [(1, 0), (2, 0), (1, 6), (2, 6)], [3.3, 4.5, 6, 7.5, 8.2, 20])
     func losingAllGuestsAtOnceLosesNothing(cluster: (hosts: Int, sheets: Int), at moment: Double) throws {
         let faults = (cluster.hosts..<6).map { (moment, Fault.crash($0)) }
@@ -51,12 +54,12 @@ import Testing
         let simulation = run(hosts: 1, for: 10, [])
         try expectKept(simulation, hosts: 1)
         let (host, guests) = (simulation.world.machines[0], simulation.world.machines.dropFirst())
-        let header = try #require(host.node.jobs?.book[job])
-        #expect(header.outputHolders == [host.identity.id] && header.reign.keepers == [])
+        let header = try #require(host.node.jobs?.jobTable[job])
+        #expect(header.outputReplicas == [host.identity.id] && header.termState.recordReplicas == [])
         #expect(guests.allSatisfy { !$0.work.blobs.isEmpty && $0.work.outputsByJob.isEmpty })
     }
 
-    /// The one node that is no guest comes back while guests are at work, or when they are done.
+    /// The only regular node returns while the guests are working, or after they have finished.
     @Test(arguments: [14.0, 40]) func guestsStandInAndGiveEverythingBack(at moment: Double) throws {
         let slow = (1..<6).map { (0.0, Fault.slow($0, 4)) }
         let end = (1..<6).map { (moment + 20, Fault.crash($0)) }
@@ -73,12 +76,12 @@ import Testing
         let host = simulation.world.machines[0]
         #expect(host.node.membership.table.count(.dead) == 5)
         #expect(host.node.membership.suspectedPartition == nil && host.node.membership.absentees == [])
-        #expect(host.node.membership.sought == [] && host.disk.content.peers == [])
-        simulation.go(on: .seconds(100))
+        #expect(host.node.membership.missingPeers == [] && host.disk.content.peers == [])
+        simulation.run(for: .seconds(100))
         #expect(host.node.membership.table.count == 0)
     }
 
-    /// A guest has the job while its only other node is suspect.
+    /// A guest gets the job while the only regular node is suspected to be down.
     @Test(arguments: [2.0, 2.5]) func aGuestWaitsForASuspectNode(since moment: Double) throws {
         try expectKept(run(hosts: 1, [(moment - 1, .stall(0, .seconds(5)))]), hosts: 1)
     }

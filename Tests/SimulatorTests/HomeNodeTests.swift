@@ -3,7 +3,8 @@ import Testing
 
 @testable import Simulator
 
-/// The schedules of Simulation.md, Home nodes.
+/// Tests that outputs survive failures of home nodes, which each assemble a part of a job's files
+/// (Simulation.md, Home nodes).
 @Suite struct HomeNodeTests {
     @Test(arguments: OutputShape.allCases, [false, true])
     func filesSurviveTheLossOfTheSourcesAndOfEachDiskInTurn(shape: OutputShape, isSlow: Bool) throws {
@@ -12,11 +13,11 @@ import Testing
         #expect(job.isReplicated)
         let (files, runs) = (job.files, job.world.checks.taskRuns)
         #expect(files.count == (shape == .onePiece ? 1 : shape == .oneFile ? 3 : 13))
-        for task in 0..<96 { job.world.strike(.trouble(job: 0, task: task, .isPoison)) }
+        for task in 0..<96 { job.world.inject(.taskFault(job: 0, task: task, .isPoison)) }
         for index in 0..<6 {
-            job.simulation.go(on: .seconds(1))
-            job.world.strike(.replace(index))
-            #expect(files.allSatisfy { !job.holders(of: $0).isEmpty })
+            job.simulation.run(for: .seconds(1))
+            job.world.inject(.replace(index))
+            #expect(files.allSatisfy { !job.replicaNodes(of: $0).isEmpty })
             try job.run { job.isReplicated }
         }
         #expect(job.files == files && job.world.checks.taskRuns == runs)
@@ -25,24 +26,25 @@ import Testing
     enum Departure: CaseIterable, Sendable { case death, deathWithCoordinator, drain }
 
     @Test(arguments: [OutputShape.series, .sheets], Departure.allCases)
-    func theHoldersOfAnEarlyPartitionGoBeforeTheCommit(shape: OutputShape, departure: Departure) throws {
+    func theReplicasOfAnEarlyPartitionAreLostBeforeTheCommit(shape: OutputShape, departure: Departure) throws
+    {
         for seed: UInt64 in 1...3 {
             let job = Scenario(shape, seed: seed)
             func early() -> JobHeader? {
                 job.children.first {
-                    $0.outputHolders.count == 2
-                        && !$0.outputHolders.contains(job.world.machines[0].identity.id)
+                    $0.outputReplicas.count == 2
+                        && !$0.outputReplicas.contains(job.world.machines[0].identity.id)
                 }
             }
             try job.run { job.children.count >= 9 && early() != nil }
-            for holder in job.holders(of: early()?.state.manifest.outputs) {
-                job.world.strike(
-                    departure == .drain ? .drain(holder.index, isReplaced: false) : .kill(holder.index))
+            for replica in job.replicaNodes(of: early()?.state.outcome.outputs) {
+                job.world.inject(
+                    departure == .drain ? .drain(replica.index, isReplaced: false) : .kill(replica.index))
             }
-            if departure == .deathWithCoordinator { job.world.strike(.kill(0)) }
+            if departure == .deathWithCoordinator { job.world.inject(.kill(0)) }
             try job.runToCompletion()
-            #expect(job.files.allSatisfy { !job.holders(of: $0).isEmpty })
-            job.simulation.go(on: .seconds(40))
+            #expect(job.files.allSatisfy { !job.replicaNodes(of: $0).isEmpty })
+            job.simulation.run(for: .seconds(40))
             try job.run { job.isReplicated }
         }
     }
@@ -50,7 +52,7 @@ import Testing
     @Test(arguments: [OutputShape.oneFile, .series]) func guestsLeaveWithoutALoss(shape: OutputShape) throws {
         let job = Scenario(shape, seed: 1) { $0.hosts = 3 }
         try job.run { job.world.checks.taskRuns > 72 }
-        for guest in 3..<6 { job.world.strike(.farewell(guest, .left)) }
+        for guest in 3..<6 { job.world.inject(.farewell(guest, .left)) }
         try job.runToCompletion()
         // Only the tasks that the guests were running, or had just ended, are repeated.
         #expect(job.isReplicated && job.world.checks.taskRuns <= 96 + 12)
@@ -59,35 +61,39 @@ import Testing
     @Test(arguments: 1...3) func anIsolatedHomeNodePublishesHolesBesideItsReplacement(seed: UInt64) throws {
         let job = Scenario(.series, seed: seed)
         try job.run { job.world.checks.taskRuns > 30 }
-        let isolated = try #require(job.world.bearer(.firstKeeper, of: job.id))
+        let isolated = try #require(job.world.machineInRole(.firstKeeper, of: job.id))
         try job.run { !job.children.isEmpty }
-        job.simulation.go(on: .milliseconds(500))
+        job.simulation.run(for: .milliseconds(500))
         for task in 0..<96 where task % 8 == 7 {
-            job.world.strike(.trouble(job: 0, task: task, .failsOn(isolated.index)))
+            job.world.inject(.taskFault(job: 0, task: task, .failsOn(isolated.index)))
         }
-        job.world.strike(.partition((0..<6).map { $0 == isolated.index ? 1 : 0 }))
-        try job.run { job.header?.isComplete == true && isolated.node.jobs?.book[job.id]?.isLive == false }
-        #expect(isolated.node.jobs?.book[job.id]?.isComplete == false)
-        let files = job.files
-        job.world.strike(.partition([]))
+        job.world.inject(.partition((0..<6).map { $0 == isolated.index ? 1 : 0 }))
         try job.run {
-            job.books.allSatisfy { $0[job.id]?.isComplete == true && $0.partitions(of: job.id).count > 12 }
+            job.header?.isComplete == true && isolated.node.jobs?.jobTable[job.id]?.isLive == false
+        }
+        #expect(isolated.node.jobs?.jobTable[job.id]?.isComplete == false)
+        let files = job.files
+        job.world.inject(.partition([]))
+        try job.run {
+            job.jobTables.allSatisfy {
+                $0[job.id]?.isComplete == true && $0.partitions(of: job.id).count > 12
+            }
         }
         #expect(job.files == files && job.isReplicated)
-        #expect(files.dropFirst().allSatisfy { job.world.checks.watch.outputs[$0]?.blobs.count == 8 })
+        #expect(files.dropFirst().allSatisfy { job.world.checks.observed.outputs[$0]?.blobs.count == 8 })
     }
 
     @Test(arguments: [OutputShape.oneFile, .series]) func aHomeNodeDiesAndASourceChanges(shape: OutputShape)
         throws
     {
         let job = Scenario(shape, seed: 1)
-        func home() -> Machine? { job.world.machines.dropFirst().first { !$0.bench.assemblies.isEmpty } }
-        try job.run { job.header?.reign.phase == .assembling && home() != nil }
-        // Both holders of a single file assemble it.
+        func home() -> Machine? { job.world.machines.dropFirst().first { !$0.executor.assemblies.isEmpty } }
+        try job.run { job.header?.termState.phase == .assembling && home() != nil }
+        // Both replica nodes of a single file assemble it.
         while let machine = job.world.machines.dropFirst().first(where: {
-            $0.isRunning && !$0.bench.assemblies.isEmpty
+            $0.isRunning && !$0.executor.assemblies.isEmpty
         }) {
-            job.world.strike(.kill(machine.index))
+            job.world.inject(.kill(machine.index))
         }
         job.world.changedSources.insert(job.id)
         try job.run { job.header?.isLive == false }
@@ -98,29 +104,30 @@ import Testing
         shape: OutputShape
     ) throws {
         let job = Scenario(shape, seed: 1)
-        job.world.strike(.farewell(5, .left))
+        job.world.inject(.farewell(5, .left))
         try job.run { job.children.count >= 6 }
         for index in 0..<5 {
             job.install(on: index, engine: 2, supportsPartitions: true)
-            job.simulation.go(on: .seconds(1))
+            job.simulation.run(for: .seconds(1))
         }
         try job.runToCompletion()
-        #expect(job.isReplicated && job.header?.reign.fingerprint == Workload.engine(2))
+        #expect(job.isReplicated && job.header?.termState.fingerprint == Workload.engine(2))
         job.world.machines[5].supportsPartitions = false
-        job.world.strike(.replace(5))
+        job.world.inject(.replace(5))
         try job.run {
-            let known = job.world.machines[5].node.jobs?.book.all.compactMap(\.state.manifest.outputs) ?? []
+            let known =
+                job.world.machines[5].node.jobs?.jobTable.all.compactMap(\.state.outcome.outputs) ?? []
             return job.files.allSatisfy(known.contains)
         }
-        job.world.strike(.delete(job: 0, 5))
+        job.world.inject(.delete(job: 0, 5))
         try job.run { job.world.machines.allSatisfy(\.work.outputsByJob.isEmpty) }
     }
 
     @Test func aSeriesStaysInOnePieceWhileAnOldMemberIsAbsent() throws {
         let job = Scenario(.series, seed: 1)
         job.install(on: 5, engine: 0, supportsPartitions: false)
-        job.simulation.go(on: .seconds(3))
-        job.world.strike(.kill(5))
+        job.simulation.run(for: .seconds(3))
+        job.world.inject(.kill(5))
         try job.runToCompletion()
         #expect(job.files.count == 1 && job.isReplicated)
     }
@@ -129,11 +136,11 @@ import Testing
     func assembliesAndReplicasFillADiskOrDelayHeartbeats(shape: OutputShape, isFull: Bool) throws {
         let job = Scenario(shape, seed: 2) { ($0.link, $0.dataCosts) = (.gigabits(0.01), DataCosts()) }
         func busy() -> Machine? {
-            job.world.machines.first { !$0.bench.assemblies.isEmpty || !$0.bench.copying.isEmpty }
+            job.world.machines.first { !$0.executor.assemblies.isEmpty || !$0.executor.copying.isEmpty }
         }
         try job.run { busy() != nil }
         let index = try #require(busy()).index
-        job.world.strike(isFull ? .diskFull(index, true) : .stall(index, .seconds(6)))
+        job.world.inject(isFull ? .diskFull(index, true) : .stall(index, .seconds(6)))
         try job.runToCompletion()
         #expect(job.isReplicated)
     }
@@ -152,12 +159,12 @@ import Testing
     @Test func aResumeComputesOnlyTheLostPartitions() throws {
         let job = Scenario(.series, seed: 1)
         try job.runToCompletion()
-        job.simulation.go(on: .seconds(2))
+        job.simulation.run(for: .seconds(2))
         let (files, runs) = (job.files, job.world.checks.taskRuns)
-        for holder in job.holders(of: files[6]) { job.world.strike(.kill(holder.index)) }
-        let lost = files.dropFirst().count { job.holders(of: $0).isEmpty }
-        job.simulation.go(on: .seconds(30))
-        job.world.strike(.ask(job: 0, try #require(job.world.machines.first { $0.isRunning }).index, .resume))
+        for replica in job.replicaNodes(of: files[6]) { job.world.inject(.kill(replica.index)) }
+        let lost = files.dropFirst().count { job.replicaNodes(of: $0).isEmpty }
+        job.simulation.run(for: .seconds(30))
+        job.world.inject(.ask(job: 0, try #require(job.world.machines.first { $0.isRunning }).index, .resume))
         try job.run { job.header?.state.run == RunID(2) && job.header?.isComplete == true }
         #expect(job.files == files && job.isReplicated)
         #expect(job.world.checks.taskRuns - runs <= 8 * lost + 2)

@@ -2,6 +2,7 @@ import Cluster
 import Simulator
 import Testing
 
+/// Tests the duration and efficiency of simulated jobs against values that can be computed by hand.
 @Suite struct JobOutcomeTests {
     private func job(_ nodes: Int, _ tasksPerNode: Int, _ change: (inout Figures.JobCase) -> Void = { _ in })
         -> JobOutcome
@@ -39,22 +40,22 @@ import Testing
     }
 
     /// A job of costly patches and wrong predictions still fills four nodes.
-    @Test func stealingLevelsWhatThePlanGotWrong() {
+    @Test func stealingCompensatesForWrongPredictions() {
         let outcome = job(4, 64) { $0.costs = TaskCosts() }
         #expect(outcome.efficiency > 0.93)
         #expect(outcome.lostTasks == 0)
         #expect(outcome.duplicateShare <= 0.05)
     }
 
-    /// Inputs of 10 MB from one node's disk at 100 Mb/s: nobody is faster than the owner's link and its own
-    /// core allow, and no input crosses the network for a task that the owner computes.
-    @Test func theOwnersLinkIsTheBound() {
+    /// One node provides inputs of 10 MB at 100 Mb/s. Its link and its core limit the job's speed, and its
+    /// own tasks cause no transfer of inputs.
+    @Test func theProvidersLinkLimitsTheSpeed() {
         let outcome = job(4, 8) {
             $0.link = .gigabits(0.1)
             ($0.slots, $0.inputsAt) = (2, 0)
         }
         #expect(outcome.lostTasks == 0)
-        // 32 tasks: the owner computes one a second, 12.5 MB/s bring 1.25 a second.
+        // The provider computes one of the 32 tasks per second, and 12.5 MB/s feed another 1.25 per second.
         #expect(outcome.computing.map { $0.seconds > 32 / 2.25 } == true)
         #expect(outcome.sent[0] < 32 * 10e6 + 32 * 4.5e6)
         #expect(outcome.received.reduce(0, +) > 0)
@@ -67,8 +68,8 @@ import Testing
     }
 
     @Test func nothingDurableIsComputedAgainWhenACoordinatorDies() {
-        let found = Figures.coordinatorGone(.killed, seed: 1)
-        #expect(found.atWork < 2.5)
+        let found = Figures.coordinatorFailover(.killed, seed: 1)
+        #expect(found.failoverSeconds < 2.5)
         #expect(found.durable > 0)
         #expect(found.recomputed == 0)
     }

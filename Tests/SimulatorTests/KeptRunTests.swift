@@ -5,7 +5,7 @@ import Testing
 
 @testable import Simulator
 
-/// Runs that once failed, from `kept-runs.txt`.
+/// Replays the simulations in `kept-runs.txt`, each of which once exposed a bug, as regression tests.
 @Suite struct KeptRunTests {
     private struct Run: CustomTestStringConvertible {
         let options: RunOptions
@@ -21,16 +21,16 @@ import Testing
             .filter { nodes.contains($0.options.nodes) }
     }
 
-    @Test(arguments: try runs(nodes: ...16)) private func whatOnceFailedHolds(_ run: Run) {
+    @Test(arguments: try runs(nodes: ...16)) private func smallRegressionRunsPass(_ run: Run) {
         #expect(Simulation.run(run.options).violation == nil)
     }
 
     @Test(.tags(.nightly), arguments: try runs(nodes: 17...))
-    private func whatOnceFailedAmongManyHolds(_ run: Run) {
+    private func largeRegressionRunsPass(_ run: Run) {
         #expect(Simulation.run(run.options).violation == nil)
     }
 
-    @Test func noFaultOfAKeptRunIsDrawn() throws {
+    @Test func regressionRunsListAllFaultsExplicitly() throws {
         let runs = try Self.runs()
         #expect(runs.count >= 76)
         for run in runs {
@@ -38,7 +38,8 @@ import Testing
         }
     }
 
-    /// A command does not list its jobs. If this test fails, the kept runs have lost theirs.
+    /// A command derives its jobs from its seed. If this test fails, the recorded runs no longer get their
+    /// original jobs.
     @Test func aSeedKeepsItsJobs() {
         var digest: UInt64 = 0
         for job in (0..<200).flatMap({ RunOptions.mixed(seed: $0).jobs }) {

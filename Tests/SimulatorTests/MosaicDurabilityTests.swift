@@ -3,11 +3,12 @@ import Testing
 
 @testable import Simulator
 
-/// What is finished stays whole while machines leave, die and are replaced; in one piece and in sheets.
-@Suite struct KeptMosaicsTests {
+/// Tests that finished mosaics survive while machines leave, die and are replaced, both as single jobs and
+/// cut into sheets (child jobs).
+@Suite struct MosaicDurabilityTests {
     private let job = Workload.id(0)
 
-    /// A cluster after these faults, at seconds from its start. Machine 0 gets the job after three.
+    /// Simulates a cluster with faults at the given seconds. Machine 0 gets the job after three seconds.
     private func run(
         nodes: Int, sheets: Int, for seconds: Int = 60, taskSeconds: Double = 0.5, _ faults: [(Double, Fault)]
     ) -> Simulation {
@@ -19,7 +20,7 @@ import Testing
         options.jobs[0].sheets = sheets
         options.extra = faults.map { ScheduledFault(at: .seconds($0.0), $0.1) }
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         return simulation
     }
 
@@ -29,23 +30,24 @@ import Testing
 
     /// The job and its sheets, as the first running node knows them.
     private func headers(_ simulation: Simulation) throws -> [JobHeader] {
-        let book = try #require(running(simulation).first?.node.jobs?.book)
-        return [try #require(book[job])] + book.sheets(of: job)
+        let table = try #require(running(simulation).first?.node.jobs?.jobTable)
+        return [try #require(table[job])] + table.sheets(of: job)
     }
 
-    /// Each has ended so, and so many running machines have all of its files.
+    /// Expects that the job and its sheets are complete, and that at least `copies` running machines have the
+    /// files of each.
     private func expectKept(_ simulation: Simulation, sheets: Int, copies: Int) throws {
         #expect(simulation.world.checks.violation == nil)
         let all = try headers(simulation)
         #expect(all.count == 1 + sheets)
         for header in all {
             let files = try #require(header.files)
-            let holders = running(simulation).filter { machine in
-                header.outputHolders.contains(machine.identity.id)
+            let replicas = running(simulation).filter { machine in
+                header.outputReplicas.contains(machine.identity.id)
                     && files.contents.allSatisfy(machine.work.has)
                     && files.outputs.map(machine.work.hasOutputs) == true
             }
-            #expect(header.isComplete && holders.count >= copies, "job \(header.id)")
+            #expect(header.isComplete && replicas.count >= copies, "job \(header.id)")
         }
     }
 
@@ -65,7 +67,7 @@ import Testing
         try expectKept(simulation, sheets: sheets, copies: 1)
     }
 
-    /// Between the moment at which a node takes a sheet and that at which its keepers have request and plan.
+    /// Nodes are replaced after they have taken a sheet, but before its request and plan are replicated.
     @Test(arguments: Array(stride(from: 3.12, to: 3.5, by: 0.02)))
     func sheetsOutliveNodesThatHaveJustTakenThem(moment: Double) throws {
         let simulation = run(nodes: 5, sheets: 6, for: 120, [3, 4].map { (moment, .replace($0)) })
@@ -80,11 +82,11 @@ import Testing
         #expect(running(simulation).allSatisfy { $0.identity.number >= 3 })
         try expectKept(simulation, sheets: sheets, copies: 2)
         let last = running(simulation)[0]
-        let age = last.node.jobs?.book.age(ofEnded: job, now: last.local(simulation.world.time))
+        let age = last.node.jobs?.jobTable.age(ofEnded: job, now: last.localTime(simulation.world.time))
         #expect(age.map { Int($0.seconds / 86_400) } == 4000)
     }
 
-    @Test func aHolderThatWasAwayForYearsLearnsOfTheDeletion() throws {
+    @Test func aReplicaNodeThatWasAwayForYearsLearnsOfTheDeletion() throws {
         let simulation = run(
             nodes: 3, sheets: 0, for: 90,
             [
@@ -95,18 +97,19 @@ import Testing
         #expect(running(simulation).allSatisfy { $0.work.isDeleted(job) && $0.work.outputsByJob.isEmpty })
     }
 
-    @Test func theLastHoldersWaitUntilADrainIsCalledOff() throws {
+    @Test func theLastReplicaNodesWaitUntilADrainIsCancelled() throws {
         let simulation = run(nodes: 3, sheets: 0, (0..<3).map { (20, .drain($0, isReplaced: false)) })
         try expectKept(simulation, sheets: 0, copies: 2)
         let waiting = running(simulation)
         for machine in waiting {
-            let duties = try #require(machine.node.jobs?.duties(now: machine.local(simulation.world.time)))
+            let duties = try #require(
+                machine.node.jobs?.duties(now: machine.localTime(simulation.world.time)))
             #expect(duties.heldAlone == [job] && duties.isBlocked)
         }
-        simulation.world.strike(.undrain(waiting[0].index))
-        simulation.go(on: .seconds(10))
+        simulation.world.inject(.undrain(waiting[0].index))
+        simulation.run(for: .seconds(10))
         #expect(running(simulation).map(\.index) == [waiting[0].index])
-        #expect(waiting[0].node.jobs?.view.own.hasRoom == true)
+        #expect(waiting[0].node.jobs?.view.localPeer.hasRoom == true)
     }
 
     @Test func aCancelledJobIsResumedOnNewMachines() throws {
@@ -121,10 +124,10 @@ import Testing
     @Test func aDeadMemberIsRemovedEverywhereAndMayComeBack() {
         let simulation = run(nodes: 3, sheets: 0, for: 40, [(15, .crash(2)), (30, .remove(2, by: 0))])
         let dead = simulation.world.machines[2].identity.id
-        #expect(running(simulation).allSatisfy { $0.node.membership.table[dead]?.standing == .left })
+        #expect(running(simulation).allSatisfy { $0.node.membership.table[dead]?.status == .left })
         #expect(running(simulation).allSatisfy { $0.node.membership.absentees.isEmpty })
-        simulation.world.strike(.start(2))
-        #expect(simulation.rest() != nil)
+        simulation.world.inject(.start(2))
+        #expect(simulation.awaitConvergence() != nil)
     }
 
     /// The coordinator hangs at every moment around its planning, and another takes over.
@@ -134,43 +137,43 @@ import Testing
     }
 
     @Test func aResumeMakesOnlyTheSheetWithAGapAgain() throws {
-        let simulation = run(nodes: 3, sheets: 6, for: 30, [(0, .trouble(job: 0, task: 5, .isPoison))])
+        let simulation = run(nodes: 3, sheets: 6, for: 30, [(0, .taskFault(job: 0, task: 5, .isPoison))])
         let before = try headers(simulation)
-        #expect(!before[0].isComplete && before[0].state.manifest.outputs != nil)
+        #expect(!before[0].isComplete && before[0].state.outcome.outputs != nil)
         #expect(before[0].note.text.hasPrefix("1 of 6 sheets have gaps"))
         #expect(before[0].note.code == .sheetsFailed && before[0].note.tally == .init(1, of: 6))
-        simulation.world.troubles = [:]
-        simulation.world.strike(.ask(job: 0, 2, .resume))
-        simulation.go(on: .seconds(30))
+        simulation.world.taskFaults = [:]
+        simulation.world.inject(.ask(job: 0, 2, .resume))
+        simulation.run(for: .seconds(30))
         try expectKept(simulation, sheets: 6, copies: 2)
         let now = Set(try headers(simulation).map(\.id))
         #expect(before.dropFirst().filter { !now.contains($0.id) }.map(\.sheet?.number) == [2])
     }
 
-    @Test func cancellingTheWholeStopsItsSheets() throws {
+    @Test func cancellingAJobStopsItsSheets() throws {
         let simulation = run(nodes: 3, sheets: 6, for: 8, taskSeconds: 20, [(5, .ask(job: 0, 1, .cancel))])
-        #expect(try headers(simulation).map(\.state.manifest) == Array(repeating: .cancelled, count: 4))
-        simulation.world.strike(.ask(job: 0, 1, .resume))
-        simulation.go(on: .seconds(200))
+        #expect(try headers(simulation).map(\.state.outcome) == Array(repeating: .cancelled, count: 4))
+        simulation.world.inject(.ask(job: 0, 1, .resume))
+        simulation.run(for: .seconds(200))
         try expectKept(simulation, sheets: 6, copies: 2)
     }
 
-    /// The node that deletes the whole was away while the sheets were made.
-    @Test func sheetsGoWithTheirWholeWhereverItIsDeleted() throws {
+    /// The node that deletes the parent job was offline while the sheets were made.
+    @Test func sheetsAreDeletedWithTheirParentJob() throws {
         let simulation = run(
             nodes: 2, sheets: 6, for: 70,
             [(3.03, .kill(1)), (30, .kill(0)), (31, .start(1)), (33, .delete(job: 0, 1)), (40, .start(0))])
         #expect(try headers(simulation).map(\.isDeleted) == [true])
-        #expect(simulation.world.checks.watch.sheets.count == 6)
+        #expect(simulation.world.checks.observed.sheets.count == 6)
         #expect(running(simulation).allSatisfy { $0.work.outputsByJob.isEmpty })
     }
 
-    /// Drawn faults, with sheets, drains and new machines in each run.
+    /// Each run has random faults, and always sheets, drains and replaced machines.
     @Test(arguments: [7, 12, 21, 44, 58] as [UInt64]) func mixedFaultsLoseNothing(seed: UInt64) {
         var options = Simulation.Options.mixed(seed: seed)
         (options.nodes, options.faultSpan) = (min(options.nodes, 5), .seconds(120))
-        let own: [ScheduleKind] = [.sheets, .drains, .replacements]
-        options.kinds = options.kinds.filter { !own.contains($0) } + own
+        let requiredKinds: [ScheduleKind] = [.sheets, .drains, .replacements]
+        options.kinds = options.kinds.filter { !requiredKinds.contains($0) } + requiredKinds
         #expect(Simulation.run(options).violation == nil, "\(options.command)")
     }
 }

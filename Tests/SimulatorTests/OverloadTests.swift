@@ -3,12 +3,12 @@ import Testing
 
 @testable import Simulator
 
+/// Tests that a simulated cluster recovers after its nodes were starved of CPU time.
 @Suite struct OverloadTests {
-    /// Nodes that got a small part of one core repeated what others had not answered yet, took over jobs of
-    /// nodes that were only slow, and had still not ended one of them a quarter of an hour after the core was
-    /// theirs again.
-    @Test func theLoadEndsWithTheHunger() {
-        var crowd = Figures.Crowd()
+    /// Starved nodes must not flood each other with retries, or take over jobs from nodes that are only slow.
+    /// Otherwise no job finishes even 15 minutes after the CPU is available again.
+    @Test func theClusterRecoversWhenStarvationEnds() {
+        var crowd = Figures.OverloadCase()
         (crowd.nodes, crowd.jobs) = (16, 80)
         let recovery = Figures.recovery(of: crowd, seed: 1)
         #expect(recovery.starved <= 2 * recovery.quiet, "\(recovery)")

@@ -3,8 +3,9 @@ import Simulator
 import TestSupport
 import Testing
 
+/// Tests fair scheduling between users: many jobs of one owner must not starve the job of another.
 @Suite struct OwnerTests {
-    /// Seconds that a small job takes, which comes when so many jobs of somebody else are there.
+    /// Returns the duration of a small job that is submitted after `count` large jobs of `owner`.
     private func seconds(beside count: Int, of owner: String, nodes: Int, seed: UInt64) -> Double {
         var options = Simulation.Options()
         (options.nodes, options.seed, options.slots, options.cores) = (nodes, seed, 1 + Int(seed % 2), 2)
