@@ -3,14 +3,15 @@ import Testing
 
 @testable import Simulator
 
-/// Jobs that are deadly, too large, stuck or greedy, beside the nodes and users that they must not harm.
+/// Tests that a job which crashes its process, needs too much memory, hangs or hogs the CPU does not harm
+/// other nodes and users.
 @Suite struct ProtectionTests {
     @Test(
         arguments: [OutputShape.onePiece, .oneFile, .series],
-        [TaskTrouble.killsPlanning(1000), .killsAssembly(1000)])
-    func aJobThatKillsItsChildProcessTooFails(shape: OutputShape, trouble: TaskTrouble) throws {
+        [TaskFault.killsPlanning(1000), .killsAssembly(1000)])
+    func aJobFailsIfItAlsoCrashesInAChildProcess(shape: OutputShape, trouble: TaskFault) throws {
         let job = Scenario(shape, seed: 1)
-        job.world.strike(.trouble(job: 0, task: 0, trouble))
+        job.world.inject(.taskFault(job: 0, task: 0, trouble))
         var (down, deaths) = (Set<Int>(), 0)
         try job.run {
             let now = Set(job.world.machines.filter { !$0.isRunning }.map(\.index))
@@ -18,7 +19,7 @@ import Testing
             return job.header?.isLive == false
         }
         #expect(job.header?.reason.code == .crashed)
-        // Home nodes assemble at the same time, so each may die once under each of two coordinators.
+        // Several nodes assemble at the same time, so each may die once under each of two coordinators.
         let isSerial = shape == .onePiece || trouble == .killsPlanning(1000)
         #expect(isSerial ? deaths == 2 : deaths <= 2 * 6, "\(deaths)")
     }
@@ -27,15 +28,15 @@ import Testing
     func restartsAndLostMachinesDoNotFailAJob(phase: JobPhase, isAnnounced: Bool) throws {
         let job = Scenario(.onePiece, seed: 2)
         for _ in 0..<3 {
-            try job.run { job.coordinator != nil && job.header?.reign.phase == phase }
+            try job.run { job.coordinator != nil && job.header?.termState.phase == phase }
             let index = try #require(job.coordinator).index
-            job.world.strike(isAnnounced ? .farewell(index, .restarting) : .crash(index))
+            job.world.inject(isAnnounced ? .farewell(index, .restarting) : .crash(index))
             try job.run { job.coordinator.map { $0.index != index } == true }
-            if isAnnounced { job.world.strike(.start(index)) }
+            if isAnnounced { job.world.inject(.start(index)) }
         }
         try job.runToCompletion()
         if isAnnounced || phase != .planning {
-            #expect(job.header?.reign.deaths.isolates(phase) == !isAnnounced)
+            #expect(job.header?.termState.deaths.isolates(phase) == !isAnnounced)
         }
     }
 
@@ -54,7 +55,7 @@ import Testing
 
     @Test func aFailingTaskDoesNotWaitForTheVerdictOfSmallNodes() throws {
         let job = unequalNodes(.onePiece, largest: 1000)
-        job.world.strike(.trouble(job: 0, task: 5, .isPoison))
+        job.world.inject(.taskFault(job: 0, task: 5, .isPoison))
         try job.run { job.header?.reason.code == .tasksFailed }
     }
 
@@ -77,12 +78,12 @@ import Testing
 
     @Test(arguments: [1, 3]) func tasksThatWaitGiveTheirSlotsToOtherJobs(nodes: Int) throws {
         let job = twoUsers(nodes: nodes, slots: 2, Array(repeating: 1, count: 24), [1, 1, 1, 1])
-        for task in 0..<24 { job.world.strike(.trouble(job: 1, task: task, .blocks(until: .seconds(300)))) }
+        for task in 0..<24 { job.world.inject(.taskFault(job: 1, task: task, .blocks(until: .seconds(300)))) }
         try job.runToCompletion()
         #expect(job.world.time < 20_000_000_000)
-        try job.run { job.books[0][Workload.id(1)]?.reason.code == .waitingForRead }
-        #expect(job.world.machines.allSatisfy { $0.bench.executions.count <= 2 })
-        try job.run { job.books[0][Workload.id(1)]?.isComplete == true }
+        try job.run { job.jobTables[0][Workload.id(1)]?.reason.code == .waitingForRead }
+        #expect(job.world.machines.allSatisfy { $0.executor.executions.count <= 2 })
+        try job.run { job.jobTables[0][Workload.id(1)]?.isComplete == true }
     }
 
     @Test(arguments: [1, 3], [1, 3]) func usersGetEqualTimeThoughTheirTasksDifferAHundredfold(

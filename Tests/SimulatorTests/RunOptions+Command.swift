@@ -1,9 +1,9 @@
 import Simulator
 
 extension RunOptions {
-    /// The run of a printed command, read as the command line reads it.
+    /// Parses the `arbutus simulate` command that a failed simulation prints, so that tests can replay it.
     init(command: String) throws {
-        var (seed, choices) = (UInt64(0), Choices())
+        var (seed, choices) = (UInt64(0), SimulationArguments())
         let words = command.split(separator: " ").map(String.init)
         for (name, value) in zip(words, words.dropFirst()) {
             switch name {

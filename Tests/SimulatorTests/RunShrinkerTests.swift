@@ -3,8 +3,9 @@ import Testing
 
 @testable import Simulator
 
-@Suite struct ShrinkingTests {
-    /// A failed run is made small, and the command that it prints fails in the same way.
+/// Tests that a failed simulation is shrunk to a minimal case, and that its printed command reproduces it.
+@Suite struct RunShrinkerTests {
+    /// The command of the shrunk run fails with the same violation.
     @Test func theSmallestCommandRepeatsTheViolation() throws {
         var options = Simulation.Options.mixed(seed: 2)
         options.nodes = 5
@@ -29,16 +30,16 @@ import Testing
         #expect(Simulation.run(repeated).violation == small.violation)
     }
 
-    /// The command of a run gives back its faults, extra ones included, and its network.
-    @Test func aCommandSaysEverything() throws {
+    /// Parsing a run's command restores its faults, including extra ones, and its network conditions.
+    @Test func aCommandPreservesAllOptions() throws {
         var options = Simulation.Options.mixed(seed: 7)
         options.extra = [
             ScheduledFault(at: .milliseconds(1500), .crash(0)),
             ScheduledFault(at: .seconds(2), .partition([0, 1, -1])),
-            ScheduledFault(at: .seconds(3), .spoil(.heartbeat, .dropped)),
-            ScheduledFault(at: .seconds(4), .trouble(job: 0, task: 3, .crashes(2))),
+            ScheduledFault(at: .seconds(3), .messageFault(.heartbeat, .dropped)),
+            ScheduledFault(at: .seconds(4), .taskFault(job: 0, task: 3, .crashes(2))),
             ScheduledFault(
-                at: .seconds(5), .endHolders(job: 1, pick: 9, gap: .seconds(1), back: .seconds(2))),
+                at: .seconds(5), .crashReplicaNodes(job: 1, pick: 9, gap: .seconds(1), back: .seconds(2))),
         ]
         options.network.loss = 0.25
         options.without = [Omission("job", 0), Omission("crashes", 1), Omission("crashes", 2)]
@@ -52,9 +53,9 @@ import Testing
         #expect(again.command == options.command)
     }
 
-    /// Every fault that the schedules draw has words, and the words give it back.
+    /// Every fault that a schedule generates can be printed and parsed back.
     @Test(arguments: ScheduleKind.allCases)
-    func everyFaultHasWords(_ kind: ScheduleKind) {
+    func everyFaultRoundTripsAsText(_ kind: ScheduleKind) {
         let jobs = [Workload(at: .seconds(5), machine: 0, costs: [1, 2, 3])]
         for seed in 0..<20 {
             for fault in kind.faults(nodes: 6, span: .seconds(100), jobs: jobs, seed: UInt64(seed)) {
@@ -63,25 +64,31 @@ import Testing
         }
     }
 
+    @Test(arguments: ["delete/0/", "damage/0/", "submitAgain/0/", "deny/0/", "remove/0/"])
+    func aNegativeMachineIndexIsRefused(_ fault: String) {
+        #expect(ScheduledFault(text: "1000/\(fault)1") != nil)
+        #expect(ScheduledFault(text: "1000/\(fault)-1") == nil)
+    }
+
     @Test(arguments: ScheduleKind.allCases)
     func aRunThatIsSpelledOutIsTheSameRun(_ kind: ScheduleKind) throws {
         var options = RunOptions.mixed(seed: 7)
         (options.nodes, options.faultSpan, options.kinds) = (4, .seconds(30), [.crashes, kind])
         options.without = [Omission("crashes", 0)]
-        let spelled = try RunOptions(command: options.spelledOut.command)
+        let spelled = try RunOptions(command: options.withExplicitFaults.command)
         #expect(spelled.faultNames.allSatisfy { $0.source == "extra" })
         #expect(Simulation.run(spelled).trace == Simulation.run(options).trace)
     }
 
-    @Test func nonsenseIsRefusedInASentence() {
+    @Test func invalidOptionsAreRejected() {
         for (name, text) in [("without", "crashes"), ("extra", "5/melt/1"), ("extra", "5/crash/99")] {
-            var choices = Choices()
+            var choices = SimulationArguments()
             choices.nodes = 3
             if name == "without" { choices.without = text } else { choices.extra = text }
-            #expect(throws: ChoiceError.self) { try choices.options(seed: 1) }
+            #expect(throws: SimulationArgumentError.self) { try choices.options(seed: 1) }
         }
-        var network = Choices()
+        var network = SimulationArguments()
         network.network = "1,1,2,0,0,0"
-        #expect(throws: ChoiceError.self) { try network.options(seed: 1) }
+        #expect(throws: SimulationArgumentError.self) { try network.options(seed: 1) }
     }
 }

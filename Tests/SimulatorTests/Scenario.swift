@@ -6,7 +6,8 @@ import Testing
 /// How the files of a job are divided among the nodes.
 enum OutputShape: CaseIterable, Sendable { case onePiece, oneFile, series, sheets }
 
-/// A job on six nodes, which a test advances from condition to condition while all invariants are checked.
+/// A simulated job on six nodes, which a test advances from condition to condition while all invariants are
+/// checked.
 final class Scenario {
     let simulation: Simulation
     let id = Workload.id(0)
@@ -22,28 +23,31 @@ final class Scenario {
         options.jobs[0].sheets = shape == .sheets ? 12 : 0
         change(&options)
         simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
     }
 
-    var books: [JobTable] { world.machines.filter(\.isRunning).compactMap { $0.node.jobs?.book } }
-    var header: JobHeader? { books.compactMap { $0[id] }.max { ($0.state, $0.term) < ($1.state, $1.term) } }
-    var coordinator: Machine? { world.bearer(.coordinator, of: id) }
+    var jobTables: [JobTable] { world.machines.filter(\.isRunning).compactMap { $0.node.jobs?.jobTable } }
+    var header: JobHeader? {
+        jobTables.compactMap { $0[id] }.max { ($0.state, $0.term) < ($1.state, $1.term) }
+    }
+    var coordinator: Machine? { world.machineInRole(.coordinator, of: id) }
     /// The finished sheets or partitions that the coordinator knows.
-    var children: [JobHeader] { coordinator?.node.jobs?.book.sheets(of: id).filter(\.isComplete) ?? [] }
+    var children: [JobHeader] { coordinator?.node.jobs?.jobTable.sheets(of: id).filter(\.isComplete) ?? [] }
 
-    /// The outputs of the job and of all that its manifest describes.
+    /// The digests of the job's outputs, including those of its sheets or partitions.
     var files: [Digest] {
-        header?.state.manifest.outputs.map { [$0] + (world.checks.watch.outputs[$0]?.children ?? []) } ?? []
+        header?.state.outcome.outputs.map { [$0] + (world.checks.observed.outputs[$0]?.children ?? []) }
+            ?? []
     }
 
-    func holders(of outputs: Digest?) -> [Machine] {
+    func replicaNodes(of outputs: Digest?) -> [Machine] {
         world.machines.filter { $0.isRunning && outputs.map($0.work.hasOutputs) == true }
     }
 
     func run(sourceLocation: SourceLocation = #_sourceLocation, until isReached: () -> Bool) throws {
         let end = world.time + 600_000_000_000
         while !isReached(), world.time < end, world.checks.violation == nil {
-            simulation.go(on: .milliseconds(20))
+            simulation.run(for: .milliseconds(20))
         }
         try #require(world.checks.violation == nil, sourceLocation: sourceLocation)
         let wasReached = isReached()
@@ -55,12 +59,12 @@ final class Scenario {
     }
 
     var isReplicated: Bool {
-        !files.isEmpty && files.allSatisfy { holders(of: $0).count { !$0.isGuest } >= 2 }
+        !files.isEmpty && files.allSatisfy { replicaNodes(of: $0).count { !$0.isGuest } >= 2 }
     }
 
     /// Restarts a machine with another release.
     func install(on index: Int, engine: Int, supportsPartitions: Bool) {
         world.machines[index].supportsPartitions = supportsPartitions
-        world.strike(.engine(index, engine))
+        world.inject(.engine(index, engine))
     }
 }

@@ -3,6 +3,8 @@ import Testing
 
 @testable import Simulator
 
+/// Tests that a mosaic which is cut into sheets (child jobs) spreads its work and files over the simulated
+/// nodes.
 @Suite struct SheetOutcomeTests {
     @Test func sheetsShareTheDisksAndTheWork() throws {
         var options = Simulation.Options()
@@ -17,7 +19,7 @@ import Testing
         let time = try #require(outcome.makespan)
         #expect(outcome.ideal == .seconds(48.125))
         #expect(time > outcome.ideal && time < .seconds(96))
-        // All mosaics have 384 MB, and each lies on two disks.
+        // The sheets total 384 MB, and each is stored on two disks.
         let largest = try #require(outcome.disks.max())
         #expect(largest < 384_000_000 && outcome.disks.reduce(0, +) >= 384_000_000)
     }

@@ -3,19 +3,20 @@ import Testing
 
 @testable import Simulator
 
+/// Tests that simulations are deterministic, and that a simulated cluster converges and detects failed nodes.
 @Suite struct SimulationTests {
     @Test(arguments: [1, 2, 3, 5, 20])
-    func aQuietClusterComesToRest(nodes: Int) {
+    func aClusterWithoutFaultsConverges(nodes: Int) {
         var options = Simulation.Options()
         options.nodes = nodes
         options.faultSpan = .seconds(20)
         let report = Simulation.run(options)
         #expect(report.violation == nil)
         #expect(report.falseDeaths == 0)
-        #expect(report.restedAfter == .seconds(1))
+        #expect(report.convergedAfter == .seconds(1))
     }
 
-    /// S14: the seed alone decides the run.
+    /// The seed alone determines the run (invariant S14 of Invariants.md).
     @Test func theSameSeedGivesTheSameTrace() {
         var options = Simulation.Options.mixed(seed: 29)
         options.nodes = 6
@@ -25,7 +26,7 @@ import Testing
         #expect(first.trace != Simulation.run(options).trace)
     }
 
-    /// A part of the seeds that `scripts/fuzz-seeds` runs in bulk, with whatever kinds of faults there are.
+    /// Runs a sample of the seeds of `scripts/fuzz-seeds`, with all kinds of faults.
     @Test(arguments: [5, 16, 24, 33, 60, 65, 1258, 2000, 2001, 2002])
     func mixedFaultsBreakNothing(seed: UInt64) {
         var options = Simulation.Options.mixed(seed: seed)
@@ -34,7 +35,7 @@ import Testing
         #expect(report.violation == nil, "\(options.command)")
     }
 
-    /// The silence of a host is known to all in a small cluster within nine seconds.
+    /// All nodes of a small cluster detect a crashed host within nine seconds.
     @Test(arguments: [2, 3, 7])
     func aSilentCrashIsKnownSoon(nodes: Int) {
         var options = Simulation.Options()
@@ -57,12 +58,12 @@ import Testing
             ScheduledFault(at: .seconds(30), .crash(nodes - 2)),
         ]
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         let machines = simulation.world.machines
         for machine in machines.dropLast(2) {
             let table = machine.node.membership.table
             let ends = machines.suffix(2).map { table[$0.identity.id] }
-            #expect(ends.map { $0?.standing } == [.dead, .dead])
+            #expect(ends.map { $0?.status } == [.dead, .dead])
             #expect(ends.map { $0?.hasShutDown } == [false, true])
         }
     }

@@ -2,6 +2,7 @@ import Cluster
 import Simulator
 import Testing
 
+/// Tests the random distribution of task durations that the simulator's jobs use.
 @Suite struct TaskCostsTests {
     @Test func theMeanIsWhatWasAskedFor() {
         let tasks = TaskCosts().tasks(1000, seed: 7)
@@ -28,7 +29,7 @@ import Testing
     }
 
     /// With a spread of 0.8 the logarithm's standard deviation is 0.8, and predictions err by 0.4.
-    @Test func spreadAndErrorAreAsSaid() {
+    @Test func spreadAndPredictionErrorMatchTheSettings() {
         var costs = TaskCosts()
         costs.costlyShare = 0
         let tasks = costs.tasks(4000, seed: 5)
@@ -41,7 +42,7 @@ import Testing
     }
 
     /// A task predicted above the limit is planned as four that together are as long.
-    @Test func dearTasksAreSplitByTheirPrediction() {
+    @Test func costlyTasksAreSplitByTheirPrediction() {
         var costs = TaskCosts()
         (costs.sigma, costs.predictionError, costs.splitAbove) = (0, 0, 4)
         let tasks = costs.tasks(100, seed: 1)
@@ -49,7 +50,7 @@ import Testing
         #expect(abs(tasks.reduce(0) { $0 + $1.seconds } - 120) < 1e-9)
     }
 
-    /// Newton's method on exp, without a C library: enough for a test.
+    /// Computes the natural logarithm by a power series, without a C library.
     private func logarithm(_ x: Double) -> Double {
         var (value, exponent) = (x, 0.0)
         while value > 1.5 { (value, exponent) = (value / 2, exponent + 1) }

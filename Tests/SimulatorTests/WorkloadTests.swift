@@ -2,6 +2,7 @@ import Cluster
 import Simulator
 import Testing
 
+/// Tests that a simulated cluster completes a job, without faults and after its coordinator crashes.
 @Suite struct WorkloadTests {
     private func options(_ nodes: Int, tasks: Int, at: Span = .seconds(10)) -> Simulation.Options {
         var options = Simulation.Options()
@@ -19,7 +20,7 @@ import Testing
         #expect(report.taskRuns >= 12)
     }
 
-    /// The node that accepted the job dies before it ends; a keeper takes over.
+    /// The node that accepted the job dies before it ends, and a replica node takes over.
     @Test(arguments: [2, 3, 5])
     func aJobOutlivesItsCoordinator(nodes: Int) {
         var options = options(nodes, tasks: 60)

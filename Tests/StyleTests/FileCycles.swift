@@ -1,39 +1,61 @@
-/// Files of one module that need each other: each names a type or a function that only the next one declares,
-/// and the last one something of the first.
+/// Finds dependency cycles among the files of a module. A file depends on another if it uses the name of a
+/// type that the other declares.
 ///
-/// Comments and texts do not count, nor do names that several files declare.
-struct FileCircles {
-    /// For each file those that it needs.
+/// Comments and string literals do not count, nor do names that several files declare. The name of a nested
+/// type counts only in files that also name its outer type, because elsewhere it means another module's type.
+struct FileCycles {
+    /// Maps each file to the files that it depends on.
     private let needs: [String: [String]]
 
-    /// - Parameter files: by path, `Sources/GROUP/MODULE/….swift`.
+    /// - Parameter files: the sources, keyed by paths such as `Sources/GROUP/MODULE/….swift`.
     init(_ files: [String: SourceText]) {
-        var owners: [String: Set<String>] = [:]
+        var declaringFiles: [String: Set<String>] = [:]
+        var outerTypes: [String: Set<Substring>] = [:]
         for (path, source) in files {
             for type in source.types() {
-                owners["\(Self.module(path)) \(type.name)", default: []].insert(path)
+                let name = "\(Self.module(path)) \(type.name)"
+                declaringFiles[name, default: []].insert(path)
+                let outermost = source.code[..<type.line].last {
+                    $0.first?.isLetter == true || $0.first == "@"
+                }
+                let outer = outermost?.firstMatch(of: /(?:struct|class|enum|actor|protocol|extension) (\w+)/)?
+                    .1
+                if let outer { outerTypes[name, default: []].insert(outer) }
             }
         }
         needs = files.reduce(into: [:]) { needs, file in
             let module = Self.module(file.key)
-            let others = Self.words(file.value).compactMap { word -> String? in
-                guard let known = owners["\(module) \(word)"], known.count == 1 else { return nil }
+            let words = Self.words(file.value)
+            let others = words.compactMap { word -> String? in
+                guard outerTypes["\(module) \(word)"]?.isDisjoint(with: words) == false else { return nil }
+                guard let known = declaringFiles["\(module) \(word)"], known.count == 1 else { return nil }
                 return known.first == file.key ? nil : known.first
             }
             needs[file.key] = Set(others).sorted()
         }
     }
 
-    /// The circles of more than `limit` files, by their first file.
+    /// Returns the cycles of more than `limit` files, sorted by their first file.
     func larger(than limit: Int) -> [[String]] {
-        var search = Search(needs: needs)
-        for path in needs.keys.sorted() where search.number[path] == nil { search.visit(path) }
-        return search.circles.filter { $0.count > limit }.map { $0.sorted() }.sorted { $0[0] < $1[0] }
+        Self.cycles(in: needs, largerThan: limit)
     }
 
-    private static func module(_ path: String) -> Substring {
+    /// Returns the groups of folders that depend on each other. A module's top folder counts as one.
+    func amongFolders() -> [[String]] {
+        func folder(_ path: String) -> String { path.split(separator: "/").dropLast().joined(separator: "/") }
+        let folders = Dictionary(needs.map { (folder($0), $1.map(folder)) }, uniquingKeysWith: +)
+        return Self.cycles(in: folders, largerThan: 1)
+    }
+
+    private static func cycles(in needs: [String: [String]], largerThan limit: Int) -> [[String]] {
+        var search = Search(needs: needs)
+        for path in needs.keys.sorted() where search.number[path] == nil { search.visit(path) }
+        return search.cycles.filter { $0.count > limit }.map { $0.sorted() }.sorted { $0[0] < $1[0] }
+    }
+
+    static func module(_ path: String) -> Substring {
         let folders = path.split(separator: "/").dropFirst().dropLast()
-        // The program is in no group.
+        // The `arbutus` module is directly below `Sources`, without a group folder.
         return (folders.first == "arbutus" ? folders.first : folders.dropFirst().first) ?? ""
     }
 
@@ -51,23 +73,23 @@ struct FileCircles {
     private struct Search {
         let needs: [String: [String]]
         var number: [String: Int] = [:]
-        var circles: [[String]] = []
+        var cycles: [[String]] = []
         private var lowest: [String: Int] = [:]
         private var stack: [String] = []
 
         init(needs: [String: [String]]) { self.needs = needs }
 
         mutating func visit(_ path: String) {
-            let own = number.count
-            (number[path], lowest[path]) = (own, own)
+            let order = number.count
+            (number[path], lowest[path]) = (order, order)
             stack.append(path)
             for next in needs[path] ?? [] {
                 if number[next] == nil { visit(next) }
-                // What has left the stack belongs to a circle that is known already.
-                if stack.contains(next) { lowest[path] = min(lowest[path] ?? own, lowest[next] ?? own) }
+                // A file that has left the stack belongs to a component that is already complete.
+                if stack.contains(next) { lowest[path] = min(lowest[path] ?? order, lowest[next] ?? order) }
             }
-            guard lowest[path] == own, let start = stack.firstIndex(of: path) else { return }
-            circles.append(Array(stack[start...]))
+            guard lowest[path] == order, let start = stack.firstIndex(of: path) else { return }
+            cycles.append(Array(stack[start...]))
             stack.removeSubrange(start...)
         }
     }

@@ -1,12 +1,13 @@
 import Foundation
 import Testing
 
-/// What a request names is read through `SceneFence`, also by code that comes later.
+/// Tests that only known source files open datasets, so that new code cannot bypass `SceneFence`, the access
+/// check for paths in requests.
 @Suite struct GateTests {
     private static let sources = URL(filePath: #filePath).deletingLastPathComponent().appending(
         path: "../../Sources")
 
-    /// The names of the files of the sources in which a line has one of some texts.
+    /// Returns the names of the source files that contain any of the strings.
     private func files(with texts: [String]) throws -> Set<String> {
         let paths = try FileManager.default.subpathsOfDirectory(atPath: Self.sources.path).filter {
             $0.hasSuffix(".swift")
@@ -18,24 +19,31 @@ import Testing
             }.map { URL(filePath: $0).deletingPathExtension().lastPathComponent })
     }
 
-    @Test func gdalOpensFilesWhereTheFenceIsAsked() throws {
-        // Beside the four: the maps' own data, an upload by its one driver, and what `sample` has just
-        // written.
-        let others = ["Coastline", "UserPicture", "BandFile"]
+    @Test func onlyKnownFilesCallGDALOpen() throws {
+        // These files need no check, because they open bundled map data, an upload with a fixed driver, or a
+        // file that `sample` has just written. GribFile reopens, with the GRIB driver alone, a file that
+        // Dataset has checked.
+        let exempt = ["Coastline", "UserImage", "BandFile", "GribFile"]
         #expect(
             try files(with: ["GDALOpen"])
-                == Set(["Dataset", "VectorFile", "HDF5Store", "GridMapping"] + others))
-        #expect(try files(with: ["VectorFile(opening:"]) == ["VectorOpening", "WorldRegions"])
+                == Set(["Dataset", "VectorFile", "HDF5Store", "GridMapping"] + exempt))
+        #expect(try files(with: ["VectorFile(opening:"]) == ["VectorSource", "WorldRegions"])
     }
 
-    @Test func waysToFilesAreMadeInFewPlaces() throws {
-        // These hand what they make to the fence.
-        let fenced = [
-            "SceneFence", "SceneOwners", "SceneFiles", "SceneLocator", "FoundFiles", "SourceOpener",
+    /// `Location` parses and builds GDAL's virtual paths, so other code has little reason to spell them.
+    @Test func fewFilesSpellVirtualPaths() throws {
+        let names = try files(with: ["\"/vsi"])
+        #expect(names.count <= 10, "use Location instead of a prefix: \(names.sorted())")
+    }
+
+    @Test func onlyKnownFilesCreateSourceAccess() throws {
+        // These files pass each `SourceAccess` that they create to the access check.
+        let checked = [
+            "SceneFence", "SceneProviders", "SceneFiles", "SceneLocator", "FoundFiles", "SourceOpener",
         ]
-        // These take a path from the command line, or of the node's own.
-        let own = ["Dataset", "ClipFile", "ChecksumKind", "EmbeddedFields"]
-        // These name a file of a plan, for a caller that asks the fence.
-        #expect(try files(with: ["SourceAccess("]) == Set(fenced + own + ["SourceState", "JobContent"]))
+        // These files take their paths from the command line or from the node itself.
+        let trusted = ["Dataset", "ClipFile", "ChecksumKind", "EmbeddedFields"]
+        // The last two files name a plan's file for a caller that does the check.
+        #expect(try files(with: ["SourceAccess("]) == Set(checked + trusted + ["CubeFile", "JobContent"]))
     }
 }

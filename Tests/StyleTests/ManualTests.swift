@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// The manual holds together where it is read: on a code host.
+/// Tests that the manual's links and anchors resolve, and that the pages which comments cite exist.
 @Suite struct ManualTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
         .standardizedFileURL
@@ -14,7 +14,7 @@ import Testing
         .map { folder.appending(path: $0) }
     }
 
-    /// The anchors that code hosts give to the headings of a page.
+    /// Returns the anchors that sites such as GitHub generate for a page's headings.
     private func anchors(of page: URL) throws -> [String] {
         try String(contentsOf: page, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("#") }.map
         { line in
@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    @Test func everyLinkLeadsSomewhereAndEveryPageHasOne() throws {
+    @Test func allLinksResolveAndEveryPageIsLinked() throws {
         let manual = try files(below: "docs", ending: ".md")
         var linked: Set<String> = []
         for page in manual + ["README.md", "Sources/README.md"].map({ Self.root.appending(path: $0) }) {
@@ -44,7 +44,7 @@ import Testing
         #expect(manual.map(\.path).filter { !linked.contains($0) } == [])
     }
 
-    @Test func thePagesThatCommentsNameAreThere() throws {
+    @Test func pagesCitedInCommentsExist() throws {
         let pages = Set(try files(below: "docs", ending: ".md").map(\.lastPathComponent))
         for file in try files(below: "Sources", ending: ".swift") where !file.path.hasSuffix(".pb.swift") {
             let text = try Data(contentsOf: file)

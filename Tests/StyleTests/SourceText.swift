@@ -53,9 +53,9 @@ struct SourceText {
         }
     }
 
-    /// Where a switch over an enumeration (its patterns begin with a dot) has `default` or `case _` as well.
+    /// Returns the lines of `default` or `case _` in switches over enums, whose patterns begin with a dot.
     ///
-    /// The labels of a switch begin in the column of its word.
+    /// A switch's labels are recognised by having the same indentation as the `switch` keyword.
     func openSwitches() -> [Int] {
         code.indices.flatMap { first -> [Int] in
             guard let word = code[first].firstRange(of: /\bswitch\b/), code[first].hasSuffix("{") else {
@@ -199,7 +199,7 @@ private struct Blanking {
         return String(result)
     }
 
-    /// What to keep of the characters from `at` on (nil: blanks), and how many are dealt with.
+    /// Consumes characters at `at`, and returns the ones to keep (nil for blanks) and how many were consumed.
     private mutating func step(_ text: [Character], _ at: Int) -> (kept: [Character]?, width: Int) {
         func begins(_ word: String) -> Bool { text[at...].starts(with: word) }
         switch state {

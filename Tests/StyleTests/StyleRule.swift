@@ -9,19 +9,19 @@ struct Violation: Hashable, CustomStringConvertible {
     var description: String { "\(path):\(line): \(message)" }
 }
 
-/// The limits and habits of the style that a program can see in a file's text.
+/// The style rules that can be checked from a file's text, such as length limits and banned words.
 ///
-/// The reading is by lines and braces, not by a parser: comments and the contents of string literals are
-/// blanked first (`SourceText`), and the sources are formatted, so that a declaration begins its line.
+/// The checks use lines and braces instead of a parser. This works because comments and string literals are
+/// blanked first (`SourceText`), and every declaration in formatted code begins a line.
 enum StyleRule {
     static let lineLimit = 110
     static let functionLimit = 70
     static let fileLimit = 500
     static let testFileLimit = 700
-    /// Files of a module that need each other, at most: none of them is understood without the others.
-    static let circleLimit = 4
+    /// The most files in one dependency cycle. A reader has to understand all files of a cycle together.
+    static let cycleLimit = 4
 
-    /// All that breaks the rules in one file, in order of line.
+    /// Returns all violations in one file, sorted by line.
     static func violations(in text: String, path: String) -> [Violation] {
         let source = SourceText(text)
         let isSource = path.hasPrefix("Sources/")
@@ -87,16 +87,17 @@ enum StyleRule {
         return found
     }
 
-    /// Modules that requests reach in several ways, and not only by options of a command.
-    private static let below = [
-        "Pixels/Mosaic", "Pixels/Raster", "Pixels/Engine", "Pixels/Blobs", "Geodata/Scenes",
-        "Geodata/Vectors", "Geodata/Archives",
-        "Geodata/ObjectStorage", "Node/NodeRuntime",
+    /// The modules whose requests come from other sources besides the command line.
+    private static let libraryModules = [
+        "Language", "Compute/Render", "Output", "Jobs", "Support/Basics", "Support/Platform", "Input/Files",
+        "Input/Projection", "Input/Formats", "Input/Products", "Input/Scenes", "Input/Catalogues",
+        "Input/Vectors", "Input/Archives", "Node/NodeRuntime", "Node/NodeState", "Node/NodeDisk",
+        "Node/NodeScenes", "Node/Transfers",
     ]
 
-    /// Options of the command line in the sentences of modules that know none.
+    /// Finds command-line flags in the messages of modules that must not mention them.
     private static func options(_ source: SourceText, path: String) -> [Violation] {
-        guard below.contains(where: { path.hasPrefix("Sources/\($0)/") }) else { return [] }
+        guard libraryModules.contains(where: { path.hasPrefix("Sources/\($0)/") }) else { return [] }
         return source.lines.enumerated().compactMap { index, line in
             guard line.contains("--"), let match = line.firstMatch(of: /(?:^|[\s"(`])(--[a-z][a-z-]*)/) else {
                 return nil
@@ -107,15 +108,21 @@ enum StyleRule {
         }
     }
 
-    /// Where events, messages, effects and statistics are decided about: what a switch does not name there is
-    /// lost in silence.
-    private static let deciding = [
-        "Protocol/Cluster", "Protocol/Wire", "Protocol/Simulator/Checkers", "Pixels/Mosaic/Graph",
-        "Pixels/Mosaic/Statistics", "Pixels/Mosaic/Time",
+    /// The folders that dispatch on events, messages, effects and statistics. A `default` there would
+    /// silently drop new cases.
+    private static let exhaustiveFolders = [
+        "Protocol/Cluster", "Protocol/Wire", "Protocol/Simulator/Checkers", "Language/Plans",
+        "Language/Requests/Statistics", "Language/Requests/Expressions", "Language/Requests/Request",
+    ]
+
+    /// These files switch over the arithmetic operations, most of which they treat alike.
+    private static let arithmeticFiles = [
+        "ExpressionTerm", "IndexFormula", "IndexOperation", "BandUses", "OutputCaptions",
     ]
 
     private static func openSwitches(_ source: SourceText, path: String) -> [Violation] {
-        guard deciding.contains(where: { path.hasPrefix("Sources/\($0)/") }) else { return [] }
+        guard !arithmeticFiles.contains(where: { path.hasSuffix("/\($0).swift") }) else { return [] }
+        guard exhaustiveFolders.contains(where: { path.hasPrefix("Sources/\($0)/") }) else { return [] }
         return source.openSwitches().map { line in
             Violation(
                 path: path, line: line,
@@ -131,7 +138,7 @@ enum StyleRule {
         }
     }
 
-    /// Words in comments at which readers stop, and plain ones for them.
+    /// Unusual phrases that are banned in comments, each with its plain replacement.
     private static let plainWords = [
         ("dea" + "r", "costly"), ("dea" + "rer", "costlier"), ("dea" + "rest", "costliest"),
         ("is none " + "of", "is not"), ("are none " + "of", "are not"),

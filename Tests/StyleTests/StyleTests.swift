@@ -1,12 +1,13 @@
 import Foundation
 import Testing
 
-/// The repository's own style, enforced (Sources/README.md, Style), and proof that the rules can fail.
+/// Checks all Swift files against the style rules (Sources/README.md, Style), and tests that each rule can
+/// fail.
 @Suite struct StyleTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
 
-    /// Every Swift file that people write, as paths relative to the repository.
+    /// Returns the paths of all hand-written Swift files, relative to the repository.
     private static func files() throws -> [String] {
         var found: [String] = []
         for top in ["Sources", "Tests"] {
@@ -31,17 +32,51 @@ import Testing
         if !violations.isEmpty { Issue.record("\(violations.count) places break the style:\n\(list)") }
     }
 
-    @Test func noCircleOfFilesIsLarge() throws {
+    private static func sources() throws -> [String: SourceText] {
         var files: [String: SourceText] = [:]
         for path in try Self.files() where path.hasPrefix("Sources/") {
             files[path] = SourceText(try String(contentsOf: Self.root.appending(path: path), encoding: .utf8))
         }
-        let circles = FileCircles(files).larger(than: StyleRule.circleLimit)
-        let list = circles.map { "a circle of \($0.count): " + $0.joined(separator: ", ") }
-        if !circles.isEmpty { Issue.record("\(list.joined(separator: "\n"))") }
+        return files
     }
 
-    @Test func circlesOfFilesAreFound() {
+    @Test func modulesAreSmallAndTheirFoldersDependOneWay() throws {
+        let files = try Self.sources().filter { !$0.key.hasPrefix("Sources/Protocol/") }
+        let lines = Dictionary(files.map { (FileCycles.module($0), $1.lines.count) }, uniquingKeysWith: +)
+        #expect(lines.filter { $0.value > 11_000 } == [:])
+        let cycles = FileCycles(files).amongFolders()
+        #expect(cycles == [])
+    }
+
+    @Test func theWebServerAndTheDataShareDoNotImportTheRenderer() throws {
+        let users = try Self.sources().filter { $0.value.lines.contains { $0.hasSuffix("import Render") } }
+        #expect(Set(users.keys.map(FileCycles.module)) == ["Engine", "NodeRuntime", "arbutus"])
+    }
+
+    @Test func cyclesOfFoldersAreFound() {
+        var texts = [
+            "Sources/G/A/Low/One.swift": "struct One {}",
+            "Sources/G/A/Two.swift": "struct Two { let one: One }",
+        ]
+        #expect(FileCycles(texts.mapValues { SourceText($0) }).amongFolders() == [])
+        texts["Sources/G/A/Four.swift"] = "struct Four {\n    struct Entry {}\n}"
+        texts["Sources/G/A/Low/Three.swift"] = "struct Three { let entry: Entry }"
+        #expect(FileCycles(texts.mapValues { SourceText($0) }).amongFolders() == [])
+        texts["Sources/G/A/Low/Three.swift"] = "struct Three { let entry: Four.Entry }"
+        #expect(
+            FileCycles(texts.mapValues { SourceText($0) }).amongFolders() == [
+                ["Sources/G/A", "Sources/G/A/Low"]
+            ])
+    }
+
+    @Test func dependencyCyclesAreSmall() throws {
+        let files = try Self.sources()
+        let cycles = FileCycles(files).larger(than: StyleRule.cycleLimit)
+        let list = cycles.map { "a circle of \($0.count): " + $0.joined(separator: ", ") }
+        if !cycles.isEmpty { Issue.record("\(list.joined(separator: "\n"))") }
+    }
+
+    @Test func dependencyCyclesAreFound() {
         let texts = [
             "Sources/G/A/One.swift": "struct One { let two: Two }",
             "Sources/G/A/Two.swift": "struct Two { var a = Three.b }",
@@ -49,12 +84,12 @@ import Testing
             "Sources/G/A/Four.swift": "struct Four { let one: One }",
             "Sources/G/B/Five.swift": "struct Five { let one: One }",
         ]
-        let circles = FileCircles(texts.mapValues { SourceText($0) })
+        let cycles = FileCycles(texts.mapValues { SourceText($0) })
         #expect(
-            circles.larger(than: 2) == [
+            cycles.larger(than: 2) == [
                 ["Sources/G/A/One.swift", "Sources/G/A/Three.swift", "Sources/G/A/Two.swift"]
             ])
-        #expect(circles.larger(than: 3) == [])
+        #expect(cycles.larger(than: 3) == [])
     }
 
     @Test func oddWordsInCommentsAreFound() {
@@ -100,11 +135,11 @@ import Testing
         #expect(lines(file, path: "Tests/T/T.swift") == [])
     }
 
-    @Test func optionsAreTheCommandLinesAffair() {
+    @Test func librariesDoNotMentionFlags() {
         let sentence = "let a = \"check --clip\""
-        #expect(lines(sentence, path: "Sources/Pixels/Engine/A.swift").count == 1)
+        #expect(lines(sentence, path: "Sources/Jobs/Engine/A.swift").count == 1)
         #expect(lines(sentence, path: "Sources/arbutus/A.swift") == [])
-        #expect(lines("let a = \"check `clip`, a--b\"", path: "Sources/Pixels/Engine/A.swift") == [])
+        #expect(lines("let a = \"check `clip`, a--b\"", path: "Sources/Jobs/Engine/A.swift") == [])
     }
 
     @Test func swallowedErrorsAndUnfinishedWorkAreFound() {

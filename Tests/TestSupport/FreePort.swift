@@ -1,11 +1,11 @@
 import Foundation
 import Synchronization
 
-/// Ports of loopback that nobody uses now.
+/// Finds unused loopback ports for the servers that tests start.
 public enum FreePort {
     private static let taken = Mutex<Set<Int>>([])
 
-    /// One below those that the system hands to outgoing connections.
+    /// Returns a port that is free for TCP and UDP, below the range of ephemeral ports.
     public static func take() throws -> Int {
         for _ in 0..<100 {
             let port = Int.random(in: 20_000...32_000)

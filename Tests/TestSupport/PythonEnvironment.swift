@@ -1,12 +1,13 @@
 import Foundation
 
-/// The Python that `scripts/setup` makes for the tests, or the one that `ARBUTUS_TEST_PYTHON` names.
+/// Locates the Python environment that `scripts/setup` creates for tests, or that `ARBUTUS_TEST_PYTHON`
+/// names.
 public enum PythonEnvironment {
-    /// Its program, if it has all of these packages.
+    /// Returns the path of the interpreter if all of these packages are installed.
     ///
-    /// Each process of the tests evaluates the conditions of all tests, so this starts no Python.
+    /// This does not start Python, because every test process evaluates the conditions of all tests.
     public static func python(with packages: String...) -> String? {
-        if let own = ProcessInfo.processInfo.environment["ARBUTUS_TEST_PYTHON"] { return own }
+        if let configured = ProcessInfo.processInfo.environment["ARBUTUS_TEST_PYTHON"] { return configured }
         let folder =
             URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent().path + "/.build-python"

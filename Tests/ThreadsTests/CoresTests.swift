@@ -2,28 +2,29 @@ import Glibc
 import Testing
 import Threads
 
+/// Tests how `Cores` runs the steps of one task in parallel on idle CPU cores.
 @Suite struct CoresTests {
     private func always(_ begun: Int) -> Bool { true }
 
-    /// No step ends before all have begun, which takes a thread each.
+    /// Each step waits until all have started, so the test needs three threads to finish.
     @Test func spareCoresWorkOnOneTask() {
         let (cores, begun) = (Cores(3), Monitor(0))
-        let isWhole = cores.working {
-            cores.share(3, while: always) { _ in
+        let ranAllSteps = cores.withBusyCore {
+            cores.parallelFor(3, while: always) { _ in
                 begun.change { $0 += 1 }
                 begun.wait { $0 == 3 ? () : nil }
             }
         }
-        #expect(isWhole && begun.withLock { $0 } == 3)
+        #expect(ranAllSteps && begun.withLock { $0 } == 3)
     }
 
     @Test func busyCoresAreNotLent() {
         let (cores, order) = (Cores(2), Monitor<[Int]>([]))
-        let own = Monitor(pthread_self())
-        _ = cores.working {
-            cores.working {
-                cores.share(50, while: always) { step in
-                    #expect(own.withLock { $0 } == pthread_self())
+        let callingThread = Monitor(pthread_self())
+        _ = cores.withBusyCore {
+            cores.withBusyCore {
+                cores.parallelFor(50, while: always) { step in
+                    #expect(callingThread.withLock { $0 } == pthread_self())
                     order.change { $0.append(step) }
                 }
             }
@@ -33,7 +34,7 @@ import Threads
 
     @Test func aStepMayWaitForTheOneBefore() {
         let order = Monitor<[Int]>([])
-        Cores(4).share(200, while: always) { step in
+        Cores(4).parallelFor(200, while: always) { step in
             order.wait { $0.count == step ? () : nil }
             order.change { $0.append(step) }
         }
@@ -43,7 +44,7 @@ import Threads
     @Test func noStepBeginsAfterTheEnd() {
         let done = Monitor(0)
         func four(_ begun: Int) -> Bool { begun < 4 }
-        #expect(!Cores(1).share(10, while: four) { _ in done.change { $0 += 1 } })
+        #expect(!Cores(1).parallelFor(10, while: four) { _ in done.change { $0 += 1 } })
         #expect(done.withLock { $0 } == 4)
     }
 }

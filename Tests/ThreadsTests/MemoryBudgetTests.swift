@@ -5,13 +5,15 @@ import Testing
 
 private let mib = 1 << 20
 
+/// Tests how memory reservations are granted, delayed or refused under a process-wide limit.
 @Suite struct MemoryBudgetTests {
-    /// Has 100 MiB for work. Accounts and requests are given in MiB, and numbered from 0.
+    /// Returns the decisions of a ledger with 100 MiB available. Accounts are given in MiB and numbered from
+    /// 0.
     private func verdicts(
         _ accounts: [(WorkKind, holds: Int, wants: Int)], suspended: Int? = nil, base: Int = 80
     ) -> [MemoryLedger.Verdict] {
         var ledger = MemoryLedger(limit: 212 * mib)
-        ledger.measured(resident: base * mib)
+        ledger.updateBase(resident: base * mib)
         for (number, (kind, holds, wants)) in accounts.enumerated() {
             ledger.accounts[number] = .init(kind: kind, bytes: holds * mib, isSuspended: number == suspended)
             if wants > 0 {
@@ -21,12 +23,12 @@ private let mib = 1 << 20
         return ledger.requests.map { ledger.verdict(on: $0, hasReclaimed: true) }
     }
 
-    @Test func smallWorkOvertakesOnlyWhatWaitsForLongWork() {
+    @Test func aSmallRequestOvertakesOnlyRequestsBlockedByLongWork() {
         #expect(verdicts([(.task, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]) == [.wait, .wait])
         #expect(verdicts([(.assembly, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]) == [.wait, .grant])
     }
 
-    @Test func theYoungerOfTwoThatWaitForEachOtherStartsAgain() {
+    @Test func aDeadlockRestartsTheYoungerWork() {
         #expect(verdicts([(.preparation, 40, 50), (.preparation, 40, 50)]) == [.wait, .refuse(.contended)])
         #expect(verdicts([(.preparation, 40, 10), (.preparation, 40, 50)]) == [.grant, .wait])
     }
@@ -57,7 +59,7 @@ private let mib = 1 << 20
         let budget = MemoryBudget { memory.withLock { $0.used + $0.cached } }
         budget.setLimit(212 * mib)
         budget.onShortage(.idle, of: memory) { memory, _ in memory.withLock { $0.cached = 0 } }
-        let finished = Array(0..<200).mapSideBySide(threads: 12) { number in
+        let finished = Array(0..<200).parallelMap(threads: 12) { number in
             try? MemoryAccount.run(number % 2 == 0 ? .task : .preparation, in: budget, isStopped: { false }) {
                 var held = 0
                 defer { memory.withLock { [held] in $0.used -= held } }

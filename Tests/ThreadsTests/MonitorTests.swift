@@ -3,6 +3,7 @@ import Testing
 
 @testable import Threads
 
+/// Tests the blocking primitives: the monitor, the future and the thread pool.
 @Suite struct MonitorTests {
     @Test("a thread waits until another one has changed the state") func waits() {
         let count = Monitor(0)
@@ -17,10 +18,10 @@ import Testing
     }
 
     @Test("a result is given once, and to all who wait") func result() throws {
-        let result = Awaited<Int>()
+        let result = BlockingFuture<Int>()
         #expect(try result.wait(atMost: .milliseconds(10)) == nil)
-        result.give(.success(1))
-        result.give(.success(2))
+        result.resolve(.success(1))
+        result.resolve(.success(2))
         #expect(try result.wait() == 1)
         #expect(try result.wait(atMost: .zero) == 1)
     }
@@ -28,9 +29,9 @@ import Testing
     @Test("orders are done in their order, and none after the end") func orders() {
         let done = Monitor([Int]())
         let threads = WorkThreads<Int>("test", count: 1) { next in
-            while let order = next() { done.change { $0.append(order) } }
+            while let item = next() { done.change { $0.append(item) } }
         }
-        for order in 0..<10 { threads.add(order) }
+        for item in 0..<10 { threads.add(item) }
         #expect(done.wait { $0.count == 10 ? $0 : nil } == Array(0..<10))
         threads.close()
         #expect(!threads.add(11))

@@ -3,6 +3,7 @@ import Testing
 
 @testable import Threads
 
+/// Tests that threads which hang in a read are detected and replaced, and which paths then count as blocked.
 @Suite struct WaitsTests {
     @Test func aStuckThreadIsReportedReplacedAndLeftBehind() {
         let (disk, done, seen) = (

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Transport
 
-/// Counts and sums what a bulk connection brings.
+/// Records the data that arrives over a bulk connection, the kind of link on which nodes transfer files.
 final class Sink: BulkReceiver {
     private let state = Mutex((bytes: 0, sum: UInt64(0), control: [[UInt8]](), losses: [LinkLoss]()))
 
@@ -28,7 +28,7 @@ final class Sink: BulkReceiver {
     var losses: [LinkLoss] { state.withLock { $0.losses } }
 }
 
-/// Bulk links in the order in which they came up.
+/// Collects bulk links in the order in which they were established.
 final class BulkLinks: Sendable {
     private let links = Mutex<[BulkLink]>([])
 
@@ -37,10 +37,10 @@ final class BulkLinks: Sendable {
     var first: BulkLink? { links.withLock { $0.first } }
 }
 
-/// Two stations with one bulk connection between them.
+/// Two test nodes with one bulk connection between them.
 struct BulkPair: Sendable {
-    let a: Station
-    let b: Station
+    let a: LoopbackNode
+    let b: LoopbackNode
     /// The ends of the link at `a`, which dialled, and at `b`.
     let link: BulkLink
     let otherEnd: BulkLink
@@ -49,11 +49,11 @@ struct BulkPair: Sendable {
 
     init(limits: LinkLimits = LinkLimits()) async throws {
         let (sinkA, sinkB, linksA, linksB) = (atA, atB, BulkLinks(), BulkLinks())
-        a = try await Station(1, limits: limits) { link in
+        a = try await LoopbackNode(1, limits: limits) { link in
             linksA.add(link)
             return sinkA
         }
-        b = try await Station(2, limits: limits) { link in
+        b = try await LoopbackNode(2, limits: limits) { link in
             linksB.add(link)
             return sinkB
         }
@@ -69,8 +69,9 @@ struct BulkPair: Sendable {
     }
 }
 
+/// Tests data transfer, backpressure and connection limits on bulk links.
 @Suite(.tags(.sockets), .serialized) struct BulkTests {
-    @Test func bytesFollowTheirMessageRaw() async throws {
+    @Test func rawDataFollowsItsControlMessage() async throws {
         let pair = try await BulkPair()
         #expect(pair.link.peer.id == pair.b.identity.id)
         #expect(pair.link.dial == 1)
@@ -102,7 +103,8 @@ struct BulkPair: Sendable {
                 counter.increment()
             }
         }
-        // 100 MB are offered; the mark, the kernel's buffers and a read or two take some of them.
+        // The sender offers 100 MB. Only the high watermark, the kernel's buffers and a read or two absorb
+        // any.
         try await Task.sleep(for: .milliseconds(500))
         let before = counter.value
         #expect(before < 200)
@@ -125,7 +127,7 @@ struct BulkPair: Sendable {
     }
 }
 
-/// Counts on any thread.
+/// A thread-safe counter.
 final class Counter: Sendable {
     private let count = Mutex(0)
     func increment() { count.withLock { $0 += 1 } }

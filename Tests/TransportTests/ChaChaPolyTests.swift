@@ -3,8 +3,8 @@ import Cipher
 import Sodium
 import Testing
 
-/// What libcrypto seals is what libsodium seals: the widest vectors of a processor and its narrowest take the
-/// same bytes, at every length at which an implementation changes its loops.
+/// Tests that ChaCha20-Poly1305 from libcrypto matches libsodium, at each message length where an
+/// implementation switches between its SIMD loops.
 @Suite struct ChaChaPolyTests {
     private static let key = (0..<32).map { UInt8(truncatingIfNeeded: $0 &* 7 &+ 3) }
 
@@ -35,7 +35,7 @@ import Testing
         }
     }
 
-    @Test func whatWasChangedDoesNotOpenAndLeavesNothing() {
+    @Test func tamperedInputIsRejectedAndTheOutputZeroed() {
         let key = Secret(copying: Self.key)
         let sealed = ChaChaPoly.seal(Self.content(300), header: [1], key: key, number: 5)
         for place in [0, 150, 299, 300, 315] {

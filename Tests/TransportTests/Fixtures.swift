@@ -3,27 +3,27 @@ import Sodium
 
 @testable import Transport
 
-/// Cluster keys by a letter, so that a test reads as what it is about.
+/// Provides fixed node identities and two cluster keys, A and B, for the transport tests.
 enum Fixture {
     static let secretA = [UInt8](repeating: 0xa1, count: 32)
     static let secretB = [UInt8](repeating: 0xb2, count: 32)
     static let keyA = KeyID(bits: 0xa)
     static let keyB = KeyID(bits: 0xb)
 
-    /// The table of a cluster that holds A and uses it.
+    /// A key table with only key A.
     static var tableA: KeyTable { KeyTable(first: keyA, secret: secretA) }
 
-    /// Only B.
+    /// A key table with only key B.
     static var tableB: KeyTable { KeyTable(first: keyB, secret: secretB) }
 
-    /// A and B, with A in use.
+    /// A key table with both keys, and A in use.
     static var tableAB: KeyTable {
         var table = tableA
         _ = table.unite(tableB)
         return KeyTable.using(keyA, table)
     }
 
-    /// B in use, A narrowed because `node` was denied.
+    /// Returns the table after `node` was banned: B is in use, and A admits only known members.
     static func denied(_ node: NodeID) throws -> KeyTable {
         var ring = KeyRing(me: NodeID(short: 1), table: tableA)
         try ring.decide(.deny(node, newKey: keyB, secret: secretB), members: [])
@@ -35,11 +35,11 @@ enum Fixture {
         NodeIdentity(seed: Secret(copying: [UInt8](repeating: number, count: 32)))
     }
 
-    static func own(
+    static func endpoint(
         _ number: UInt8, start: UInt64 = 1, _ table: KeyTable = tableA, terms: LinkTerms = .current,
         members: Set<NodeID> = []
-    ) -> LinkHandshake.Own {
-        LinkHandshake.Own(
+    ) -> LinkHandshake.LocalCredentials {
+        LinkHandshake.LocalCredentials(
             identity: identity(number), start: StartID(bits: start),
             keys: SealingKeys(table, members: members),
             terms: terms)
@@ -60,7 +60,7 @@ extension KeyTable {
     }
 }
 
-/// A handshake's actions, sorted.
+/// The actions of a handshake step, grouped by kind.
 struct Outcome {
     var sent: [UInt8] = []
     var session: LinkSession?
@@ -79,15 +79,18 @@ struct Outcome {
 }
 
 /// Both sides of a handshake, and the bytes between them.
-struct Meeting {
+struct HandshakePair {
     var caller: LinkHandshake
     var answerer: LinkHandshake
     var callerOutcome = Outcome([])
     var answererOutcome = Outcome([])
-    /// The caller's messages, then the answers.
+    /// The messages of both sides, in the order in which they were sent.
     var flights: [[UInt8]] = []
 
-    init(_ caller: LinkHandshake.Own, _ answerer: LinkHandshake.Own, purpose: LinkPurpose = .control) {
+    init(
+        _ caller: LinkHandshake.LocalCredentials, _ answerer: LinkHandshake.LocalCredentials,
+        purpose: LinkPurpose = .control
+    ) {
         let (handshake, actions) = LinkHandshake.call(as: caller, purpose: purpose)
         self.caller = handshake
         self.answerer = LinkHandshake(answeringAs: answerer)
@@ -95,7 +98,7 @@ struct Meeting {
         if !callerOutcome.sent.isEmpty { flights.append(callerOutcome.sent) }
     }
 
-    /// Runs until nothing is said any more; `change` may spoil a flight on its way.
+    /// Runs until neither side sends any more. `change` may corrupt a message in transit.
     mutating func run(_ change: (Int, inout [UInt8]) -> Void = { _, _ in }) {
         var towardsAnswerer = true
         var bytes = callerOutcome.sent

@@ -3,6 +3,7 @@ import Testing
 
 @testable import Transport
 
+/// Tests how the frames on a link between nodes are encrypted, reassembled and validated.
 @Suite struct FrameTests {
     private let key = Secret(copying: [UInt8](repeating: 7, count: 32))
 
@@ -36,13 +37,13 @@ import Testing
         return frames
     }
 
-    private let three: [(FrameKind, UInt32, [UInt8])] = [
+    private let threeFrames: [(FrameKind, UInt32, [UInt8])] = [
         (.control, 0, Array("hello".utf8)), (.data, 0x0102_0304, [UInt8](repeating: 9, count: 3000)),
         (.alive, 0, []),
     ]
 
     @Test func aFrameIsNineBytesOfHeadThenTheSealedPayload() throws {
-        let bytes = try seal(three)
+        let bytes = try seal(threeFrames)
         #expect(Array(bytes[..<9]) == [0, 0, 0, 21, 1, 0, 0, 0, 0])
         #expect(bytes.count == 9 + 21 + 9 + 3016 + 9 + 16)
         #expect(Array(bytes[30..<39]) == [0, 0, 0x0b, 0xc8, 2, 1, 2, 3, 4])
@@ -51,13 +52,13 @@ import Testing
     @Test(arguments: [1, 2, 8, 9, 10, 29, 30, 31, 1000, 5000]) func piecesOfAnySizeGiveTheSameFrames(
         size: Int
     ) throws {
-        let bytes = try seal(three)
+        let bytes = try seal(threeFrames)
         let opener = FrameOpener(CipherState(key: key))
         var frames: [Frame] = []
         for start in stride(from: 0, to: bytes.count, by: size) {
             frames += try feed(opener, Array(bytes[start..<min(start + size, bytes.count)]))
         }
-        #expect(frames == three.map { Frame(kind: $0.0, stream: $0.1, payload: $0.2) })
+        #expect(frames == threeFrames.map { Frame(kind: $0.0, stream: $0.1, payload: $0.2) })
         #expect(opener.partialCount == 0)
     }
 
@@ -73,7 +74,9 @@ import Testing
     }
 
     @Test func changedReorderedReplayedAndLostFramesAreRefused() throws {
-        let frames = try [seal([three[0]]), Array(seal(three)[30..<3055]), Array(seal(three)[3055...])]
+        let frames = try [
+            seal([threeFrames[0]]), Array(seal(threeFrames)[30..<3055]), Array(seal(threeFrames)[3055...]),
+        ]
         let orders = [[1], [0, 0], [0, 2], [1, 0]]
         for order in orders {
             let bytes = order.flatMap { frames[$0] }
@@ -90,7 +93,7 @@ import Testing
         }
     }
 
-    @Test func lengthsAreCheckedBeforeAnythingIsHeld() throws {
+    @Test func lengthsAreCheckedBeforeAllocating() throws {
         func header(_ length: UInt32, _ kind: UInt8) -> [UInt8] {
             withUnsafeBytes(of: length.bigEndian) { Array($0) } + [kind, 0, 0, 0, 0]
         }
@@ -109,15 +112,15 @@ import Testing
             #expect(throws: error) { try feed(opener, bytes) }
             #expect(opener.capacity <= 4096)
         }
-        // The longest control frame is announced, and little of it comes: memory follows what came.
+        // A maximal control frame is announced, but memory grows only with the bytes that arrive.
         let opener = FrameOpener(CipherState(key: key))
         #expect(try feed(opener, header((1 << 20) + 16, 1) + [UInt8](repeating: 0, count: 5000)) == [])
         #expect(opener.partialCount == 5009)
         #expect(opener.capacity <= 16_384)
     }
 
-    @Test func aReceiverMayHaveHeardEnough() throws {
-        let bytes = try seal(three)
+    @Test func aReceiverCanStopAfterAFrame() throws {
+        let bytes = try seal(threeFrames)
         var heard = 0
         let opener = FrameOpener(CipherState(key: key))
         try bytes.withUnsafeBytes { bytes in

@@ -5,17 +5,16 @@ import Testing
 
 @testable import Transport
 
-/// Every parser that sees bytes from the network, fed with mutations of what it should see. It may refuse
-/// them in any way that it has; it must not trap, hang, or hold memory that the bytes did not earn. A second
-/// each; for a longer run set ARBUTUS_FUZZ_SECONDS, and ARBUTUS_FUZZ_SEED for other mutations (both are
-/// printed).
+/// Fuzzes every parser of network input with mutations of valid messages. A parser may reject them, but must
+/// not crash, hang, or allocate memory out of proportion to the input. Each test runs for a second, or for
+/// ARBUTUS_FUZZ_SECONDS; ARBUTUS_FUZZ_SEED selects other mutations (both are printed).
 @Suite struct FuzzTests {
     private static let seconds =
         ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SECONDS"].flatMap(Double.init) ?? 1
     private static let seed =
         ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SEED"].flatMap(UInt64.init) ?? 1
 
-    /// Changes bytes: flips, cuts, doublings, splices, and numbers at their limits.
+    /// Mutates bytes by bit flips, truncation, duplication, insertion and extreme values.
     struct Mutator {
         var generator: SeededGenerator
 
@@ -75,11 +74,11 @@ import Testing
     }
 
     @Test func handshakesAsAnswerer() {
-        var meeting = Meeting(Fixture.own(1), Fixture.own(2))
-        meeting.run()
-        let (first, third) = (meeting.flights[0], meeting.flights[2])
+        var handshake = HandshakePair(Fixture.endpoint(1), Fixture.endpoint(2))
+        handshake.run()
+        let (first, third) = (handshake.flights[0], handshake.flights[2])
         fuzz("answering") { mutator in
-            var answerer = LinkHandshake(answeringAs: Fixture.own(2))
+            var answerer = LinkHandshake(answeringAs: Fixture.endpoint(2))
             let mutated = mutator.generator.chance(0.5) ? mutator.mutate(first) : first
             _ = answerer.received(mutated)
             let last = Outcome(answerer.received(mutator.mutate(third)))
@@ -88,16 +87,16 @@ import Testing
     }
 
     @Test func handshakesAsCaller() {
-        var meeting = Meeting(Fixture.own(1), Fixture.own(2))
-        meeting.run()
-        let answer = meeting.flights[1]
+        var handshake = HandshakePair(Fixture.endpoint(1), Fixture.endpoint(2))
+        handshake.run()
+        let answer = handshake.flights[1]
         fuzz("calling") { mutator in
-            var (caller, _) = LinkHandshake.call(as: Fixture.own(1, Fixture.tableAB), purpose: .control)
+            var (caller, _) = LinkHandshake.call(as: Fixture.endpoint(1, Fixture.tableAB), purpose: .control)
             #expect(Outcome(caller.received(mutator.mutate(answer))).session == nil)
         }
     }
 
-    @Test func whatIsInsideTheHandshake() {
+    @Test func handshakePayloads() {
         let good = Introduction(
             publicKey: Fixture.identity(1).publicKey, start: StartID(bits: 1), version: 1, purpose: .bulk,
             features: 7)
@@ -173,7 +172,7 @@ import Testing
                 #expect(error.description.contains(path))
             }
             let text = String(decoding: mutator.mutate(Array("[fe80::1]:7480".utf8)), as: UTF8.self)
-            if let parts = Address(text).parts { #expect((1...65_535).contains(parts.port)) }
+            if let parts = Address(text).hostAndPort { #expect((1...65_535).contains(parts.port)) }
         }
         try FileManager.default.removeItem(atPath: folder)
         #expect(id != NodeID(short: 0))

@@ -6,9 +6,9 @@ import Testing
 
 @testable import Transport
 
-/// Peers that break the rules, on real sockets: each is cut, the others notice nothing.
+/// Tests on real sockets that peers which violate the protocol are disconnected without affecting others.
 @Suite(.tags(.sockets), .serialized) struct HostilePeerTests {
-    private var quick: LinkLimits {
+    private var shortLimits: LinkLimits {
         var limits = LinkLimits()
         limits.handshakesPerAddress = 3
         limits.silence = 1.2
@@ -17,122 +17,122 @@ import Testing
         return limits
     }
 
-    @Test func aSlowHandshakeIsCutHoweverBusy() async throws {
-        var limits = quick
+    @Test func aSlowHandshakeTimesOutEvenIfBytesKeepArriving() async throws {
+        var limits = shortLimits
         limits.handshake = 0.3
-        let station = try await Station(1, limits: limits)
-        let client = try await RawClient(port: station.port)
+        let node = try await LoopbackNode(1, limits: limits)
+        let client = try await RawClient(port: node.port)
         for byte in Preamble(terms: .current, key: Fixture.keyA).bytes.prefix(12) where !client.isClosed {
-            // The cut may come between the look and the byte.
+            // The connection may close between the check and the write.
             do { try await client.send([byte]) } catch is ChannelError { break }
             try await Task.sleep(for: .milliseconds(20))
         }
         try await eventually("the cut") { client.isClosed }
-        #expect(try await station.refusal() == "the handshake took longer than 0.3 s")
-        await station.transport.shutDown()
+        #expect(try await node.refusal() == "the handshake took longer than 0.3 s")
+        await node.transport.shutDown()
     }
 
-    @Test func aFloodOfHandshakesIsAnsweredBusyAndPasses() async throws {
-        // Ten connections are there well before the first handshake's time is up, on a loaded machine too.
-        var limits = quick
+    @Test func excessHandshakesAreRejectedAndTheNodeRecovers() async throws {
+        // The timeout lets all ten clients connect before the first one expires, even on a loaded machine.
+        var limits = shortLimits
         limits.handshake = 4
-        let station = try await Station(1, limits: limits)
+        let node = try await LoopbackNode(1, limits: limits)
         var clients: [RawClient] = []
-        for _ in 0..<10 { clients.append(try await RawClient(port: station.port)) }
+        for _ in 0..<10 { clients.append(try await RawClient(port: node.port)) }
         let busy = LinkHandshake.busyAnswer(.current)
         try await eventually("seven turned away") { clients.count { $0.bytes == busy && $0.isClosed } == 7 }
-        #expect(await station.transport.counts().connectionsTurnedAway == 7)
+        #expect(await node.transport.counts().connectionsTurnedAway == 7)
         try await eventually("the others cut") { clients.allSatisfy(\.isClosed) }
-        let friend = try await Station(2)
-        friend.transport.dial(1, station.address)
-        _ = try await friend.linkUp(to: station)
+        let friend = try await LoopbackNode(2)
+        friend.transport.dial(1, node.address)
+        _ = try await friend.linkUp(to: node)
         await friend.transport.shutDown()
-        await station.transport.shutDown()
+        await node.transport.shutDown()
     }
 
     @Test func garbageAndOtherProtocolsAreCutAtOnce() async throws {
-        let station = try await Station(1)
-        let client = try await RawClient(port: station.port)
+        let node = try await LoopbackNode(1)
+        let client = try await RawClient(port: node.port)
         try await client.send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
         try await eventually("the cut") { client.isClosed }
         #expect(client.bytes.isEmpty)
-        #expect(try await station.refusal().contains("does not speak the cluster's protocol"))
-        await station.transport.shutDown()
+        #expect(try await node.refusal().contains("does not speak the cluster's protocol"))
+        await node.transport.shutDown()
     }
 
     @Test func impossibleLengthsEndTheLink() async throws {
-        let station = try await Station(1)
-        let client = try await RawClient(port: station.port)
+        let node = try await LoopbackNode(1)
+        let client = try await RawClient(port: node.port)
         _ = try await client.shakeHands(2)
         try await client.send([0xff, 0xff, 0xff, 0xff, 1, 0, 0, 0, 0])
         try await eventually("the cut") { client.isClosed }
-        #expect(try await station.refusal() == "the node sent a control frame that claims 4294967295 bytes")
+        #expect(try await node.refusal() == "the node sent a control frame that claims 4294967295 bytes")
         #expect(
-            try await station.linkLost()
+            try await node.linkLost()
                 == .cut("the node sent a control frame that claims 4294967295 bytes"))
-        await station.transport.shutDown()
+        await node.transport.shutDown()
     }
 
     @Test func bulkBytesOverAControlLinkEndIt() async throws {
-        let station = try await Station(1)
-        let client = try await RawClient(port: station.port)
+        let node = try await LoopbackNode(1)
+        let client = try await RawClient(port: node.port)
         var sealer = FrameSealer(try await client.shakeHands(2).sending)
         var frame = [UInt8](repeating: 0, count: FrameSealer.size(payloadCount: 3))
         try [UInt8]([1, 2, 3]).withUnsafeBytes { payload in
             try frame.withUnsafeMutableBytes { try sealer.seal(.data, stream: 1, payload, into: $0) }
         }
         try await client.send(frame)
-        #expect(try await station.refusal() == "the node sent bulk data over a control connection")
-        await station.transport.shutDown()
+        #expect(try await node.refusal() == "the node sent bulk data over a control connection")
+        await node.transport.shutDown()
     }
 
     @Test func aSilentPeerAndAFrameThatNeverEndsAreCut() async throws {
-        let station = try await Station(1, limits: quick)
-        let silent = try await RawClient(port: station.port)
+        let node = try await LoopbackNode(1, limits: shortLimits)
+        let silent = try await RawClient(port: node.port)
         _ = try await silent.shakeHands(2)
         try await eventually("the cut") { silent.isClosed }
-        #expect(try await station.refusal() == "no data for 1.2 s")
+        #expect(try await node.refusal() == "no data for 1.2 s")
 
-        var slow = quick
+        var slow = shortLimits
         slow.silence = 60
-        let other = try await Station(3, limits: slow)
+        let other = try await LoopbackNode(3, limits: slow)
         let dripping = try await RawClient(port: other.port)
         _ = try await dripping.shakeHands(4)
         try await dripping.send([0, 0, 0x10, 0, 1, 0, 0, 0, 0])
         while !dripping.isClosed {
-            // The cut may come between the look and the byte.
+            // The connection may close between the check and the write.
             do { try await dripping.send([0]) } catch is ChannelError { break }
             try await Task.sleep(for: .milliseconds(100))
         }
-        #expect(try await other.refusal() == "a frame did not grow for 1.2 s")
-        await station.transport.shutDown()
+        #expect(try await other.refusal() == "no more of a frame arrived for 1.2 s")
+        await node.transport.shutDown()
         await other.transport.shutDown()
     }
 
     @Test func aPeerThatTakesNoBytesIsCut() async throws {
-        var limits = quick
+        var limits = shortLimits
         limits.silence = 60
-        let station = try await Station(1, limits: limits)
-        let client = try await RawClient(port: station.port)
+        let node = try await LoopbackNode(1, limits: limits)
+        let client = try await RawClient(port: node.port)
         let peer = Fixture.identity(2).id
         _ = try await client.shakeHands(2)
         try await client.stopReading()
-        for _ in 0..<12 { station.transport.send([UInt8](repeating: 0, count: 1 << 20), to: peer) }
-        let why = try await station.refusal()
+        for _ in 0..<12 { node.transport.send([UInt8](repeating: 0, count: 1 << 20), to: peer) }
+        let why = try await node.refusal()
         #expect(why.hasPrefix("the node accepted no data for 1.2 s"))
         client.close()
-        await station.transport.shutDown()
+        await node.transport.shutDown()
     }
 
     @Test func aControlQueueHasABound() async throws {
-        let station = try await Station(1)
-        let client = try await RawClient(port: station.port)
+        let node = try await LoopbackNode(1)
+        let client = try await RawClient(port: node.port)
         _ = try await client.shakeHands(2)
         try await client.stopReading()
         let peer = Fixture.identity(2).id
-        for _ in 0..<40 { station.transport.send([UInt8](repeating: 0, count: 1 << 20), to: peer) }
-        #expect(try await station.refusal().hasPrefix("the node is too slow"))
+        for _ in 0..<40 { node.transport.send([UInt8](repeating: 0, count: 1 << 20), to: peer) }
+        #expect(try await node.refusal().hasPrefix("the node is too slow"))
         client.close()
-        await station.transport.shutDown()
+        await node.transport.shutDown()
     }
 }

@@ -7,14 +7,14 @@ import Testing
 
 @testable import Transport
 
-/// A transport on 127.0.0.1 that remembers its events.
-final class Station: Sendable {
+/// A test node that listens on 127.0.0.1 and records the events of its transport.
+final class LoopbackNode: Sendable {
     let transport: Transport
     let identity: NodeIdentity
     let port: Int
     private let log: Log
 
-    /// Events in their order; bulk frames by stream.
+    /// A thread-safe list of events in the order of their arrival.
     final class Log: Sendable {
         private let events = Mutex<[TransportEvent]>([])
 
@@ -61,7 +61,7 @@ final class Station: Sendable {
 
     struct Missing: Error { let what: String }
 
-    func linkUp(to other: Station) async throws -> LinkUp {
+    func linkUp(to other: LoopbackNode) async throws -> LinkUp {
         try await first("link to \(other.port)") {
             if case .linkUp(let up) = $0, up.peer.id == other.identity.id { up } else { nil }
         }
@@ -86,8 +86,8 @@ final class Station: Sendable {
         events.compactMap { if case .control(let bytes, _, _) = $0 { bytes } else { nil } }
     }
 
-    /// Events but the messages, in short, for failures.
-    var story: String {
+    /// A summary of the connection events, for failure messages.
+    var eventSummary: String {
         let lines = events.compactMap { event -> String? in
             switch event {
             case .linkUp(let up): "up \(up.peer.id) dial \(up.dial ?? 0) \(up.seenAt)"
@@ -111,10 +111,10 @@ func eventually(_ what: String, within seconds: Double = 10, _ condition: () asy
         if await condition() { return }
         try await Task.sleep(for: .milliseconds(5))
     }
-    throw Station.Missing(what: what)
+    throw LoopbackNode.Missing(what: what)
 }
 
-/// A TCP client without manners.
+/// A plain TCP client with which tests can violate the protocol.
 final class RawClient: Sendable {
     private let channel: any Channel
     private let collector: Collector
@@ -153,10 +153,10 @@ final class RawClient: Sendable {
 
     func close() { channel.close(promise: nil) }
 
-    /// Holds the cluster key and talks Noise as `number`; the session once the node's first frame says that
-    /// the link stands. What is sent before that is refused as a bad handshake.
+    /// Performs the Noise handshake as node `number`. It returns only after the peer's first frame has
+    /// confirmed the link, because earlier data would be rejected as a bad handshake.
     func shakeHands(_ number: UInt8) async throws -> LinkSession {
-        let (handshake, actions) = LinkHandshake.call(as: Fixture.own(number), purpose: .control)
+        let (handshake, actions) = LinkHandshake.call(as: Fixture.endpoint(number), purpose: .control)
         var caller = handshake
         try await send(Outcome(actions).sent)
         try await eventually("the answer") { bytes.count >= 148 }

@@ -6,10 +6,10 @@ import Testing
 
 @testable import Transport
 
-/// Real sockets on 127.0.0.1.
+/// Tests links and datagrams between transports over real sockets on 127.0.0.1.
 @Suite(.tags(.sockets), .serialized) struct LoopbackTests {
     @Test func aLinkCarriesMessagesBothWaysInOrderAndSaysGoodbye() async throws {
-        let (a, b) = (try await Station(1), try await Station(2, start: 22))
+        let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2, start: 22))
         a.transport.dial(7, b.address, expecting: b.identity.id)
         let (up, accepted) = (try await a.linkUp(to: b), try await b.linkUp(to: a))
         #expect((up.dial, accepted.dial) == (7, nil))
@@ -23,14 +23,14 @@ import Testing
         #expect(a.heard[0].count == 1 << 20)
         a.transport.close(b.identity.id)
         #expect(try await b.linkLost() == .goodbye(.done))
-        // Who closes is told too: it may have closed a newer link than it knew.
+        // The closing side is notified too, because it may have closed a newer link than it knew of.
         #expect(a.losses == 1)
         await a.transport.shutDown()
         await b.transport.shutDown()
     }
 
     @Test func shuttingDownSaysGoodbyeAndAKilledProcessDoesNot() async throws {
-        let (a, b) = (try await Station(1), try await Station(2))
+        let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2))
         a.transport.dial(1, b.address)
         _ = try await b.linkUp(to: a)
         _ = try await a.linkUp(to: b)
@@ -58,7 +58,7 @@ import Testing
     }
 
     @Test func datagramsReachTheSamePortAndNames() async throws {
-        let (a, b) = (try await Station(1, start: 9), try await Station(2))
+        let (a, b) = (try await LoopbackNode(1, start: 9), try await LoopbackNode(2))
         a.transport.send([1, 2, 3], to: b.identity.id, at: Address("localhost:\(b.port)"))
         let (datagram, from) = try await b.first("datagram") {
             if case .datagram(let datagram, let from) = $0 { (datagram, from) } else { nil }
@@ -76,8 +76,8 @@ import Testing
     }
 
     @Test func dialsFailWithTheirReason() async throws {
-        let (a, b) = (try await Station(1), try await Station(2))
-        let stranger = try await Station(3, Fixture.tableB)
+        let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2))
+        let stranger = try await LoopbackNode(3, Fixture.tableB)
         await b.transport.shutDown()
         a.transport.dial(1, b.address)
         #expect(try await a.dialFailure(1) == .refused)
@@ -89,7 +89,7 @@ import Testing
         #expect(try await a.dialFailure(4) == .unresolved("no.such.host.invalid:7480"))
         a.transport.dial(5, Address("nonsense"))
         #expect(try await a.dialFailure(5) == .unresolved("nonsense"))
-        let clone = try await Station(1, start: 2)
+        let clone = try await LoopbackNode(1, start: 2)
         a.transport.dial(6, clone.address)
         #expect(try await a.dialFailure(6) == .handshake(.otherStart(StartID(bits: 2))))
         await stranger.transport.shutDown()
@@ -99,7 +99,7 @@ import Testing
     }
 
     @Test func aDialThatMeetsAnotherNodeFailsAndLeavesItsLink() async throws {
-        let (a, b) = (try await Station(1), try await Station(2))
+        let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2))
         a.transport.dial(1, b.address, expecting: Fixture.identity(9).id)
         #expect(try await a.dialFailure(1) == .otherNode(b.identity.id))
         #expect(try await a.linkUp(to: b).dial == nil)
@@ -108,7 +108,7 @@ import Testing
     }
 
     @Test(arguments: 0..<20) func twoSimultaneousDialsLeaveOneLinkAndLoseNothing(round: Int) async throws {
-        let (a, b) = (try await Station(1), try await Station(2))
+        let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2))
         a.transport.dial(1, b.address, expecting: b.identity.id)
         b.transport.dial(1, a.address, expecting: a.identity.id)
         _ = try await a.linkUp(to: b)
@@ -122,14 +122,14 @@ import Testing
         a.transport.send([99], to: b.identity.id)
         b.transport.send([99], to: a.identity.id)
         try await eventually("the last message") { a.heard.count == 51 && b.heard.count == 51 }
-        #expect((a.losses, b.losses) == (0, 0), "\(a.story)\n\(b.story)")
+        #expect((a.losses, b.losses) == (0, 0), "\(a.eventSummary)\n\(b.eventSummary)")
         await a.transport.shutDown()
         #expect(try await b.linkLost() == .goodbye(.done))
         await b.transport.shutDown()
     }
 
     @Test func keysAreExchangedWithoutAStopAndADeniedNodeIsCut() async throws {
-        let (a, b) = (try await Station(1), try await Station(2))
+        let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2))
         a.transport.dial(1, b.address)
         _ = try await a.linkUp(to: b)
         _ = try await b.linkUp(to: a)
@@ -151,10 +151,10 @@ import Testing
         await b.transport.shutDown()
     }
 
-    @Test func anAddressThatIsTakenIsSaidInASentence() async throws {
-        let a = try await Station(1)
+    @Test func anAddressInUseGivesAClearError() async throws {
+        let a = try await LoopbackNode(1)
         let failure = await #expect(throws: ListenFailure.self) {
-            _ = try await Station(2, listen: "127.0.0.1:\(a.port)")
+            _ = try await LoopbackNode(2, listen: "127.0.0.1:\(a.port)")
         }
         let start =
             "cannot listen on 127.0.0.1:\(a.port): Address already in use; stop the program"

@@ -4,6 +4,7 @@ import Testing
 
 @testable import Transport
 
+/// Tests how the file with a node's private key is created, protected and tied to one machine.
 @Suite struct NodeKeyFileTests {
     private let folder = NSTemporaryDirectory() + "arbutus-key-\(UInt64.random(in: 0 ... .max))"
     private var path: String { folder + "/node.key" }
@@ -17,7 +18,7 @@ import Testing
         return (attributes[.posixPermissions] as? Int) ?? 0
     }
 
-    @Test func aKeyIsMadeOnceAndKeptToItsOwner() throws {
+    @Test func aKeyIsCreatedOnceAndReadableOnlyByItsOwner() throws {
         defer { removeFolder() }
         let first = try NodeKeyFile(path: path, machine: "m1").load()
         #expect(first.origin == .made)
@@ -65,7 +66,7 @@ import Testing
         #expect(nowhere?.description.contains("No such file") == true)
     }
 
-    @Test func aMachineIsNamedByTheFirstFileThatSaysSo() throws {
+    @Test func theMachineNameComesFromTheFirstNonEmptyFile() throws {
         defer { removeFolder() }
         let (empty, named) = (folder + "/empty", folder + "/named")
         try "\n".write(toFile: empty, atomically: false, encoding: .utf8)

@@ -3,11 +3,12 @@ import Testing
 
 @testable import Transport
 
-/// Known answers. XXpsk3's messages are the published vector of the cacophony suite (also in the tests of
-/// snow); XXpsk0 has none there, so its answers were computed from the same keys by two other
-/// implementations, PyPI's noiseprotocol 0.3.1 and dissononce 0.34.3, which agree. The transcript's hash of
-/// XXpsk3 is dissononce's: the published file names another one, which neither gives although every message
-/// fits.
+/// Tests the Noise handshake against known-answer vectors.
+///
+/// The XXpsk3 messages are the published vector of the cacophony suite (also in the tests of snow). That
+/// suite has none for XXpsk0, so two other implementations computed it from the same keys, and agree: PyPI's
+/// noiseprotocol 0.3.1 and dissononce 0.34.3. The XXpsk3 transcript hash comes from dissononce, because
+/// neither reproduces the published hash, although every message matches.
 @Suite struct NoiseVectorTests {
     private struct Vector {
         let pattern: NoisePattern
@@ -95,7 +96,7 @@ import Testing
         }
     }
 
-    /// The answer is noiseprotocol's: the initiator's cipher, rekeyed after its first message.
+    /// The expected value comes from noiseprotocol: the initiator's cipher, rekeyed after its first message.
     @Test func aRekeyedCipherMatchesTheKnownAnswer() throws {
         var sides = Self.pair(.xxpsk0)
         for index in 0..<3 {
@@ -109,7 +110,7 @@ import Testing
         #expect(text(sealed) == "91051d532d9dc14ee74a112959ead78557c6f6a44c3f3037222b07")
     }
 
-    @Test func aKeySealsNoMoreThanItMay() throws {
+    @Test func aCipherStopsWhenItsNoncesAreExhausted() throws {
         var cipher = CipherState(key: .random(32), number: .max - 1)
         _ = try cipher.encrypt([1], header: [])
         #expect(throws: NoiseError.exhausted) { try cipher.encrypt([1], header: []) }
@@ -121,7 +122,7 @@ import Testing
     @Test func lowOrderKeysAreRefused() throws {
         var (initiator, responder) = (Self.pair(.xxpsk0)[0], Self.pair(.xxpsk0)[1])
         #expect(throws: NoiseError.outOfTurn) { try responder.write([]) }
-        // A first message whose fresh key is zero, sealed as a holder of the cluster key can seal it.
+        // Forge a first message with an all-zero ephemeral key, as any node with the cluster key could.
         var forged = SymmetricState(protocolName: NoisePattern.xxpsk0.name)
         forged.mixHash(hex("4a6f686e2047616c74"))
         forged.mixKeyAndHash(hex("54686973206973206d7920417573747269616e20706572737065637469766521"))

@@ -3,8 +3,10 @@ import Testing
 
 @testable import Transport
 
+/// Tests that a node serves files only from below its scene roots, the folders that it is configured to
+/// share.
 @Suite struct SceneRootsTests {
-    /// A folder with scenes, and beside it what nobody may read.
+    /// A temporary folder with a scene root and, next to it, a folder that must stay unreadable.
     private let base = NSTemporaryDirectory() + "arbutus-roots-\(UInt64.random(in: 0 ... .max))"
     private var root: String { base + "/scenes" }
     private var roots: SceneRoots { SceneRoots([root + "/"]) }
@@ -56,7 +58,7 @@ import Testing
         #expect(try roots.read(path, version: roots.status(path).version, offset: 0, count: 1) == [7])
     }
 
-    @Test func whatLeadsElsewhereIsRefused() throws {
+    @Test func pathsThatEscapeTheRootAreRefused() throws {
         defer { removeAll() }
         func refusal(_ path: String) -> SceneRefusal? {
             do throws(SceneRefusal) {

@@ -3,11 +3,12 @@ import Testing
 
 @testable import Transport
 
+/// Tests the authenticated encryption of the UDP datagrams between nodes.
 @Suite struct SealedDatagramTests {
     private let datagram = SealedDatagram(
         sender: NodeID(short: 1), start: StartID(bits: 2), target: NodeID(short: 3), body: [4, 5, 6])
 
-    @Test func aDatagramIsOpenedByWhoHoldsTheKey() throws {
+    @Test func aDatagramDecryptsOnlyWithItsKey() throws {
         let packet = try #require(datagram.sealed(with: SealingKeys(Fixture.tableA)))
         #expect(packet.count == 5 + 24 + 24 + 3 + 16)
         #expect(Array(packet[..<5]) == [1, 0, 0, 0, 0xa])

@@ -6,18 +6,18 @@ import Testing
 
 @testable import Transport
 
-/// Whose the other end of a socket on loopback is.
+/// Tests finding the Unix user who owns the other end of a loopback socket.
 @Suite(.tags(.sockets)) struct SocketOwnerTests {
     private let group = MultiThreadedEventLoopGroup.singleton
 
-    @Test func aConnectionIsItsUsersUntilItIsClosed() async throws {
+    @Test func aConnectionHasAnOwnerUntilItIsClosed() async throws {
         let server = try await ServerBootstrap(group: group).bind(host: "127.0.0.1", port: 0).get()
         let there = try #require(server.localAddress)
         let client = try await ClientBootstrap(group: group).connect(to: there).get()
         let here = try #require(client.localAddress)
         #expect(SocketOwner.ofListener(there) == geteuid())
         #expect(SocketOwner.ofConnection(from: here, to: there) == geteuid())
-        // The kernel lists what is left of it as root's.
+        // The kernel lists a closed socket as owned by root, which must not count.
         try await client.close()
         #expect(SocketOwner.ofConnection(from: here, to: there) == nil)
         try await server.close()
@@ -25,7 +25,7 @@ import Testing
         #expect(!SocketOwner.isOwnOrRoot(nil) && !SocketOwner.isOwnOrRoot(geteuid() + 1))
     }
 
-    @Test func aDatagramIsItsSenders() async throws {
+    @Test func aDatagramIsAttributedToItsSender() async throws {
         let socket = try await DatagramBootstrap(group: group).bind(host: "127.0.0.1", port: 0).get()
         let address = try #require(socket.localAddress)
         #expect(SocketOwner.ofSender(address) == geteuid())

@@ -4,9 +4,8 @@ import Testing
 
 @testable import Transport
 
-/// What a sealed byte costs. The goal, 400 MB per CPU-second with both ends counted, holds for
-/// a release build; a debug build is measured too, and held to what shows that the bytes are not copied
-/// about.
+/// Measures the CPU cost of encrypted transfers. A release build must reach 400 MB per CPU-second, counting
+/// both ends. A debug build has a lower target, which still reveals needless copying.
 ///
 ///     ARBUTUS_MEASURE=1 scripts/test Transport --filter ThroughputTests
 @Suite(

@@ -1,3 +1,4 @@
+import Basics
 import Cluster
 import Foundation
 import HTTPTypes
@@ -10,19 +11,19 @@ import Testing
 
 @testable import Web
 
-/// The rules of access on every route that there is, as the router knows them.
+/// Tests the access rules on every route that the router has.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct AccessRoutesTests {
     private struct Route {
         let method: HTTPRequest.Method
         let path: String
 
-        /// It only reads, although it is asked with POST.
+        /// A STAC search only reads, although it uses POST.
         var isSearch: Bool { path == "/stac/search" }
-        /// It only deletes the cookie.
+        /// Signing out only deletes the cookie.
         var isSignOut: Bool { method == .delete && path == "/session" }
     }
 
-    /// With an id that no job, node or key has in the place of each parameter.
+    /// Lists all routes, with an unused id in place of each path parameter.
     private func routes(_ server: WebServer) -> [Route] {
         server.router().routes.map { route in
             let parts = "\(route.path)".split(separator: "/").map { part in
@@ -42,10 +43,10 @@ import Testing
         _ access: AccessRules,
         _ body: @escaping @Sendable (RouterClient, WebServer) async throws -> Void
     ) async throws {
-        let station = try await Station(access)
-        let server = station.server
+        let testNode = try await WebTestNode(access)
+        let server = testNode.server
         try await body(RouterClient(server), server)
-        try await station.stop()
+        try await testNode.stop()
     }
 
     @Test func noOtherSiteCommandsANode() async throws {
@@ -106,12 +107,12 @@ import Testing
             for (known, route) in zip(server.router().routes, routes(server))
             where !server.files.paths.contains(route.path) {
                 let methods = described.first { plain($0.key) == plain("\(known.path)") }?.value
-                let own =
+                let operation =
                     methods?[route.method.rawValue.lowercased()]
                     ?? (route.method == .head ? methods?["get"] : nil)
                 let needed = try #require(
                     roles.firstIndex(
-                        of: own?["x-role"]?.text ?? (route.path.hasPrefix("/basemap") ? "read" : "")),
+                        of: operation?["x-role"]?.text ?? (route.path.hasPrefix("/basemap") ? "read" : "")),
                     "\(route) has no role")
                 for (rank, role) in roles.enumerated() {
                     let fields: HTTPFields = rank == 0 ? [:] : [.authorization: "Bearer \(role)"]
@@ -173,6 +174,24 @@ import Testing
         }
     }
 
+    @Test func theManualAndItsRendererAreServedWithoutAToken() async throws {
+        try await withClient(AccessRules(token: "secret word", isPrivate: true)) { client, _ in
+            let page = try await client.get("/manual/how-to/WebUI.md")
+            #expect(page.status == .ok && page.headers[.contentType] == "text/markdown; charset=utf-8")
+            #expect(try await client.get("/marked/marked.js").status == .ok)
+        }
+    }
+
+    @Test func theSessionNamesTheJobThatIsViewed() async throws {
+        try await withClient(AccessRules()) { client, server in
+            let session = try await client.json("/session")
+            #expect(session["viewedJob"] == nil)
+            var viewer = server
+            viewer.viewedJob = "abc"
+            #expect(try await RouterClient(viewer).json("/session")["viewedJob"]?.text == "abc")
+        }
+    }
+
     @Test func theTokenIsExchangedForACookieThatReads() async throws {
         try await withClient(AccessRules(token: "secret word", isPrivate: true)) { client, _ in
             func exchange(_ token: String, _ fields: HTTPFields = [:]) async throws -> RouterClient.Answer {
@@ -197,31 +216,34 @@ import Testing
         }
     }
 
-    /// What a site reads and writes that gives its own name the node's address, and requests that hide their
-    /// host.
+    /// Covers DNS rebinding, and requests that hide their host.
     @Test func aForeignHostIsRefused() async throws {
-        let station = try await Station()
-        let own = "localhost:\(station.port)"
-        #expect(try await station.status(ofLines: "GET /jobs HTTP/1.1", "Host: \(own)") == 200)
-        #expect(try await station.status(ofLines: "GET http://\(own)/jobs HTTP/1.1", "Host: \(own)") == 200)
-        #expect(try await station.status(ofLines: "GET http://\(own)/jobs HTTP/1.0") == 200)
+        let testNode = try await WebTestNode()
+        let localHost = "localhost:\(testNode.port)"
+        #expect(try await testNode.status(ofLines: "GET /jobs HTTP/1.1", "Host: \(localHost)") == 200)
+        #expect(
+            try await testNode.status(ofLines: "GET http://\(localHost)/jobs HTTP/1.1", "Host: \(localHost)")
+                == 200)
+        #expect(try await testNode.status(ofLines: "GET http://\(localHost)/jobs HTTP/1.0") == 200)
         for line in [
             "GET /jobs", "HEAD /jobs", "GET /", "OPTIONS /jobs", "DELETE /jobs/0", "POST /keys", "GET /none",
         ] {
-            let status = try await station.status(
+            let status = try await testNode.status(
                 ofLines: "\(line) HTTP/1.1", "Host: evil.example", "Content-Length: 0")
             #expect(status == 403, "\(line)")
         }
-        #expect(try await station.status(ofLines: "GET /jobs HTTP/1.1") == 400)
-        #expect(try await station.status(ofLines: "GET http://evil.example/jobs HTTP/1.0") == 403)
+        #expect(try await testNode.status(ofLines: "GET /jobs HTTP/1.1") == 400)
+        #expect(try await testNode.status(ofLines: "GET http://evil.example/jobs HTTP/1.0") == 403)
         #expect(
-            try await station.status(ofLines: "GET http://evil.example/jobs HTTP/1.1", "Host: \(own)") == 400)
+            try await testNode.status(ofLines: "GET http://evil.example/jobs HTTP/1.1", "Host: \(localHost)")
+                == 400)
         #expect(
-            try await station.status(ofLines: "GET /jobs HTTP/1.1", "Host: \(own)", "Host: evil.example")
+            try await testNode.status(
+                ofLines: "GET /jobs HTTP/1.1", "Host: \(localHost)", "Host: evil.example")
                 == 400)
         for path in ["/healthz", "/readyz"] {
-            #expect(try await station.status(ofLines: "GET \(path) HTTP/1.1", "Host: evil.example") == 200)
+            #expect(try await testNode.status(ofLines: "GET \(path) HTTP/1.1", "Host: evil.example") == 200)
         }
-        try await station.stop()
+        try await testNode.stop()
     }
 }

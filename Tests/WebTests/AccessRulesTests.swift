@@ -3,7 +3,7 @@ import Testing
 
 @testable import Web
 
-/// Who may ask for what: by the request's host, its page and its token.
+/// Tests how `AccessRules` checks a request's host, origin and token.
 struct AccessRulesTests {
     private func request(_ host: String?, _ fields: [(HTTPField.Name, String)] = []) -> HTTPRequest {
         var request = HTTPRequest(method: .post, scheme: "http", authority: host, path: "/jobs")
@@ -23,21 +23,23 @@ struct AccessRulesTests {
 
     // MARK: Hosts
 
-    @Test func withoutATokenOnlyOwnNamesAreAnswered() throws {
+    @Test func withoutATokenOnlyKnownHostsAreAccepted() throws {
         let rules = AccessRules(names: [try #require(HostName("Arbutus.example.org"))])
         func status(_ host: String?) throws -> Int? { try refusal { try rules.checkHost(request(host)) } }
-        for own in ["localhost:8480", "127.0.0.1:1", "[::1]:8480", "LOCALHOST", "arbutus.example.org.:443"] {
-            #expect(try status(own) == nil, "\(own)")
+        for allowed in [
+            "localhost:8480", "127.0.0.1:1", "[::1]:8480", "LOCALHOST", "arbutus.example.org.:443",
+        ] {
+            #expect(try status(allowed) == nil, "\(allowed)")
         }
         for other in [
             "evil.example:8480", "localhost.evil.example", "127.0.0.1.evil.example", "192.168.1.5:8480",
         ] {
             #expect(try status(other) == 403, "\(other)")
         }
-        for none in [nil, "", "a b", "localhost:8480@evil.example", "localhost:x"] {
-            #expect(try status(none) == 400, "\(none ?? "-")")
+        for invalid in [nil, "", "a b", "localhost:8480@evil.example", "localhost:x"] {
+            #expect(try status(invalid) == 400, "\(invalid ?? "-")")
         }
-        let two = request("localhost", [(.furtherHost, "evil.example")])
+        let two = request("localhost", [(.duplicateHost, "evil.example")])
         #expect(try refusal { try rules.checkHost(two) } == 400)
     }
 
@@ -60,7 +62,7 @@ struct AccessRulesTests {
             (.origin, origin), (.secFetchSite, site), (.forwardedProto, scheme),
         ]
         let given = fields.compactMap { name, value in value.map { (name, $0) } }
-        return try refusal { try rules.checkPage(request(host, given), for: purpose) }
+        return try refusal { try rules.checkOrigin(request(host, given), for: purpose) }
     }
 
     @Test func theNodesOwnPageAndProgramsMayWrite() throws {
@@ -92,7 +94,7 @@ struct AccessRulesTests {
         #expect(try status(AccessRules(token: "secret"), origin: origin) == 403)
     }
 
-    @Test func theBrowsersWordAloneSuffices() throws {
+    @Test func secFetchSiteAloneSuffices() throws {
         for site in ["cross-site", "same-site", "Same-Origin, cross-site", "other"] {
             #expect(try status(site: site) == 403, "\(site)")
             #expect(try status(origin: "http://localhost:8480", site: site) == 403, "\(site)")

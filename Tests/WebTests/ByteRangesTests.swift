@@ -2,7 +2,7 @@ import Testing
 
 @testable import Web
 
-/// What `Range` asks of a file of 100 bytes (RFC 9110, section 14).
+/// Tests parsing the `Range` header for a file of 100 bytes (RFC 9110, section 14).
 struct ByteRangesTests {
     @Test func partsThatExistAreGiven() {
         for (text, parts) in [
@@ -17,7 +17,7 @@ struct ByteRangesTests {
         }
     }
 
-    @Test func whatIsNoRangeDoesNotCount() {
+    @Test func malformedRangesAreIgnored() {
         for text in [
             "bytes=5-4", "bytes=a-b", "lines=1-2", "bytes", "bytes=", "bytes=,", "", "bytes=-", "bytes=1",
             "bytes=0-1,x",
@@ -28,16 +28,16 @@ struct ByteRangesTests {
         #expect(ByteRanges(nil, of: 100) == .whole)
     }
 
-    @Test func nothingLiesBeyondTheEnd() {
+    @Test func rangesPastTheEndAreUnsatisfiable() {
         for text in [
             "bytes=100-", "bytes=100-200", "bytes=-0", "bytes=100-,200-", "bytes=99999999999999999999999-",
         ] {
-            #expect(ByteRanges(text, of: 100) == .beyond, "\(text)")
+            #expect(ByteRanges(text, of: 100) == .unsatisfiable, "\(text)")
         }
-        #expect(ByteRanges("bytes=0-", of: 0) == .beyond)
+        #expect(ByteRanges("bytes=0-", of: 0) == .unsatisfiable)
     }
 
-    /// So that a short request does not make a long answer.
+    /// A short request must not cause a response larger than the file.
     @Test func manyOrOverlappingPartsGiveTheWholeFile() {
         #expect(ByteRanges("bytes=0-,0-,0-", of: 100) == .whole)
         let many = (0...ByteRanges.maxParts).map { "\($0 * 2)-\($0 * 2)" }.joined(separator: ",")

@@ -4,10 +4,11 @@ import Testing
 
 @testable import Web
 
-/// What one client cannot do to a node: speak for its user, hold its files, or keep it busy.
+/// Tests that a client cannot impersonate the node's user, exhaust its file descriptors, or keep it busy.
 @Suite(.tags(.sockets)) struct ConnectionTests {
-    /// What curl prints as another user.
-    private func asStranger(_ path: String, _ station: Station, _ options: [String] = []) async throws
+    /// Runs curl as another Unix user, and returns its output.
+    private func curlAsOtherUser(_ path: String, _ testNode: WebTestNode, _ options: [String] = [])
+        async throws
         -> String
     {
         let (process, out) = (Process(), Pipe())
@@ -17,40 +18,45 @@ import Testing
                 "--reuid=61002", "--regid=61002", "--clear-groups", "curl", "-s", "--noproxy", "*", "-w",
                 "%{http_code}",
             ]
-            + options + ["http://127.0.0.1:\(station.port)\(path)"]
+            + options + ["http://127.0.0.1:\(testNode.port)\(path)"]
         process.standardOutput = out
         try process.run()
         let file = out.fileHandleForReading
-        return try await Station.aside { String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self) }
+        return try await WebTestNode.onBackgroundThread {
+            String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self)
+        }
     }
 
     @Test(.enabled(if: geteuid() == 0, "only root can ask as another user"), .timeLimit(.minutes(1)))
-    func anotherUserSeesOnlyWhetherTheNodeIsWell() async throws {
-        let station = try await Station(AccessRules(isOwnUserOnly: true))
-        #expect(try await station.ask("/jobs").status == 200)
+    func anotherUserSeesOnlyHealthAndMetrics() async throws {
+        let testNode = try await WebTestNode(AccessRules(isOwnUserOnly: true))
+        #expect(try await testNode.ask("/jobs").status == 200)
         for path in ["/", "/jobs", "/scenes", "/metrics/../jobs"] {
-            let answer = try await asStranger(path, station, ["-H", "X-Arbutus-User: 0", "--path-as-is"])
+            let answer = try await curlAsOtherUser(
+                path, testNode, ["-H", "X-Arbutus-User: 0", "--path-as-is"])
             #expect(answer.hasSuffix("403") && answer.contains("users: all"), "\(path): \(answer)")
         }
-        #expect(try await asStranger("/jobs/1", station, ["-X", "DELETE"]).hasSuffix("403"))
-        for path in ["/healthz", "/metrics"] { #expect(try await asStranger(path, station).hasSuffix("200")) }
-        try await station.stop()
+        #expect(try await curlAsOtherUser("/jobs/1", testNode, ["-X", "DELETE"]).hasSuffix("403"))
+        for path in ["/healthz", "/metrics"] {
+            #expect(try await curlAsOtherUser(path, testNode).hasSuffix("200"))
+        }
+        try await testNode.stop()
     }
 
     @Test(.timeLimit(.minutes(1)), arguments: [("/stac/search", 413), ("/entries", 401)])
-    func whoSendsAllBeforeReadingGetsTheRefusal(path: String, status: Int) async throws {
-        let station = try await Station(AccessRules(token: "secret word"))
+    func anEarlyErrorReachesAClientThatIsStillSending(path: String, status: Int) async throws {
+        let testNode = try await WebTestNode(AccessRules(token: "secret word"))
         let body = String(repeating: " ", count: 30 << 20)
-        let answer = try await station.answer(
+        let answer = try await testNode.answer(
             toLines: ["POST \(path) HTTP/1.1", "Host: localhost", "Content-Length: \(body.utf8.count)"],
             body: body)
         #expect(answer.hasPrefix("HTTP/1.1 \(status)"))
-        try await station.stop()
+        try await testNode.stop()
     }
 
     @Test(.timeLimit(.minutes(1))) func idleConnectionsGiveWayToNewOnes() async throws {
-        let station = try await Station(maxConnections: 4)
-        let idle = try (0..<12).map { _ in try Station.connect(to: UInt16(station.port)) }
+        let testNode = try await WebTestNode(maxConnections: 4)
+        let idle = try (0..<12).map { _ in try WebTestNode.connect(to: UInt16(testNode.port)) }
         defer { for connection in idle { close(connection) } }
         func open() -> Int {
             idle.count { connection in
@@ -59,13 +65,13 @@ import Testing
             }
         }
         while open() > 4 { try await Task.sleep(for: .milliseconds(10)) }
-        #expect(try await station.status(ofLines: "GET /jobs HTTP/1.1", "Host: localhost") == 200)
+        #expect(try await testNode.status(ofLines: "GET /jobs HTTP/1.1", "Host: localhost") == 200)
         #expect(open() > 0)
-        try await station.stop()
+        try await testNode.stop()
     }
 
     @Test func aSearchEndsWhenItsTimeIsUsedUp() async {
-        var (time, tested) = (SearchTime(most: .milliseconds(1)), 0)
+        var (time, tested) = (SearchTime(limit: .milliseconds(1)), 0)
         await #expect(throws: Problem.self) {
             try await time.filter(Array(0..<1000)) { _ in
                 tested += 1
