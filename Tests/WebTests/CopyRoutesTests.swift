@@ -1,13 +1,14 @@
+import Basics
 import Foundation
 import Hummingbird
 import NodeRuntime
-import Raster
 import TestSupport
 import Testing
 
 @testable import ObjectStorage
 @testable import Web
 
+/// Tests that the API reports a mosaic's copy in object storage, and redirects to it.
 @Suite(.tags(.sockets), .timeLimit(.minutes(2))) struct CopyRoutesTests {
     @Test func aCopyIsNamedAndOpened() async throws {
         let folder = NSTemporaryDirectory() + "arbutus-team-" + UUID().uuidString

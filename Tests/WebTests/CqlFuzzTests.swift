@@ -1,11 +1,12 @@
 import Foundation
 import Fuzzing
-import Mosaic
 import Testing
 
-@testable import Web
+@testable import Basics
+@testable import Requests
 
-/// Random filters mean what their trees mean, as text and as JSON, and damaged ones are read or refused.
+/// Fuzzes the CQL2 parser. Random filters must evaluate as expected, as text and as JSON, and damaged ones
+/// must be parsed or rejected without a crash.
 @Suite struct CqlFuzzTests {
     private static let item = JSONValue.object([
         "id": .text("it's"),
@@ -13,7 +14,7 @@ import Testing
         "geometry": .object(["type": .text("Point"), "coordinates": .list([.number(15), .number(47)])]),
     ])
 
-    /// Comparisons, and whether they hold for the item; nil where it does not say.
+    /// Predicates with their truth value for the item; nil if it lacks the property.
     private static let facts: [(String, Bool?)] = [
         ("eo:cloud_cover <= 20", true), ("eo:cloud_cover<2e1", false), ("\"eo:cloud_cover\" <> -.5", true),
         ("eo:cloud_cover BETWEEN 1 AND +20.", true), ("eo:cloud_cover NOT IN (1, 20)", false),
@@ -43,8 +44,9 @@ import Testing
     @Test func aFilterMeansWhatItsTreeMeans() throws {
         try Fuzzer.rounds(300) { fuzzer in
             let (text, holds) = Self.filter(fuzzer.below(5), &fuzzer)
-            let json = try CqlText.json(text)
-            #expect(try StacFilter(json).holds(for: Self.item) == holds, "seed \(fuzzer.seed): \(text)")
+            let json = try FilterParser.json(text)
+            #expect(
+                try ItemFilter(json: json).holds(forItem: Self.item) == holds, "seed \(fuzzer.seed): \(text)")
             #expect(
                 try JSONValue(parsing: try JSONEncoder().encode(json)) == json, "seed \(fuzzer.seed): \(text)"
             )
@@ -56,17 +58,17 @@ import Testing
         try Fuzzer.rounds(1000) { fuzzer in
             let text = Self.filter(fuzzer.below(3), &fuzzer).text
             let words = ["NOT ", "POINT(", "DATE(", "()", "[]", "null", "{}", "%", "\\"]
-            let json = Array(try JSONEncoder().encode(try CqlText.json(text)))
+            let json = Array(try JSONEncoder().encode(try FilterParser.json(text)))
             let asText = fuzzer.below(2) == 0
             do {
                 let damaged =
                     asText
-                    ? try CqlText.json(fuzzer.damaged(text, words: words))
+                    ? try FilterParser.json(fuzzer.damaged(text, words: words))
                     : try JSONValue(parsing: fuzzer.damaged(json, words: words))
-                _ = try StacFilter(damaged).holds(for: Self.item)
+                _ = try ItemFilter(json: damaged).holds(forItem: Self.item)
                 read += 1
             } catch {
-                #expect(error is Problem || error is JsonFault, "seed \(fuzzer.seed): \(error)")
+                #expect(error is RequestError || error is JsonSyntaxError, "seed \(fuzzer.seed): \(error)")
                 refused += 1
             }
         }
@@ -74,8 +76,8 @@ import Testing
     }
 
     @Test func functionsInFunctionsEndAtTheLimitOfParentheses() {
-        #expect(throws: Problem.self) {
-            try CqlText.json("id = " + String(repeating: "CASEI(", count: 40_000))
+        #expect(throws: RequestError.self) {
+            try FilterParser.json("id = " + String(repeating: "CASEI(", count: 40_000))
         }
     }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Foundation
 import HTTPTypes
 import NIOCore
@@ -7,9 +8,11 @@ import Testing
 
 @testable import Web
 
-/// Deleting over HTTP, which a late request to cancel never does.
+/// Tests deleting a job over HTTP, and that a late cancellation never deletes it.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct DeletionRoutesTests {
-    @Test(arguments: FinishedMosaic.cuts) func aJobIsDeletedByItsOwnRouteAlone(sheets: Int?) async throws {
+    @Test(arguments: FinishedMosaic.sheetSizes) func aJobIsDeletedByItsOwnRouteAlone(sheets: Int?)
+        async throws
+    {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)"
             let size = try #require(try await client.json(path)["size"]?.number)

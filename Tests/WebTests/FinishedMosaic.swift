@@ -1,18 +1,19 @@
 import Cluster
-import Engine
 import Foundation
 import Hummingbird
 import Logging
-import Mosaic
 import NodeRuntime
+import NodeState
+import Platform
+import Requests
 import Sample
 import ShareWeb
 import Testing
 
 @testable import Web
 
-/// A node that has made the NDVI of synthetic granules, one unless said otherwise, and its HTTP API without a
-/// socket; all in a folder that vanishes with it.
+/// A test fixture: a node that has finished an NDVI job on synthetic granules in a temporary folder, and its
+/// HTTP API without a socket.
 final class FinishedMosaic: Sendable {
     let node: ClusterNode
     let server: WebServer
@@ -52,8 +53,8 @@ final class FinishedMosaic: Sendable {
         Issue.record("the mosaic was not made within a minute")
     }
 
-    /// What holds for a mosaic in one piece holds for one in sheets: the arguments of such tests.
-    static let cuts: [Int?] = [nil, 512]
+    /// The arguments for tests that run both on a single file and on a mosaic in sheets.
+    static let sheetSizes: [Int?] = [nil, 512]
 
     /// Hands `body` a client of the API; then the node ends.
     static func withClient(

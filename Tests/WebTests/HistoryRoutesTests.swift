@@ -1,22 +1,22 @@
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
 import NIOCore
 import NIOFoundationEssentialsCompat
-import NodeRuntime
+import NodeState
+import Requests
 import TestSupport
 import Testing
 
 @testable import Web
 
-/// What is remembered of a job, as the API tells it and as a file.
+/// Tests a job's history, as JSON and as an HTML report.
 @Suite(.tags(.sockets), .serialized) struct HistoryRoutesTests {
-    @Test(.timeLimit(.minutes(3))) func aFinishedJobHasItsStory() async throws {
+    @Test(.timeLimit(.minutes(3))) func aFinishedJobHasAHistory() async throws {
         let name: @Sendable (inout MosaicRequest) -> Void = { $0.title = "a <b> & \"c\"" }
         try await FinishedMosaic.withClient(change: name) { client, mosaic in
             let answer = try await client.get("/jobs/\(mosaic.job)/history")
-            let story = try JSONDecoder().decode(JobStory.self, from: Data(buffer: answer.body))
+            let story = try JSONDecoder().decode(JobHistoryReport.self, from: Data(buffer: answer.body))
             #expect(story.state == .complete)
             #expect(story.events.map(\.text).contains("The job is complete"))
             #expect(story.scenes.count == 1)
@@ -24,7 +24,7 @@ import Testing
             #expect(timeline.rows.count == 1)
             #expect(timeline.rows[0].bars.contains { $0.kind == "rendered" })
             #expect(timeline.reason != nil)
-            // The list of tasks says the same as the rows.
+            // The task durations match those in the timeline.
             let grid = try await client.get("/jobs/\(mosaic.job)/tasks")
             let tasks = try JSONDecoder().decode(TaskGridAnswer.self, from: Data(buffer: grid.body)).tasks
             for bar in timeline.rows[0].bars where bar.kind == "rendered" && bar.count == 1 {
@@ -35,19 +35,19 @@ import Testing
             let page = String(buffer: report.body)
             #expect(page.contains("<h1>a &lt;b&gt; &amp; &quot;c&quot;</h1>"))
             #expect(page.contains("class=\"rendered\""))
-            // It asks nobody for anything.
+            // The report loads no external resources.
             for word in ["<script", "<link", "src=", "url(", "http:", "https:", "@import"] {
                 #expect(!page.contains(word), "the report has \(word)")
             }
         }
     }
 
-    /// Anybody can write whom a proxy asks for: the address of the connection stands beside it.
-    @Test func askersAreNamed() {
+    /// Anybody can forge `X-Forwarded-For`, so the connection's address is recorded, too.
+    @Test func clientsAreIdentified() {
         func client(_ fields: (HTTPField.Name, String)...) -> String? {
             var headers = HTTPFields()
             for (name, value) in fields { headers[name] = value }
-            return AskerMiddleware<BasicRequestContext>.client(headers)
+            return RequesterMiddleware<BasicRequestContext>.client(headers)
         }
         #expect(client() == nil)
         #expect(client((.clientAddress, "10.0.0.7")) == "10.0.0.7")

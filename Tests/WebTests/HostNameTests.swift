@@ -3,7 +3,7 @@ import Testing
 
 @testable import Web
 
-/// Which names and addresses mean the same host, and which mean this machine alone.
+/// Tests parsing and comparing host names and origins, and recognising loopback addresses.
 @Suite(.tags(.sockets)) struct HostNameTests {
     @Test(arguments: [
         "localhost", "LocalHost", "localhost.", "node.localhost", "127.0.0.1", "127.8.9.10", "127.1",
@@ -18,7 +18,7 @@ import Testing
         "vm1", "evil.example", "localhost.evil.example", "127.0.0.1.evil.example", "127.evil.example",
         "notlocalhost", "0.0.0.0", "128.0.0.1", "192.168.1.5", "::", "fe80::1", "[::2]",
     ])
-    func othersAreNot(name: String) throws {
+    func otherHostsAreNotLoopback(name: String) throws {
         #expect(try #require(HostName(name)).isLoopback == false)
     }
 
@@ -26,7 +26,7 @@ import Testing
         "", ".", "a..b", ".a", "a b", "a:80", "[::1]:80", "[vm1]", "[::1", "a/b", "a@b", "*", "ä", "http://a",
         "%61",
     ])
-    func whatIsNoHostIsNotRead(text: String) { #expect(HostName(text) == nil) }
+    func invalidHostsAreRejected(text: String) { #expect(HostName(text) == nil) }
 
     @Test func spellingsOfOneHostAreEqual() {
         #expect(HostName("Arbutus.Example.ORG.") == HostName("arbutus.example.org"))

@@ -1,3 +1,4 @@
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -6,7 +7,7 @@ import Testing
 
 @testable import Web
 
-/// What lists and pages of jobs need: times, progress, scenes; and files that a browser can go on loading.
+/// Tests the times, progress and scenes that the API reports for jobs, and resumable downloads.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct JobListTests {
     @Test func aJobTellsWhenItBeganAndEnded() async throws {
         let before = Date(timeIntervalSinceNow: -1).formatted(.iso8601)
@@ -19,7 +20,9 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func theScenesOfAJobHaveDatesAndPlaces(sheets: Int?) async throws {
+    @Test(arguments: FinishedMosaic.sheetSizes) func theScenesOfAJobHaveDatesAndPlaces(sheets: Int?)
+        async throws
+    {
         try await FinishedMosaic.withClient(sheets: sheets, granules: 2) { client, mosaic in
             let scenes = try #require(
                 try await client.json("/jobs/\(mosaic.job)/scenes")["scenes"]?.list)

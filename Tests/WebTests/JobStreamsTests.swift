@@ -4,10 +4,10 @@ import Hummingbird
 import TestSupport
 import Testing
 
-@testable import NodeRuntime
+@testable import NodeState
 @testable import Web
 
-/// Who hears which events of a job.
+/// Tests that the subscribers of a job get each event exactly once, even after reconnecting.
 @Suite(.tags(.sockets)) struct JobStreamsTests {
     private let job = JobView(
         JobHeader(
@@ -22,31 +22,31 @@ import Testing
             last: id(numbers.upperBound), hasGap: false)
     }
 
-    /// The ids of all that a client was told.
-    private func heard(_ client: EventClient) async -> [String] {
+    /// Returns the ids of all events that a client received.
+    private func received(_ client: EventClient) async -> [String] {
         var text = ""
         for await bytes in client.stream { text += String(buffer: bytes) }
         return text.split(separator: "\n").filter { $0.hasPrefix("id: ") }.map { String($0.dropFirst(4)) }
     }
 
-    @Test(.timeLimit(.minutes(1))) func whoComesBackHearsEachEventOnce() async {
+    @Test(.timeLimit(.minutes(1))) func aReconnectingClientGetsEachEventOnce() async {
         let watch = JobStreams.Watch()
         let first = watch.join(job, after: nil, events(1...2))
         let reading = Task { for await _ in first.stream {} }
         reading.cancel()
         await reading.value
-        #expect(watch.fan.count == 0)
-        // It heard of events 3 and 4 at another node.
+        #expect(watch.broadcaster.count == 0)
+        // This client received events 3 and 4 from another node.
         let second = watch.join(job, after: id(4), events(5...6))
-        // The answer to a question from before it came is no news.
-        #expect(!watch.tell(job, events(3...5), after: id(2)))
-        #expect(watch.tell(job, events(7...8), after: id(6)))
-        // Event 9 is in its answer, and nobody else was told of it yet.
+        // The result of a poll that began before the client joined is discarded.
+        #expect(!watch.publish(job, events(3...5), after: id(2)))
+        #expect(watch.publish(job, events(7...8), after: id(6)))
+        // Event 9 is in this client's backlog, but has not been broadcast yet.
         let third = watch.join(job, after: id(7), events(8...9))
-        #expect(watch.tell(job, events(9...10), after: id(8)))
-        watch.fan.finish()
-        #expect(await heard(second) == ["3.5", "3.6", "3.7", "3.8", "3.9", "3.10"])
-        #expect(await heard(third) == ["3.8", "3.9", "3.10"])
+        #expect(watch.publish(job, events(9...10), after: id(8)))
+        watch.broadcaster.finish()
+        #expect(await received(second) == ["3.5", "3.6", "3.7", "3.8", "3.9", "3.10"])
+        #expect(await received(third) == ["3.8", "3.9", "3.10"])
     }
 
     @Test func whatHappenedIsOneAnswer() throws {
@@ -70,7 +70,7 @@ import Testing
     }
 
     @Test func anEventTellsWhatAndWhen() {
-        let news = TaskNews(task: 3, state: "running", node: "a", attempts: 1)
+        let news = TaskUpdate(task: 3, state: "running", node: "a", attempts: 1)
         #expect(
             ServerSentEvent.text(LiveEvent(id: id(4), time: 12.5, what: .task(news)))
                 == "id: 3.4\nevent: task\n"

@@ -2,19 +2,23 @@ import Foundation
 import TestSupport
 import Testing
 
+@testable import Basics
 @testable import Engine
 @testable import Entries
-@testable import Mosaic
-@testable import Raster
+@testable import Files
+@testable import Formats
+@testable import Plans
+@testable import Projection
+@testable import Requests
 @testable import Vectors
 @testable import Web
 
-/// Goes through the tables of Limits.md: one more than each limit is refused, with a sentence that names it.
+/// Tests every limit in Limits.md: exceeding it by one must give an error message that states the limit.
 @Suite(.tags(.sockets)) struct LimitsTests {
     private static let manual = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "../../docs/reference/Limits.md")
 
-    /// By what is limited: the limit, and its number as it is written.
+    /// Parses the manual into each limit's value and its digits as printed, keyed by the limit's name.
     private static func listed() throws -> [String: (most: Int, number: String)] {
         var limits: [String: (Int, String)] = [:]
         for line in try String(contentsOf: manual, encoding: .utf8).split(separator: "\n") {
@@ -30,7 +34,7 @@ import Testing
         return limits
     }
 
-    /// Sends something of a size, and gives the refusal.
+    /// Sends an input of the given size, and returns the error message.
     private typealias Probe = (Int) async throws -> String
 
     private func text(_ count: Int, _ part: String = "x") -> String { String(repeating: part, count: count) }
@@ -39,44 +43,45 @@ import Testing
         do { return "taken as \(type(of: try work()))" } catch { return "\(error)" }
     }
 
-    private func overHTTP(_ station: Station) -> [String: Probe] {
+    private func overHTTP(_ testNode: WebTestNode) -> [String: Probe] {
         func post(_ path: String, _ body: String) async throws -> String {
-            let answer = try await station.ask(path, method: "POST", body: body)
+            let answer = try await testNode.ask(path, method: "POST", body: body)
             #expect([400, 413].contains(answer.status), "\(path)")
             return String(decoding: answer.body, as: UTF8.self)
         }
         func announce(_ path: String, _ bytes: Int) async throws -> String {
-            try await station.answer(toLines: [
+            try await testNode.answer(toLines: [
                 "POST \(path) HTTP/1.1", "Host: localhost", "Content-Length: \(bytes)",
             ])
         }
-        /// The server's library refuses these without a sentence.
+        /// The HTTP library rejects oversized headers without a message.
         func header(_ lines: [String], _ limit: Int) async throws -> String {
-            let answer = try await station.answer(toLines: ["GET /jobs HTTP/1.1", "Host: localhost"] + lines)
+            let answer = try await testNode.answer(
+                toLines: ["GET /jobs HTTP/1.1", "Host: localhost"] + lines)
             return answer.hasPrefix("HTTP/1.1 400") ? "\(limit)" : "taken"
         }
         let (job, search) = ("/processes/mosaic/execution", "/stac/search")
         return [
-            "request of a job": { try await announce(job, $0) },
-            "values in it": { try await post(job, "[" + text($0 - 2, "1,") + "1]") },
-            "depth of it": { try await post(job, text($0, "[") + text($0, "]")) },
-            "values in a clip in it": {
+            "size of a job request": { try await announce(job, $0) },
+            "values in a job request": { try await post(job, "[" + text($0 - 2, "1,") + "1]") },
+            "depth of a job request": { try await post(job, text($0, "[") + text($0, "]")) },
+            "values in the clip of a job request": {
                 try await post(job, #"{"inputs":{"clip":{"a":["# + text($0 - 4, "1,") + "1]}}}")
             },
-            "values in any list in it": {
+            "values in any list of a job request": {
                 try await post(job, #"{"inputs":{"mask":["# + text($0 - 1, "1,") + "1]}}")
             },
-            "STAC search, or entry": { try await announce(search, $0) },
-            "values in these": { try await post(search, "[" + text($0 - 2, "1,") + "1]") },
-            "depth of these": { try await post(search, text($0, "[") + text($0, "]")) },
-            "filter as text": { try await post(search, "{\"filter\":\"\(text($0))\"}") },
-            "parentheses inside each other in it": {
+            "size of a STAC search or map entry": { try await announce(search, $0) },
+            "values in a search or map entry": { try await post(search, "[" + text($0 - 2, "1,") + "1]") },
+            "depth of a search or map entry": { try await post(search, text($0, "[") + text($0, "]")) },
+            "size of a text filter": { try await post(search, "{\"filter\":\"\(text($0))\"}") },
+            "depth of a text filter": {
                 try await post(search, "{\"filter\":\"\(text($0, "("))a=1\(text($0, ")"))\"}")
             },
             "names in `collections`, `fields` or `sortby`": {
                 try await post(search, "{\"sortby\":\"\(text($0, "a,"))\"}")
             },
-            "address, or one header": { try await header(["A: " + text($0)], $0 >> 10) },
+            "URL, or one header": { try await header(["A: " + text($0)], $0 >> 10) },
             "all headers": { bytes in
                 try await header((1...4).map { "A\($0): " + text(bytes / 4) }, bytes >> 10)
             },
@@ -108,7 +113,7 @@ import Testing
             "bytes of a path": { count in job { $0.scenes = [text(count)] } },
             "characters of the title": { count in job { $0.title = text(count) } },
             "clip in the request": { count in job { $0.clip = text(count, "{") } },
-            "fields in the request": { count in job { $0.fields = text(count, "{") } },
+            "zones in the request": { count in job { $0.fields = text(count, "{") } },
             "`crs`": { count in job { $0.crs = text(count) } },
             "indices and expressions": { count in
                 job { $0.expressions = (0..<count).map { NamedExpression(name: "a\($0)", formula: "red") } }
@@ -124,7 +129,7 @@ import Testing
     }
 
     private func inFiles(_ folder: String) -> [String: Probe] {
-        /// A file that begins so, with a hole as the rest.
+        /// Uses a sparse file that begins with `start`.
         func clip(_ name: String, _ start: String, bytes: Int = 0) throws -> String {
             try Data(start.utf8).write(to: URL(filePath: "\(folder)/\(name)"))
             if bytes > 0 { #expect(truncate("\(folder)/\(name)", bytes) == 0) }
@@ -133,29 +138,31 @@ import Testing
             }
         }
         return [
-            "GeoJSON that is no FeatureCollection": { try clip("a.geojson", "{", bytes: $0) },
-            "values in GeoJSON up to that size": { try clip("b.geojson", "{" + text($0 - 2, ",")) },
+            "GeoJSON other than a FeatureCollection": { try clip("a.geojson", "{", bytes: $0) },
+            "values in a GeoJSON file": { try clip("b.geojson", "{" + text($0 - 2, ",")) },
             "KML": { try clip("a.kml", "<kml>", bytes: $0) },
         ]
     }
 
     /// Limits that only minutes of input reach. The tests of their modules reach smaller ones.
     private static let constants = [
-        "mosaics of a series": MosaicPeriod.maxMosaics, "sheets": SheetPart.most, "tasks": Planner.maxTasks,
+        "mosaics of a series": MosaicPeriod.maxMosaics, "sheets": SheetPart.maxCount,
+        "tasks": Planner.maxTasks,
         "plan in a cluster": JobContent.byteLimit, "clip near the scenes, as GeoJSON": VectorFile.maxBytes,
-        "fields on a node": FieldLimit.ofNodes.rows, "their corners": FieldLimit.ofNodes.corners,
-        "entries in it": EntryLimits.entries, "points of an entry": Entry.pointLimit,
+        "zones in a cluster job": FieldLimit.nodeLimit.rows,
+        "vertices of these zones": FieldLimit.nodeLimit.corners,
+        "entries in one file": EntryLimits.entries, "vertices of an entry": Entry.pointLimit,
         "XML of a scene": MetadataElement.sizeLimit, "dates of Sen's slope": Statistic.maxSenValues,
-        "steps of arithmetic for a pixel": PlanGraph.maxCost,
-        "their working memory on a thread": PlanGraph.maxBytes, "names of `--let`": SpectralIndex.maxLets,
+        "operations per pixel": PlanGraph.maxCost,
+        "working memory per thread": PlanGraph.maxBytes, "names of `--let`": OutputLayer.maxLets,
         "models": MosaicRequest.maxModels, "file of a model": ModelStore.maxFileBytes,
         "models in the request": MosaicRequest.maxInlineModelBytes,
         "classes of a model": OutputClass.maxCount,
     ]
 
     @Test(.timeLimit(.minutes(5))) func pastEachLimitIsARefusalThatNamesIt() async throws {
-        let station = try await Station()
-        let probes = overHTTP(station).merging(inJobs()) { $1 }.merging(inFiles(station.folder)) { $1 }
+        let testNode = try await WebTestNode()
+        let probes = overHTTP(testNode).merging(inJobs()) { $1 }.merging(inFiles(testNode.folder)) { $1 }
         let listed = try Self.listed()
         #expect(Set(listed.keys) == Set(probes.keys).union(Self.constants.keys))
         for (what, limit) in listed {
@@ -167,7 +174,7 @@ import Testing
             #expect(
                 refusal.split { !$0.isNumber }.contains(limit.number[...]), "\(what): \(refusal.prefix(300))")
         }
-        #expect(try await station.ask("/healthz").status == 200)
-        try await station.stop()
+        #expect(try await testNode.ask("/healthz").status == 200)
+        try await testNode.stop()
     }
 }

@@ -6,31 +6,32 @@ import Transport
 
 @testable import Cluster
 @testable import NodeRuntime
+@testable import NodeState
 @testable import Web
 
-/// What people read about members.
+/// Tests how the API describes the state and readiness of members.
 @Suite(.tags(.sockets), .serialized) struct MemberReportTests {
-    private func member(_ id: UInt64, _ name: String, _ standing: Standing = .alive) -> Member {
+    private func member(_ id: UInt64, _ name: String, _ status: MemberStatus = .alive) -> Member {
         let version = Version(epoch: 1, incarnation: 0)
         let claim = AliveClaim(
             id: NodeID(short: id), start: StartID(bits: 1), version: version,
             address: Address("\(name):7480"),
             keys: [], engine: EngineState(fingerprint: Digest(1, 2, 3, 4), slots: 8, memory: 1), name: name)
         let record = AliveRecord(claim: claim, sealed: [])
-        return Member(record: record, standing: standing, version: version, now: .zero)
+        return Member(record: record, status: status, version: version, now: .zero)
     }
 
     private func answer(_ member: Member, isDenied: Bool = false) -> MemberReport {
         MemberReport(MemberView(member, isDenied: isDenied, at: .zero + .seconds(12)))
     }
 
-    @Test func eachEndHasItsWords() {
+    @Test func eachStateHasAnExplanation() {
         #expect(answer(member(1, "vm1")).why == "reachable")
         #expect(answer(member(1, "vm1", .suspect)).why == "no answer for 12 s")
         var dead = member(1, "vm1", .dead)
         #expect(answer(dead).why == "no answer for 12 s")
         dead.dialFailure = .refused
-        #expect(answer(dead).why == "no answer for 12 s; its machine is up, the node is not")
+        #expect(answer(dead).why == "no answer for 12 s; its machine is up, but the node is not running")
         dead.hasShutDown = true
         #expect(answer(dead).why == "shut down")
         #expect(answer(member(1, "vm1", .left)).why == "removed from the cluster")
@@ -38,7 +39,7 @@ import Transport
         #expect([119, 150, 8000, 200_000].map(MemberReport.duration) == ["119 s", "2 min", "2 h", "2 days"])
     }
 
-    @Test func theDeadHaveNeitherRoomNorSlots() {
+    @Test func deadMembersReportNoCapacity() {
         let (alive, dead) = (answer(member(1, "vm1")), answer(member(1, "vm1", .dead)))
         #expect((alive.hasRoom, alive.slots) == (true, 8))
         #expect((dead.hasRoom, dead.slots) == (nil, nil))
@@ -57,32 +58,34 @@ import Transport
     }
 
     @Test(.timeLimit(.minutes(1))) func aLoneNodeIsReadyAndSaysThatItIsAlone() async throws {
-        let gone = try await Station()
+        let gone = try await WebTestNode()
         let seed = Address("127.0.0.1:\(gone.clusterPort)")
         try await gone.stop()
-        let station = try await Station(seeds: [seed])
-        try await eventually { try await station.ask("/readyz").status == 200 }
-        let ready = String(decoding: try await station.ask("/readyz").body, as: UTF8.self)
+        let testNode = try await WebTestNode(seeds: [seed])
+        try await eventually { try await testNode.ask("/readyz").status == 200 }
+        let ready = String(decoding: try await testNode.ask("/readyz").body, as: UTF8.self)
         #expect(ready.hasPrefix("ready\n"))
         #expect(ready.contains("found no other node at \(seed)"))
         let members = try JSONDecoder().decode(
-            MembersReport.self, from: try await station.ask("/members").body)
+            MembersReport.self, from: try await testNode.ask("/members").body)
         #expect(members.warnings?.count == 1)
         #expect(ready.contains(try #require(members.warnings?.first)))
-        try await station.stop()
+        try await testNode.stop()
     }
 
     @Test(.timeLimit(.minutes(1))) func aNodeWithAnotherKeySaysSo() async throws {
-        let other = try await Station()
+        let other = try await WebTestNode()
         let seed = Address("127.0.0.1:\(other.clusterPort)")
-        let station = try await Station(seeds: [seed], key: 6)
+        let testNode = try await WebTestNode(seeds: [seed], key: 6)
         func readiness() async throws -> (Int, String) {
-            let answer = try await station.ask("/readyz")
+            let answer = try await testNode.ask("/readyz")
             return (answer.status, String(decoding: answer.body, as: UTF8.self))
         }
-        try await eventually { try await readiness().1.contains("its cluster key is not the one of \(seed)") }
+        try await eventually {
+            try await readiness().1.contains("its cluster key differs from that of \(seed)")
+        }
         #expect(try await readiness().0 == 200, "keys may just be changing")
-        let missed = station.node.wires.missed
+        let missed = testNode.node.links.missed
         missed.reached(seed)
         missed.failed(seed, .handshake(.noCommonKey), at: .now - MissedDials.timeout)
         let answer = try await readiness()
@@ -92,11 +95,11 @@ import Transport
             missed.failed(seed, .rejected)
             return try await readiness().1.contains("it was banned")
         }
-        try await station.stop()
+        try await testNode.stop()
         try await other.stop()
     }
 
-    /// Asks until it is so; the time limit of the test ends it.
+    /// Polls until the condition holds, or the test's time limit is reached.
     private func eventually(_ isSo: () async throws -> Bool) async throws {
         while try await !isSo() { try await Task.sleep(for: .milliseconds(50)) }
     }

@@ -1,19 +1,20 @@
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
+import Requests
 import TestSupport
 import Testing
 
 @testable import Web
 
-/// What the API says of a finished mosaic, route by route, without sockets.
+/// Tests the routes that serve a finished mosaic: tiles, pixel values, files and STAC items.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct MosaicRoutesTests {
     private func place(_ client: RouterClient, _ job: String) async throws -> [Double] {
         try #require(try await client.json("/jobs/\(job)/tilejson.json")["center"]?.numbers)
     }
 
-    @Test func tilesArePicturesThatABrowserMayKeep() async throws {
+    @Test func tilesAreCacheableImages() async throws {
         try await FinishedMosaic.withClient { client, mosaic in
             let jobs = "/jobs/\(mosaic.job)"
             let tile = try await client.get("\(jobs)/tiles/0/0/0.png")
@@ -32,18 +33,18 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func tilesTakeARangeAndAColourMap(sheets: Int?) async throws {
+    @Test(arguments: FinishedMosaic.sheetSizes) func tilesTakeARangeAndAColourMap(sheets: Int?) async throws {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let center = try await place(client, mosaic.job)
             let latitude = center[1] * .pi / 180
             let (column, row) = (center[0] / 360 + 0.5, 0.5 - asinh(tan(latitude)) / (2 * .pi))
             let tiles = "/jobs/\(mosaic.job)/tiles/12/\(Int(column * 4096))/\(Int(row * 4096)).png"
-            let own = try await client.get(tiles)
+            let original = try await client.get(tiles)
             let same = try await client.get("\(tiles)?range=-1,1&colormap=rdylgn")
-            #expect(own.body == same.body)
+            #expect(original.body == same.body)
             let other = try await client.get("\(tiles)?colormap=viridis")
-            #expect(other.body != own.body)
-            #expect(other.headers[.eTag] != own.headers[.eTag])
+            #expect(other.body != original.body)
+            #expect(other.headers[.eTag] != original.headers[.eTag])
             for wrong in ["range=1,0", "range=0", "range=a,b", "range=1e300,2e300", "colormap=pink"] {
                 #expect(try await client.get("\(tiles)?\(wrong)").status == .badRequest, "\(wrong)")
             }
@@ -52,7 +53,7 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func aHistogramCountsWhatIsSeen(sheets: Int?) async throws {
+    @Test(arguments: FinishedMosaic.sheetSizes) func aHistogramCountsWhatIsSeen(sheets: Int?) async throws {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)/histogram"
             let whole = try await client.json(path)
@@ -68,7 +69,8 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func aPointHasAValueADateAndAReason(sheets: Int?) async throws {
+    @Test(arguments: FinishedMosaic.sheetSizes) func aPointHasAValueADateAndAReason(sheets: Int?) async throws
+    {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let center = try await place(client, mosaic.job)
             let path = "/jobs/\(mosaic.job)/point/"
@@ -92,7 +94,7 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func filesComeWholeAndByRangeAndNoOtherOnes(sheets: Int?)
+    @Test(arguments: FinishedMosaic.sheetSizes) func filesComeWholeAndByRangeAndNoOtherOnes(sheets: Int?)
         async throws
     {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
@@ -157,7 +159,8 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func theMosaicIsAnItemOfTheStacAPI(sheets: Int?) async throws {
+    @Test(arguments: FinishedMosaic.sheetSizes) func theMosaicIsAnItemOfTheStacAPI(sheets: Int?) async throws
+    {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let landing = try await client.json("/stac")
             let relations = landing["links"]?.list?.compactMap { $0["rel"]?.text } ?? []
@@ -190,7 +193,9 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func aMosaicForEachDateIsAnItemForEach(sheets: Int?) async throws {
+    @Test(arguments: FinishedMosaic.sheetSizes) func aMosaicForEachDateIsAnItemForEach(sheets: Int?)
+        async throws
+    {
         let change: @Sendable (inout MosaicRequest) -> Void = { request in
             (request.each, request.indices) = (.date, ["ndvi", "ndwi"])
         }
@@ -209,8 +214,8 @@ import Testing
                 #expect(raster["proj:shape"] == item["properties"]?["proj:shape"])
                 let sources = item["links"]?.list?.filter { $0["rel"]?.text == "derived_from" }
                 #expect(sources?.count == 1)
-                let own = "/stac/collections/\(mosaic.job)/items/\(item["id"]?.text ?? "")"
-                #expect(try await client.json(own) == item)
+                let itemPath = "/stac/collections/\(mosaic.job)/items/\(item["id"]?.text ?? "")"
+                #expect(try await client.json(itemPath) == item)
             }
             let one = try await client.json("/stac/search?collections=\(mosaic.job)&limit=1")
             #expect(one["numberMatched"]?.number == 3 && one["features"]?.list?.count == 1)
@@ -220,7 +225,7 @@ import Testing
         }
     }
 
-    @Test func picturesAreSentSmall() async throws {
+    @Test func imagesAreServedAsThumbnails() async throws {
         try await FinishedMosaic.withClient { client, mosaic in
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
             #expect(
@@ -237,7 +242,7 @@ import Testing
         }
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func theGridTilesTheMosaicAndAllOfItIsDone(sheets: Int?)
+    @Test(arguments: FinishedMosaic.sheetSizes) func theGridTilesTheMosaicAndAllOfItIsDone(sheets: Int?)
         async throws
     {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
@@ -270,8 +275,7 @@ import Testing
         }
     }
 
-    /// The description is of this API: what it names is served, and what is served it names, apart from the
-    /// page's own files.
+    /// The OpenAPI document must list exactly the routes that are served, apart from the web UI's files.
     @Test func theDescriptionNamesEveryRoute() async throws {
         try await FinishedMosaic.withClient { client, mosaic in
             let document = try await client.json("/api")
@@ -289,7 +293,8 @@ import Testing
             ).filter { !$0.hasPrefix("HEAD") || described.contains($0) }
             #expect(described.subtracting(served) == [])
             let pages = served.subtracting(described).filter { route in
-                ["/ui", "/leaflet", "/basemap"].contains { route.hasPrefix("GET \($0)") } || route == "GET /"
+                ["/ui", "/leaflet", "/basemap", "/manual/"].contains { route.hasPrefix("GET \($0)") }
+                    || route == "GET /"
                     || [".js", ".css", ".svg", ".json", ".html"].contains { route.hasSuffix($0) }
             }
             #expect(served.subtracting(described).subtracting(pages) == [])

@@ -7,7 +7,7 @@ import Testing
 @testable import NodeRuntime
 @testable import Web
 
-/// Which addresses of members' pages a reader is offered.
+/// Tests which URLs of the members' web UIs are given to local and to remote clients.
 @Suite(.tags(.sockets)) struct PageAddressTests {
     private static func facts(_ web: String?, pages: String? = nil) -> NodeFacts {
         NodeFacts(
@@ -16,14 +16,14 @@ import Testing
             shareState: nil, room: nil, steals: [])
     }
 
-    /// What a node at 10.0.0.1 tells a reader of a member.
-    private func offered(_ facts: NodeFacts, at address: String, to reader: Reader) -> NodeFacts {
+    /// Returns a member's details as a node at 10.0.0.1 reports them to a client.
+    private func offered(_ facts: NodeFacts, at address: String, to reader: ClientLocation) -> NodeFacts {
         facts.offered(to: reader, at: Address(address), beside: Address("10.0.0.1:7480"))
     }
 
-    /// Where the pages of a member are.
+    /// Returns the URL of a member's web UI that the client gets.
     private func offered(
-        at address: String, host: String, advertised: String? = nil, to reader: Reader
+        at address: String, host: String, advertised: String? = nil, to reader: ClientLocation
     ) -> String? {
         var place = WebEndpoint()
         place.listener = (host, 8480)
@@ -62,8 +62,8 @@ import Testing
     }
 
     @Test func aProxyReadsForSomebodyElse() {
-        func reader(_ host: String, _ fields: HTTPFields = [:]) -> Reader {
-            Reader(
+        func reader(_ host: String, _ fields: HTTPFields = [:]) -> ClientLocation {
+            ClientLocation(
                 HTTPRequest(method: .get, scheme: "http", authority: host, path: "/", headerFields: fields))
         }
         #expect(reader("localhost:8480") == .here)

@@ -1,17 +1,18 @@
 import Cluster
 import Foundation
-import Mosaic
 import NIOCore
 import NodeRuntime
+import NodeState
+import Requests
 import TestSupport
 import Testing
 
 @testable import Web
 
-/// The one stream of a browser, and what a page is told of a job before it.
+/// Tests the combined stream of member and job events that the web UI uses.
 @Suite(.tags(.sockets), .serialized) struct PageStreamTests {
-    /// What a client is told until it has heard all `words`.
-    private func heard(_ client: EventClient, until words: String...) async -> String {
+    /// Reads a client's stream until it contains all `words`.
+    private func received(_ client: EventClient, until words: String...) async -> String {
         var text = ""
         for await bytes in client.stream {
             text += String(buffer: bytes)
@@ -20,59 +21,59 @@ import Testing
         return text
     }
 
-    private func submit(to station: Station) async throws -> JobID {
+    private func submit(to testNode: WebTestNode) async throws -> JobID {
         var request = MosaicRequest()
         request.scenes = ["/no/such/scene"]
-        return try await station.node.submit(request).id
+        return try await testNode.node.submit(request).id
     }
 
-    @Test(.timeLimit(.minutes(1))) func aPageHearsEachSecondThatItsNodeIsWell() async throws {
-        let station = try await Station()
-        let client = station.server.pageStream(of: [], station.server.members)
-        let text = await heard(client, until: "event: members")
-        #expect(text.contains("\(station.node.id)"))
-        for _ in 1...2 { _ = await heard(client, until: "event: alive") }
+    @Test(.timeLimit(.minutes(1))) func aPageGetsAHeartbeatEachSecond() async throws {
+        let testNode = try await WebTestNode()
+        let client = testNode.server.pageStream(of: [], testNode.server.members)
+        let text = await received(client, until: "event: members")
+        #expect(text.contains("\(testNode.node.id)"))
+        for _ in 1...2 { _ = await received(client, until: "event: alive") }
         client.finish()
-        try await station.stop()
+        try await testNode.stop()
     }
 
     @Test(.timeLimit(.minutes(1))) func anEndedJobHasNoStreamUntilItIsResumed() async throws {
-        let station = try await Station()
-        let job = try await submit(to: station)
+        let testNode = try await WebTestNode()
+        let job = try await submit(to: testNode)
         let path = "/jobs/\(job)"
-        _ = try await station.ask(path, method: "DELETE")
-        _ = try await station.node.end(of: job)
-        let wish = try #require(JobWish("\(job)"))
-        let client = station.server.pageStream(of: [wish], station.server.members)
-        _ = await heard(client, until: "event: members")
-        #expect(station.server.streams.count == 0)
-        #expect(try await station.ask(path + "/resume", method: "POST").status == 200)
-        let text = await heard(client, until: "event: state", #""job":"\#(job)""#)
+        _ = try await testNode.ask(path, method: "DELETE")
+        _ = try await testNode.node.end(of: job)
+        let subscription = try #require(JobSubscription("\(job)"))
+        let client = testNode.server.pageStream(of: [subscription], testNode.server.members)
+        _ = await received(client, until: "event: members")
+        #expect(testNode.server.streams.count == 0)
+        #expect(try await testNode.ask(path + "/resume", method: "POST").status == 200)
+        let text = await received(client, until: "event: state", #""job":"\#(job)""#)
         #expect(text.contains(#""run":2"#))
-        #expect(station.server.streams.count == 1)
+        #expect(testNode.server.streams.count == 1)
         client.finish()
-        #expect(station.server.streams.count == 0)
-        try await station.stop()
+        #expect(testNode.server.streams.count == 0)
+        try await testNode.stop()
     }
 
     /// The page was opened at the job's last moment, or had no connection then.
     @Test(.timeLimit(.minutes(1))) func aPageThatMissedTheEndOfAJobHearsOfIt() async throws {
-        let station = try await Station()
-        let job = try await submit(to: station)
-        _ = try await station.ask("/jobs/\(job)", method: "DELETE")
+        let testNode = try await WebTestNode()
+        let job = try await submit(to: testNode)
+        _ = try await testNode.ask("/jobs/\(job)", method: "DELETE")
         // It may have failed for want of its scene before it was cancelled.
-        let end = try await station.node.end(of: job).state.rawValue
-        let wish = try #require(JobWish("\(job):1.0"))
-        let client = station.server.pageStream(of: [wish], station.server.members)
-        _ = await heard(client, until: "event: state", #""state":"\#(end)""#)
+        let end = try await testNode.node.end(of: job).state.rawValue
+        let subscription = try #require(JobSubscription("\(job):1.0"))
+        let client = testNode.server.pageStream(of: [subscription], testNode.server.members)
+        _ = await received(client, until: "event: state", #""state":"\#(end)""#)
         client.finish()
-        try await station.stop()
+        try await testNode.stop()
     }
 
-    @Test func aWishNamesAJobAndWhatIsKnownOfIt() {
+    @Test func aSubscriptionNamesAJobAndItsLastEvent() {
         let id = String(repeating: "7", count: 32)
-        #expect(JobWish(id)?.last == nil)
-        #expect(JobWish(id + ":3.14")?.last == LiveEventID(term: 3, number: 14))
-        for text in ["", "7", id + ":", id + ":x"] { #expect(JobWish(text) == nil) }
+        #expect(JobSubscription(id)?.last == nil)
+        #expect(JobSubscription(id + ":3.14")?.last == LiveEventID(term: 3, number: 14))
+        for text in ["", "7", id + ":", id + ":x"] { #expect(JobSubscription(text) == nil) }
     }
 }

@@ -1,14 +1,15 @@
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Mosaic
 import NIOFoundationEssentialsCompat
+import Requests
 import TestSupport
 import Testing
 
 @testable import Web
 
-/// A pixel over time: of one mosaic by its scenes, of many by their periods.
+/// Tests the time series of a pixel: per scene for a single mosaic, and per period for a series of mosaics.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct PixelSeriesTests {
     /// Three granules: one tile on 10 and 20 July 2024, its neighbour on the 15th.
     private static let granules = 3
@@ -32,7 +33,7 @@ import Testing
         return found
     }
 
-    @Test(arguments: FinishedMosaic.cuts) func eachSceneSaysWhatItHasAndWhichWasChosen(sheets: Int?)
+    @Test(arguments: FinishedMosaic.sheetSizes) func eachSceneSaysWhatItHasAndWhichWasChosen(sheets: Int?)
         async throws
     {
         try await FinishedMosaic.withClient(sheets: sheets, granules: Self.granules) { client, mosaic in
@@ -46,13 +47,13 @@ import Testing
                 let dates = scenes.compactMap { $0["date"]?.text }
                 #expect(dates.count == scenes.count && dates == dates.sorted())
                 #expect(dates.contains { $0.hasPrefix("2024-07-10") } && scenes.count >= 2)
-                let own = scenes.compactMap { $0["values"]?.list?.first }
-                let chosen = own.filter { $0["isChosen"] == .flag(true) }
+                let sceneValues = scenes.compactMap { $0["values"]?.list?.first }
+                let chosen = sceneValues.filter { $0["isChosen"] == .flag(true) }
                 #expect(chosen.count == 1)
                 let shown = try #require(chosen.first?["value"]?.number)
                 #expect(abs(shown - value) < 1e-6)
                 #expect(scenes.allSatisfy { $0["className"]?.text != nil })
-                #expect(own.allSatisfy { ($0["value"] == nil) == ($0["reason"]?.text != "valid") })
+                #expect(sceneValues.allSatisfy { ($0["value"] == nil) == ($0["reason"]?.text != "valid") })
             }
         }
     }
@@ -89,7 +90,7 @@ import Testing
         }
     }
 
-    @Test func whatIsNoPlaceIsRefused() async throws {
+    @Test func invalidCoordinatesAreRejected() async throws {
         try await FinishedMosaic.withClient { client, mosaic in
             for (query, status) in [
                 ("lon=0&lat=0", HTTPResponse.Status.notFound), ("", .badRequest), ("lon=1", .badRequest),

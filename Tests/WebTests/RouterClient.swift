@@ -1,3 +1,4 @@
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -10,9 +11,9 @@ import Testing
 
 @testable import Web
 
-/// Asks the API's routes without a socket.
+/// A test client that calls the web server's router directly, without a socket.
 struct RouterClient: Sendable {
-    /// A whole answer.
+    /// A response with its complete body.
     struct Answer: Sendable {
         let status: HTTPResponse.Status
         let headers: HTTPFields

@@ -1,18 +1,20 @@
+import Basics
 import Cluster
-import Engine
 import Foundation
 import HTTPTypes
 import Logging
 import NodeRuntime
+import NodeScenes
+import Platform
 import Sample
 import TestSupport
 import Testing
 
 @testable import Web
 
-/// The scenes on a node's disk, as its API lists them.
+/// Tests the routes that list the scenes on a node's disk.
 @Suite(.tags(.sockets)) struct SceneRoutesTests {
-    /// A node with three scenes of two tiles: the first was taken in the west, and again ten days later.
+    /// Starts a node with three scenes of two tiles; the western tile has two, ten days apart.
     private func withClient(_ body: (RouterClient) async throws -> Void) async throws {
         let folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
         _ = try SampleWriter(

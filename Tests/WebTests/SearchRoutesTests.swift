@@ -1,16 +1,17 @@
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
 import Logging
-import Mosaic
 import NIOCore
+import Requests
 import Services
 import TestSupport
 import Testing
 
 @testable import Web
 
-/// The routes with which people choose scenes, against a catalogue on loopback.
+/// Tests the routes for searching and previewing scenes, against a catalogue on loopback.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct SearchRoutesTests {
     /// A STAC API with two scenes; the second is cloudy.
     private static func catalogue() -> Router<BasicRequestContext> {
@@ -40,7 +41,7 @@ import Testing
     }
 
     private func withNode(
-        _ access: AccessRules = AccessRules(), _ body: (Station) async throws -> Void
+        _ access: AccessRules = AccessRules(), _ body: (WebTestNode) async throws -> Void
     ) async throws {
         let ports = AsyncStream<Int>.makeStream()
         let application = Application(
@@ -56,10 +57,10 @@ import Testing
             break
         }
         let service = SceneService(name: "mine", url: "http://127.0.0.1:\(port)")
-        let station = try await Station(
+        let testNode = try await WebTestNode(
             access, search: SceneSearch(ServiceList([service]), environment: [:]))
-        try await body(station)
-        try await station.stop()
+        try await body(testNode)
+        try await testNode.stop()
     }
 
     private func search(_ more: String) -> String {
@@ -68,10 +69,10 @@ import Testing
     }
 
     @Test func aSearchGivesFootprintsAndTheScenesOfARequest() async throws {
-        try await withNode { station in
-            let services = try await station.ask("/search/services")
+        try await withNode { testNode in
+            let services = try await testNode.ask("/search/services")
             #expect(String(decoding: services.body, as: UTF8.self).contains("\"name\":\"mine\""))
-            let answer = try await station.ask("/search", method: "POST", body: search(""))
+            let answer = try await testNode.ask("/search", method: "POST", body: search(""))
             #expect(answer.status == 200)
             let json = try JSONValue(parsing: answer.body)
             #expect(json["features"]?.list?.compactMap { $0["id"]?.text } == ["cloudy", "clear"])
@@ -85,20 +86,20 @@ import Testing
     }
 
     @Test func nothingFoundSaysWhatWouldFindSomething() async throws {
-        try await withNode { station in
-            let answer = try await station.ask("/search", method: "POST", body: search(", \"max_cloud\": 1"))
+        try await withNode { testNode in
+            let answer = try await testNode.ask("/search", method: "POST", body: search(", \"max_cloud\": 1"))
             #expect(answer.status == 400)
-            #expect(String(decoding: answer.body, as: UTF8.self).contains("use a limit of 2"))
-            let aimless = try await station.ask("/search", method: "POST", body: "{\"inputs\": {}}")
+            #expect(String(decoding: answer.body, as: UTF8.self).contains("use a cloud limit of 2"))
+            let aimless = try await testNode.ask("/search", method: "POST", body: "{\"inputs\": {}}")
             #expect(aimless.status == 400)
             #expect(String(decoding: aimless.body, as: UTF8.self).contains("has no search"))
         }
     }
 
     @Test func aQuickLookIsAskedForByItem() async throws {
-        try await withNode { station in
+        try await withNode { testNode in
             func ask(_ id: String) async throws -> (status: Int, headers: [AnyHashable: Any], body: Data) {
-                try await station.ask(
+                try await testNode.ask(
                     "/search/quicklook", method: "POST",
                     body: "{\"service\": \"mine\", \"collection\": \"sentinel-2-l2a\", \"id\": \"\(id)\"}")
             }
@@ -107,19 +108,19 @@ import Testing
             #expect(answer.headers["Content-Type"] as? String == "image/png")
             #expect(answer.headers["X-Content-Type-Options"] as? String == "nosniff")
             #expect(try await ask("none").status == 502)
-            #expect(try await station.ask("/search/quicklook", method: "POST", body: "{}").status == 400)
+            #expect(try await testNode.ask("/search/quicklook", method: "POST", body: "{}").status == 400)
         }
     }
 
     @Test func theIndicesOfTheFormAreThoseOfTheProgram() async throws {
-        try await withNode { station in
-            let answer = try await station.ask("/indices")
+        try await withNode { testNode in
+            let answer = try await testNode.ask("/indices")
             let json = try JSONValue(parsing: answer.body)
-            #expect(json["indices"]?.list?.map { $0["name"]?.text } == SpectralIndex.builtInNames)
+            #expect(json["indices"]?.list?.map { $0["name"]?.text } == OutputLayer.builtInNames)
             let first = json["indices"]?.list?.first
             #expect(first?["title"]?.text == "Normalised difference vegetation index")
             let names = { (key: String) in json[key]?.list?.compactMap { $0["name"]?.text } ?? [] }
-            #expect(names("reflectances") == SpectralIndex.reflectanceNames)
+            #expect(names("reflectances") == OutputLayer.reflectanceNames)
             #expect(names("periods") == PeriodRule.allCases.map(\.rawValue))
             #expect(names("selections") == SelectionRule.offered.map(\.rawValue))
             #expect(names("colormaps") == Colormap.allCases.map(\.rawValue))
@@ -129,9 +130,9 @@ import Testing
 
     /// A form asks about one field at a time: there need be no scenes.
     @Test func aValueIsCheckedByItself() async throws {
-        try await withNode { station in
+        try await withNode { testNode in
             func check(_ inputs: String) async throws -> (Int, String) {
-                let answer = try await station.ask(
+                let answer = try await testNode.ask(
                     "/processes/mosaic/check", method: "POST", body: "{\"inputs\": {\(inputs)}}")
                 return (answer.status, String(decoding: answer.body, as: UTF8.self))
             }
@@ -142,17 +143,17 @@ import Testing
             let wrong = try await check(formula("nir / rot"))
             #expect(wrong.0 == 400 && wrong.1.contains("unknown band"))
             #expect(try await check("\"mask_buffer\": 20000").0 == 400)
-            #expect(try await check("\"fill\": \"linear:60\"").1.contains("needs periods"))
+            #expect(try await check("\"fill\": \"linear:60\"").1.contains("needs consecutive periods"))
             #expect(try await check("\"select\": \"count\", \"range\": [0, 10]").0 == 204)
         }
     }
 
-    /// A search makes the node ask others: who may not start a job may not have it search.
+    /// A search makes the node contact other servers, so it needs the permission to submit jobs.
     @Test func aSearchNeedsTheRightToStartWork() async throws {
-        try await withNode(AccessRules(token: "secret word")) { station in
-            let refusal = try await station.ask("/search", method: "POST", body: search(""))
+        try await withNode(AccessRules(token: "secret word")) { testNode in
+            let refusal = try await testNode.ask("/search", method: "POST", body: search(""))
             #expect(refusal.status == 401)
-            let services = try await station.ask("/search/services")
+            let services = try await testNode.ask("/search/services")
             #expect(services.status == 200)
         }
     }

@@ -1,12 +1,13 @@
+import Basics
 import Foundation
 import HummingbirdCore
 import Testing
 
 @testable import Web
 
-/// What searches ask of items, in each way in which clients say it.
+/// Tests filtering, sorting and field selection in STAC searches, in every supported syntax.
 struct StacFilterTests {
-    /// Two clear scenes and a cloudy one, and a mosaic of which nobody counted the clouds.
+    /// Two clear scenes, a cloudy one, and a mosaic of unknown cloud cover.
     private static let items = [
         item("a", "2024-07-10T10:00:00Z", clouds: 3, west: 15),
         item("b", "2024-07-15T10:00:00Z", clouds: 40, west: 16),
@@ -31,7 +32,7 @@ struct StacFilterTests {
         ])
     }
 
-    /// The ids of what a search in JSON finds.
+    /// Returns the ids of the items that a JSON search matches.
     private func found(_ body: String) throws -> String {
         let query = try StacQuery(parsing: body.utf8)
         return try ids(query)
@@ -39,10 +40,10 @@ struct StacFilterTests {
 
     private func ids(_ query: StacQuery) throws -> String {
         let items = try Self.items.filter { try query.matches($0) }
-        return query.form.order(of: items).compactMap { items[$0]["id"]?.text }.joined()
+        return query.resultOptions.order(of: items).compactMap { items[$0]["id"]?.text }.joined()
     }
 
-    /// The same of a filter as text.
+    /// Returns the ids of the items that a CQL2 text filter matches.
     private func found(where text: String) throws -> String {
         try found(String(decoding: try JSONEncoder().encode(["filter": text]), as: UTF8.self))
     }
@@ -78,6 +79,7 @@ struct StacFilterTests {
             ("s_intersects(geometry, POLYGON((15.2 46.2, 15.4 46.2, 15.4 46.4, 15.2 46.2)))", "acd"),
             ("T_INTERSECTS(datetime, INTERVAL('2024-07-12T00:00:00Z', '2024-07-16T00:00:00Z'))", "bd"),
             ("S_INTERSECTS(BBOX(16.1, 46.1, 16.2, 46.2), geometry)", "b"),
+            ("id != 'a' AND NOT NOT id == 'b'", "b"), ("datetime = DATE('2024-07-15')", "b"),
             ("t_after(datetime, DATE('2024-07-16'))", "c"),
             ("T_DURING(datetime, INTERVAL('..', '2024-07-16T00:00:00Z'))", "ab"),
         ] {
@@ -87,11 +89,11 @@ struct StacFilterTests {
 
     @Test func whatCannotBeReadIsNamed() {
         for (text, reason) in [
-            ("eo:cloud_cover <", "`filter` is not CQL2 at its end"), ("clouds ~ 5", "cannot be read at ~ 5"),
+            ("eo:cloud_cover <", "character 17: expected a"), ("clouds ~ 5", "character 8"),
             ("S_TOUCHES(geometry, POINT(1 2))", "unknown operator s_touches"),
-            ("id = 'a", "cannot be read at 'a"),
-            ("id = 'a' id = 'b'", "not CQL2 at id = 'b'"),
-            (String(repeating: "(", count: 99) + "id = 'a'", "too many parentheses"),
+            ("id = 'a", "the closing '"),
+            ("id = 'a' id = 'b'", "character 10"),
+            (String(repeating: "(", count: 99) + "id = 'a'", "nested more than 64"),
         ] {
             #expect(throws: Problem.self, "\(text)") { try found(where: text) }
             #expect(refusal(#"{"filter": "\#(text)"}"#).contains(reason), "\(text)")
@@ -106,12 +108,12 @@ struct StacFilterTests {
                 "longitude first"))
     }
 
-    @Test func addressesSayTheSame() throws {
+    @Test func queryStringsMatchJSONSearches() throws {
         func found(_ query: String) throws -> String {
             try ids(StacQuery(query: query))
         }
         #expect(try found("filter=eo:cloud_cover+%3C+5&filter-lang=cql2-text") == "a")
-        // A plus sign that was sent as one is no space.
+        // A percent-encoded plus sign is not a space.
         #expect(try found("filter=%27a%2Bb%27+%3D+%27a+b%27") == "")
         #expect(try found("query=%7B%22eo:cloud_cover%22:%7B%22lt%22:5%7D%7D") == "a")
         #expect(try found("ids=a&ids=b,c&sortby=-properties.datetime") == "cba")
@@ -122,7 +124,7 @@ struct StacFilterTests {
 
     @Test func fieldsAreLeftOut() throws {
         func cut(_ body: String) throws -> JSONValue {
-            try StacQuery(parsing: body.utf8).form.cut(Self.items[0])
+            try StacQuery(parsing: body.utf8).resultOptions.selectingFields(Self.items[0])
         }
         let short = try cut(
             #"{"fields": {"include": ["properties.eo:cloud_cover"], "exclude": ["geometry"]}}"#)
@@ -138,14 +140,18 @@ struct StacFilterTests {
         }
         let ring = "[[0,0],[9,0],[9,9],[0,9],[0,0]]"
         let frame = try shape("Polygon", "[\(ring),[[1,1],[8,1],[8,8],[1,8],[1,1]]]")
-        #expect(try frame.meets(shape("Point", "[0.5,5]")) && !frame.meets(shape("Point", "[5,5]")))
-        #expect(try !frame.meets(shape("Polygon", "[[[3,3],[4,3],[4,4],[3,3]]]")), "in the hole")
-        #expect(try frame.meets(shape("LineString", "[[5,5],[5,20]]")))
-        #expect(try frame.meets(shape("MultiPolygon", "[[[[-1,-1],[20,-1],[20,20],[-1,20]]]]")), "around it")
+        #expect(try frame.intersects(shape("Point", "[0.5,5]")) && !frame.intersects(shape("Point", "[5,5]")))
+        #expect(try !frame.intersects(shape("Polygon", "[[[3,3],[4,3],[4,4],[3,3]]]")), "in the hole")
+        #expect(try frame.intersects(shape("LineString", "[[5,5],[5,20]]")))
         #expect(
-            try !frame.meets(shape("Polygon", "[[[9.1,0],[30,0],[30,30],[9.1,30],[9.1,0]]]")), "beside it")
+            try frame.intersects(shape("MultiPolygon", "[[[[-1,-1],[20,-1],[20,20],[-1,20]]]]")), "around it")
+        #expect(
+            try !frame.intersects(shape("Polygon", "[[[9.1,0],[30,0],[30,30],[9.1,30],[9.1,0]]]")),
+            "beside it")
         let pacific = GeoShape(west: 179, south: -1, east: -179, north: 1)
-        #expect(try pacific.meets(shape("Point", "[-179.5,0]")) && pacific.meets(shape("Point", "[179.5,0]")))
-        #expect(try !pacific.meets(shape("Point", "[0,0]")))
+        #expect(
+            try pacific.intersects(shape("Point", "[-179.5,0]"))
+                && pacific.intersects(shape("Point", "[179.5,0]")))
+        #expect(try !pacific.intersects(shape("Point", "[0,0]")))
     }
 }

@@ -1,12 +1,12 @@
+import Basics
 import Foundation
 import HummingbirdCore
 import Testing
 
 @testable import Web
 
-/// Searches for finished mosaics.
+/// Tests the paging links of STAC searches.
 struct StacQueryTests {
-    /// The rest of a search is a search for the same.
     @Test func theNextPageHasAllTermsOfTheSearch() throws {
         let point = #"{"type":"Point","coordinates":[13.4,52.5]}"#
         let body =

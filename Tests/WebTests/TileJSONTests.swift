@@ -1,9 +1,9 @@
-import Mosaic
+import Basics
 import Testing
 
 @testable import Web
 
-/// What maps are told of a mosaic's tiles.
+/// Tests the bounds and centre in TileJSON documents, also across the antimeridian.
 struct TileJSONTests {
     /// TileJSON 3.0.0, section 3.5.
     @Test func boundsOfTilesEndAt180Degrees() {

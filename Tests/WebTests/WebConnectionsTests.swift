@@ -7,8 +7,10 @@ import Testing
 
 @testable import Web
 
+/// Tests that an accepted connection is either served once or closed.
 @Suite(.tags(.sockets)) struct WebConnectionsTests {
-    private func arrival(at channel: NIOAsyncTestingChannel) async throws -> WebConnections.Arrival {
+    private func arrival(at channel: NIOAsyncTestingChannel) async throws -> WebConnections.PendingConnection
+    {
         let connections = WebConnections(http: .init(responder: { _, _, _ in }))
         return try await channel.testingEventLoop.executeInContext {
             connections.setup(channel: channel, logger: Logger(label: "test"))

@@ -5,9 +5,10 @@ import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeState
 @testable import Web
 
-/// The HTTP API of one real node, over loopback.
+/// Tests the HTTP API of one real node, over loopback.
 @Suite(.tags(.sockets), .serialized) struct WebServerTests {
     private struct Refusal: Decodable {
         let status: Int
@@ -15,20 +16,20 @@ import Testing
         let detail: String
     }
 
-    @Test(.timeLimit(.minutes(1))) func saysThatItLivesAndWhoIsThere() async throws {
-        let station = try await Station()
-        #expect(try await station.ask("/healthz").body == Data("ok\n".utf8))
+    @Test(.timeLimit(.minutes(1))) func reportsHealthAndMembers() async throws {
+        let testNode = try await WebTestNode()
+        #expect(try await testNode.ask("/healthz").body == Data("ok\n".utf8))
         let members = try JSONDecoder().decode(
-            MembersReport.self, from: try await station.ask("/members").body)
-        #expect(members.node == "\(station.node.id)")
+            MembersReport.self, from: try await testNode.ask("/members").body)
+        #expect(members.node == "\(testNode.node.id)")
         #expect(members.members.map(\.isSelf) == [true])
-        let jobs = try JSONDecoder().decode(JobsReport.self, from: try await station.ask("/jobs").body)
+        let jobs = try JSONDecoder().decode(JobsReport.self, from: try await testNode.ask("/jobs").body)
         #expect(jobs.jobs.isEmpty)
-        try await station.stop()
+        try await testNode.stop()
     }
 
-    @Test(.timeLimit(.minutes(1))) func refusesInSentences() async throws {
-        let station = try await Station()
+    @Test(.timeLimit(.minutes(1))) func errorsHaveHelpfulMessages() async throws {
+        let testNode = try await WebTestNode()
         let cases: [(path: String, method: String, body: String?, status: Int, word: String)] = [
             ("/nowhere", "GET", nil, 404, "there is nothing at"),
             ("/jobs/12", "GET", nil, 404, "32 hexadecimal digits"),
@@ -49,54 +50,54 @@ import Testing
             ("/jobs/" + String(repeating: "0", count: 32), "DELETE", nil, 404, "no job"),
         ]
         for item in cases {
-            let answer = try await station.ask(item.path, method: item.method, body: item.body)
+            let answer = try await testNode.ask(item.path, method: item.method, body: item.body)
             #expect(answer.status == item.status, "\(item.path)")
             let refusal = try JSONDecoder().decode(Refusal.self, from: answer.body)
             #expect(refusal.status == item.status)
             #expect(refusal.detail.contains(item.word), "\(refusal.detail)")
         }
-        let large = String(repeating: "x", count: BodyLimit.usual.bytes + 1)
-        let answer = try await station.ask("/stac/search", method: "POST", body: large)
+        let large = String(repeating: "x", count: BodyLimit.standard.bytes + 1)
+        let answer = try await testNode.ask("/stac/search", method: "POST", body: large)
         #expect(answer.status == 413)
-        try await station.stop()
+        try await testNode.stop()
     }
 
-    @Test(.timeLimit(.minutes(1))) func anotherMethodIsToldWhichOnesThereAre() async throws {
-        let station = try await Station()
+    @Test(.timeLimit(.minutes(1))) func aWrongMethodGetsTheAllowedMethods() async throws {
+        let testNode = try await WebTestNode()
         for (method, path, allowed) in [
             ("DELETE", "/jobs", "GET, HEAD"), ("PUT", "/stac/search", "GET, HEAD, POST"),
             ("GET", "/processes/mosaic/execution", "POST"),
             ("POST", "/jobs/" + String(repeating: "0", count: 32), "GET, HEAD, DELETE"),
         ] {
-            let answer = try await station.ask(path, method: method)
+            let answer = try await testNode.ask(path, method: method)
             #expect(answer.status == 405, "\(path)")
             #expect(answer.headers["Allow"] as? String == allowed, "\(path)")
             #expect(answer.headers["Content-Security-Policy"] != nil, "\(path)")
         }
-        #expect(try await station.ask("/nowhere", method: "DELETE").status == 404)
-        try await station.stop()
+        #expect(try await testNode.ask("/nowhere", method: "DELETE").status == 404)
+        try await testNode.stop()
     }
 
     @Test(.timeLimit(.minutes(1))) func titlesKeep200Characters() async throws {
-        let station = try await Station()
+        let testNode = try await WebTestNode()
         for title in [String(repeating: "a", count: 200), String(repeating: "山", count: 200)] {
             let body = "{\"inputs\":{\"scenes\":[\"/no/such/scene\"],\"title\":\"\(title)\"}}"
-            let answer = try await station.ask("/processes/mosaic/execution", method: "POST", body: body)
+            let answer = try await testNode.ask("/processes/mosaic/execution", method: "POST", body: body)
             #expect(answer.status == 201)
-            let jobs = try JSONDecoder().decode(JobsReport.self, from: try await station.ask("/jobs").body)
+            let jobs = try JSONDecoder().decode(JobsReport.self, from: try await testNode.ask("/jobs").body)
                 .jobs
             #expect(jobs.contains { $0.title == title })
         }
-        try await station.stop()
+        try await testNode.stop()
     }
 
     @Test(.timeLimit(.minutes(1))) func anIdStandsForOneRequest() async throws {
-        let station = try await Station()
+        let testNode = try await WebTestNode()
         func submit(_ index: String) async throws -> (status: Int, body: Data) {
             let id = String(repeating: "7", count: 32)
             let inputs = "{\"scenes\":[\"/no/such/scene\"],\"indices\":[\"\(index)\"]}"
             let body = "{\"inputs\":\(inputs),\"jobID\":\"\(id)\"}"
-            let answer = try await station.ask("/processes/mosaic/execution", method: "POST", body: body)
+            let answer = try await testNode.ask("/processes/mosaic/execution", method: "POST", body: body)
             return (answer.status, answer.body)
         }
         #expect(try await submit("ndvi").status == 201)
@@ -105,32 +106,33 @@ import Testing
         #expect(other.status == 409)
         let refusal = try JSONDecoder().decode(Refusal.self, from: other.body)
         #expect(refusal.detail.contains("exists with another request"))
-        try await station.stop()
+        try await testNode.stop()
     }
 
     @Test(.timeLimit(.minutes(1))) func writesNeedTheToken() async throws {
-        let station = try await Station(AccessRules(token: "secret word"))
+        let testNode = try await WebTestNode(AccessRules(token: "secret word"))
         let path = "/processes/mosaic/execution"
-        #expect(try await station.ask(path, method: "POST", body: "{}").status == 401)
-        let wrong = try await station.ask(
+        #expect(try await testNode.ask(path, method: "POST", body: "{}").status == 401)
+        let wrong = try await testNode.ask(
             path, method: "POST", body: "{}", headers: ["Authorization": "Bearer secret worm"])
         #expect(wrong.status == 401)
-        let right = try await station.ask(
+        let right = try await testNode.ask(
             path, method: "POST", body: "{}", headers: ["Authorization": "Bearer secret word"])
         #expect(right.status == 400)
-        #expect(try await station.ask("/jobs").status == 200)
-        try await station.stop()
+        #expect(try await testNode.ask("/jobs").status == 200)
+        try await testNode.stop()
     }
 
     @Test func aJobSaysWhatItWaitsFor() {
-        var reign = Reign(term: Term(counter: 1, node: NodeID(short: 5), start: 6))
+        var reign = TermState(term: Term(counter: 1, node: NodeID(short: 5), start: 6))
         (reign.phase, reign.reason) = (.planning, "waiting for a node")
         func message() -> String? {
-            let state = RunState(run: .first, manifest: .running, author: reign.term)
+            let state = RunState(run: .first, outcome: .running, author: reign.term)
             return JobReport(
                 JobView(
                     JobHeader(
-                        id: JobID(high: 1, low: 2), title: "ndvi", request: Digest(1, 2, 3, 4), reign: reign,
+                        id: JobID(high: 1, low: 2), title: "ndvi", request: Digest(1, 2, 3, 4),
+                        termState: reign,
                         state: state))
             ).message
         }

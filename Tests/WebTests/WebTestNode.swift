@@ -1,9 +1,9 @@
 import Cluster
-import Engine
 import Foundation
 import FoundationNetworking
 import Logging
 import NodeRuntime
+import Platform
 import Services
 import ShareNode
 import ShareWeb
@@ -12,8 +12,8 @@ import Testing
 @testable import Web
 @testable import arbutus
 
-/// A node with its server on loopback, in a folder that vanishes with it.
-final class Station {
+/// A test fixture: a real node with its web server on loopback and its data in a temporary folder.
+final class WebTestNode {
     let folder: String
     let node: ClusterNode
     let server: WebServer
@@ -24,7 +24,7 @@ final class Station {
 
     init(
         _ access: AccessRules = AccessRules(), search: SceneSearch? = nil, seeds: [Address] = [],
-        key: UInt8 = 5, maxConnections: Int = ConnectionLimit.usual
+        key: UInt8 = 5, maxConnections: Int = ConnectionLimit.defaultLimit
     ) async throws {
         folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
         var logger = Logger(label: "web test")
@@ -34,8 +34,10 @@ final class Station {
             secret: [UInt8](repeating: key, count: 32),
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: folder + "/mosaics",
             logger: logger)
-        if let search { (setup.search, setup.catalogues) = (search.forNodes, ServiceCatalogues(search)) }
-        setup.part = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
+        if let search {
+            (setup.search, setup.catalogues) = (search.blockingSearch, ServiceCatalogues(search))
+        }
+        setup.makeExtension = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
         node = try ClusterNode(setup)
         clusterPort = try await node.start()
         var server = WebServer(
@@ -71,26 +73,27 @@ final class Station {
         return (answer.statusCode, answer.allHeaderFields, data)
     }
 
-    /// The status of the answer to a request that is sent as it stands here, with its `Host` or without one.
+    /// Sends raw request lines, with or without `Host`, and returns the response's status.
     func status(ofLines lines: String...) async throws -> Int {
         let answer = try await answer(toLines: lines)
         return try #require(answer.split(separator: " ").dropFirst().first.flatMap { Int($0) }, "\(answer)")
     }
 
-    /// All of that answer, which is read after the body has been sent.
+    /// Sends a raw request with its whole body, and then reads the complete response.
     func answer(toLines lines: [String], body: String = "") async throws -> String {
         let (text, port) = (
             (lines + ["Connection: close", "", body]).joined(separator: "\r\n"), UInt16(port)
         )
-        return try await Self.aside {
+        return try await Self.onBackgroundThread {
             let file = FileHandle(fileDescriptor: try Self.connect(to: port), closeOnDealloc: true)
             try file.write(contentsOf: Data(text.utf8))
             return String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self)
         }
     }
 
-    /// Waits on a thread that nobody else needs.
-    static func aside<T: Sendable>(_ work: @escaping @Sendable () throws -> T) async throws -> T {
+    /// Runs blocking work outside the cooperative thread pool.
+    static func onBackgroundThread<T: Sendable>(_ work: @escaping @Sendable () throws -> T) async throws -> T
+    {
         try await withCheckedThrowingContinuation { continuation in
             DispatchQueue.global().async { continuation.resume(with: Result(catching: work)) }
         }

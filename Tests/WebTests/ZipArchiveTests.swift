@@ -1,13 +1,14 @@
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
-import Raster
+import Platform
 import TestSupport
 import Testing
 
 @testable import Web
 
-/// All files of a mosaic as one archive.
+/// Tests the streamed ZIP archive of a job's outputs.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct ZipArchiveTests {
     private static let python =
         URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
@@ -36,7 +37,7 @@ import Testing
         try body(folder)
     }
 
-    /// Sizes and places beyond 4 GiB are read by another program. The large file is a hole.
+    /// Another program must be able to read sizes and offsets beyond 4 GiB. The large file is sparse.
     @Test(.enabled(if: hasPython, "run scripts/setup --test"))
     func aFileOfFiveGibibytesLeavesItsNeighboursReadable() throws {
         let texts: [String?] = ["first", nil, "last"]

@@ -8,9 +8,9 @@ import Wire
     import Foundation
 #endif
 
-/// Bytes that nobody honest sends: every decoder ends with a value or with a named error, whatever comes.
+/// Tests that every wire decoder returns a value or throws an error on malformed input, and never crashes.
 ///
-/// `ARBUTUS_FUZZ_SECONDS` lets the mutations go on for so long; the seed is printed on failure.
+/// `ARBUTUS_FUZZ_SECONDS` sets how long to fuzz. The seed is printed on failure.
 @Suite struct HostileBytesTests {
     private typealias Decoder = @Sendable ([UInt8]) throws -> Void
 
@@ -24,8 +24,8 @@ import Wire
         { _ = try WireBulk.reply($0) },
     ]
 
-    /// Honest bytes for every decoder.
-    private static func honest(_ samples: inout Samples) -> [[UInt8]] {
+    /// Returns valid input for every decoder.
+    private static func validMessages(_ samples: inout Samples) -> [[UInt8]] {
         var all = samples.messages().map { WireDatagram.encode($0, samples.some(4) { $0.rumour() }) }
         all += samples.frames().map(WireFrame.encode)
         all += samples.bulkRequests().map(WireBulk.encode)
@@ -57,7 +57,7 @@ import Wire
         return result
     }
 
-    /// The run ends with the process if a decoder traps; so the seed of each round is enough to find it.
+    /// A decoder that traps ends the process. The seed of the round is enough to reproduce that.
     @Test func mutatedMessagesAreReadOrRefused() {
         let clock = ContinuousClock()
         let end = clock.now + .seconds(Self.seconds)
@@ -66,7 +66,7 @@ import Wire
         while read + refused < 10_000 || clock.now < end {
             seed += 1
             var samples = Samples(seed: seed, areExtreme: seed % 2 == 0)
-            for bytes in Self.honest(&samples) where bytes.count < 20_000 {
+            for bytes in Self.validMessages(&samples) where bytes.count < 20_000 {
                 let hostile = mutate(bytes, &samples)
                 for decode in Self.decoders {
                     do {
@@ -81,7 +81,7 @@ import Wire
         #expect(read > 0 && refused > read, "\(seed) seeds: \(read) read, \(refused) refused")
     }
 
-    /// What was read once says the same when it is sent on.
+    /// A frame that was decoded once is unchanged by encoding and decoding it again.
     @Test func whatIsReadFromMutatedFramesIsWithinBounds() throws {
         for seed in 1...40 as ClosedRange<UInt64> {
             var samples = Samples(seed: seed, areExtreme: false)
@@ -98,7 +98,7 @@ import Wire
     @Test func truncationAtEveryByteIsReadOrRefused() {
         var samples = Samples(seed: 3, areExtreme: false)
         var refused = 0
-        for bytes in Self.honest(&samples) {
+        for bytes in Self.validMessages(&samples) {
             for length in 0..<min(bytes.count, 600) {
                 for decode in Self.decoders {
                     do { try decode(Array(bytes.prefix(length))) } catch { refused += 1 }

@@ -1,6 +1,7 @@
 import Cluster
 import Wire
 
+/// Generates random job headers, job messages and bulk requests for the tests of the wire format.
 extension Samples {
     mutating func run() -> RunID { RunID(UInt32(1 + number(areExtreme ? Int(UInt32.max) - 2 : 5))) }
 
@@ -13,9 +14,9 @@ extension Samples {
             .accepted, .planning, .running, .waitingForRoom, .waitingForInput, .waitingForEngine, .assembling,
             .ended, .waitingForPlan,
         ]
-        var reign = Reign(term: term())
+        var reign = TermState(term: term())
         reign.revision = UInt32(truncatingIfNeeded: counter(500))
-        reign.keepers = some(2) { $0.node() }
+        reign.recordReplicas = some(2) { $0.node() }
         reign.phase = phases[number(phases.count)]
         reign.plan = maybe { $0.digest() }
         reign.fingerprint = maybe { $0.digest() }
@@ -27,14 +28,14 @@ extension Samples {
                 whole: JobID(high: 77, low: 78), number: 1 + $0.number(65_534), key: $0.maybe { $0.digest() },
                 run: $0.run())
         }
-        let manifests: [Manifest] = [
+        let manifests: [RunOutcome] = [
             .running, .cancelled, .partial(done: task().index, outputs: maybe { $0.digest() }),
             .complete(outputs: digest()),
         ]
         var header = JobHeader(
-            id: job(), title: text(areExtreme ? 800 : 40), request: digest(), reign: reign,
-            state: RunState(run: run(), manifest: manifests[number(4)], author: term()),
-            note: reason(), outputHolders: some(JobHeader.holderLimit) { $0.node() },
+            id: job(), title: text(areExtreme ? 800 : 40), request: digest(), termState: reign,
+            state: RunState(run: run(), outcome: manifests[number(4)], author: term()),
+            note: reason(), outputReplicas: some(JobHeader.maxOutputReplicas) { $0.node() },
             sheet: sheet)
         header.dates = maybe {
             JobDates(created: $0.maybe { _ in 1 << 31 }, run: $0.run(), started: 5, finished: 7)
@@ -43,15 +44,15 @@ extension Samples {
     }
 
     mutating func reason(isOfTask: Bool = false) -> JobReason {
-        let (text, code) = (sentence(), JobReason.Code.allCases[number(JobReason.Code.allCases.count)])
+        let (text, code) = (errorMessage(), JobReason.Code.allCases[number(JobReason.Code.allCases.count)])
         guard code != .other else { return JobReason(text) }
         return JobReason(
             text, code: code, tally: maybe { JobReason.Tally($0.number(9), of: 9 + $0.number(1 << 20)) },
             nodes: some(JobReason.maxNodes) { $0.node() }, file: isOfTask ? maybe { _ in "B04.tif" } : nil)
     }
 
-    /// Every kind of message about the book, once.
-    mutating func bookMessages() -> [JobTableMessage] {
+    /// Returns one message of each kind about the job table.
+    mutating func jobTableMessages() -> [JobTableMessage] {
         [
             .root(word(), word()),
             .buckets((0..<256).map { _ in word() }, answer: flag()),
@@ -65,15 +66,15 @@ extension Samples {
     }
 
     mutating func heartbeat() -> Heartbeat {
-        let owned = tasks().union(TaskSet(some(4) { $0.task() }))
-        let starts = owned.ranges.prefix(areExtreme ? Heartbeat.runningLimit : 16).map(\.lower)
+        let claimed = tasks().union(TaskSet(some(4) { $0.task() }))
+        let starts = claimed.ranges.prefix(areExtreme ? Heartbeat.runningLimit : 16).map(\.lower)
         var beat = Heartbeat(
-            start: word(), sequence: counter(100_000), owned: owned,
+            start: word(), sequence: counter(100_000), claimedTasks: claimed,
             running: starts.map {
                 RunningTask(
                     task: TaskID($0), progress: UInt32(truncatingIfNeeded: counter(2048)), isCopy: flag())
             },
-            gave: some(areExtreme ? Heartbeat.transferLimit : 2) {
+            recentTransfers: some(areExtreme ? Heartbeat.transferLimit : 2) {
                 Transfer(request: $0.counter(10_000), thief: $0.node(), tasks: $0.tasks())
             },
             unconfirmed: results(Heartbeat.resultLimit), holdSequence: counter(10_000),
@@ -83,7 +84,7 @@ extension Samples {
     }
 
     mutating func answer() -> UserAnswer {
-        [.accepted, .superseded(by: run()), .refused(reason: sentence())][number(3)]
+        [.accepted, .superseded(by: run()), .refused(reason: errorMessage())][number(3)]
     }
 
     /// Every kind of message about a job, once.
@@ -96,13 +97,13 @@ extension Samples {
                 .kept(
                     term(), revision: UInt32(truncatingIfNeeded: counter(500)), plan: maybe { $0.digest() },
                     done: tasks(), checksum: word())),
-            .report(.notKept(reason: sentence())),
+            .report(.notKept(reason: errorMessage())),
             .order(.beat(revision: UInt32(truncatingIfNeeded: counter(500)))),
-            .talk(.header(header())),
+            .peer(.header(header())),
             .order(.handOver(header())),
-            .talk(.probe(origin: node())),
-            .talk(.coordinating(origin: node())),
-            .talk(.results(plan: digest(), results(JobMessage.resultLimit))),
+            .peer(.probe(origin: node())),
+            .peer(.coordinating(origin: node())),
+            .peer(.results(plan: digest(), results(JobMessage.resultLimit))),
             .report(.knows(plan: digest(), tasks(), checksum: word())),
             .order(.wantResults(plan: digest(), tasks())),
         ]
@@ -116,7 +117,7 @@ extension Samples {
                     HeartbeatReply(
                         sequence: counter(100_000), over: tasks(), elsewhere: tasks(), wantsHoldings: flag()))
             ),
-            .talk(
+            .peer(
                 .ask(
                     AskForWork(
                         request: counter(10_000), start: word(), idleSlots: number(64),
@@ -130,7 +131,7 @@ extension Samples {
                         plan: digest(), request: maybe { $0.counter(10_000) }, tasks: tasks(),
                         areCopies: flag(),
                         isolated: tasks(), secondsPerCost: speed()))),
-            .talk(.nothing(request: counter(10_000), byVictim: flag())),
+            .peer(.nothing(request: counter(10_000), byVictim: flag())),
             .report(
                 .finished(
                     plan: digest(), TaskResult(task: task(), digest: digest()), took: maybe { $0.span(600) },
@@ -159,11 +160,11 @@ extension Samples {
             .report(.outputsKept(digest())),
             .order(
                 .takeSheet(job(), PlannedSheet(number: 1 + number(65_534), key: digest()), plan: digest())),
-            .talk(.leaving(digest(), missing: some(2) { $0.digest() }, drain: word())),
-            .talk(.staying(digest(), drain: word())),
-            .talk(.request(.cancel, number: counter(1000))),
-            .talk(.request(.resume, number: counter(1000))),
-            .talk(.answer(answer(), number: counter(1000))),
+            .peer(.leaving(digest(), missing: some(2) { $0.digest() }, drain: word())),
+            .peer(.staying(digest(), drain: word())),
+            .peer(.request(.cancel, number: counter(1000))),
+            .peer(.request(.resume, number: counter(1000))),
+            .peer(.answer(answer(), number: counter(1000))),
         ]
     }
 
@@ -204,7 +205,7 @@ extension Samples {
     /// Every kind of bulk reply, once.
     mutating func bulkReplies() -> [BulkReply] {
         [
-            .follows(length: number(.max)), .absent, .refused(reason: sentence()),
+            .follows(length: number(.max)), .absent, .refused(reason: errorMessage()),
             .restFollows(length: number(1 << 40), from: 1 + number(1 << 40)),
             .status(
                 SceneStatus(

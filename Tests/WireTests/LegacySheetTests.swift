@@ -3,20 +3,21 @@ import Testing
 
 @testable import Wire
 
-/// Release 0.3.0 tells sheets by id and title, in its journals and on the wire.
+/// Tests the decoding of sheets (child jobs of a large mosaic) from release 0.3.0, which marks them only by
+/// ID and title, in its journals and on the wire.
 @Suite struct LegacySheetTests {
     private let header = JobHeader(
         id: JobID(high: 7, low: 0x5_0003), title: "ndvi, sheet 2, 0", request: Digest(1, 2, 3, 4),
         term: Term(counter: 1, node: NodeID(short: 1), start: 1))
 
-    @Test func itsSheetsBelongToTheirWhole() throws {
+    @Test func aLegacySheetIsLinkedToItsParentJob() throws {
         var old = ProtoJobHeader(header)
         old.isNoSheet = false
         let whole = JobID(high: 7, low: 0x5_0000)
         #expect(try JobHeader(old).sheet == SheetOrigin(whole: whole, number: 3, key: nil, run: .first))
     }
 
-    @Test func aNewJobThatLooksLikeOneDoesNot() throws {
+    @Test func aNewJobWithASimilarTitleIsNotASheet() throws {
         #expect(try WireHeader.decode(WireHeader.encode(header)) == header)
     }
 }

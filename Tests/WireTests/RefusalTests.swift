@@ -2,7 +2,8 @@ import Cluster
 import Testing
 import Wire
 
-/// Each bound is named when it is broken; what a newer version says is skipped.
+/// Tests that the wire decoder rejects out-of-range values by field name, and skips the fields of newer
+/// releases.
 @Suite struct RefusalTests {
     private let digest = Digest(1, 2, 3, 4)
 
@@ -23,7 +24,7 @@ import Wire
     @Test func impossibleSpeedsAreRefused() {
         for speed in [-1, .nan, .infinity, 1e10] {
             let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: speed)
-            let refused = refusal(of: frame(.talk(.ask(ask, asVictim: false))))
+            let refused = refusal(of: frame(.peer(.ask(ask, asVictim: false))))
             #expect(refused == .refused("ask.secondsPerCost", "\(Double(speed)) seconds a unit of cost"))
         }
     }
@@ -38,32 +39,32 @@ import Wire
                 == .refused("damaged.task", "no plan can have a task 4194304"))
     }
 
-    @Test func tooManyAreRefused() {
+    @Test func overlongListsAreRefused() {
         let results = (0...JobMessage.resultLimit).map { TaskResult(task: TaskID($0), digest: digest) }
         #expect(
-            refusal(of: frame(.talk(.results(plan: digest, results))))
+            refusal(of: frame(.peer(.results(plan: digest, results))))
                 == .refused("results.results", "501 of them, more than 500"))
         let jobs = [JobID](repeating: JobID(high: 0, low: 0), count: 201)
-        #expect(refusal(of: .book(.want(jobs))) == .refused("book.want", "201 of them, more than 200"))
+        #expect(refusal(of: .jobTable(.want(jobs))) == .refused("book.want", "201 of them, more than 200"))
     }
 
-    @Test func aTermThatCannotBeIsRefused() {
+    @Test func anInvalidTermIsRefused() {
         let term = Term(counter: 1 << 49, node: NodeID(short: 1), start: 1)
         let message = JobMessage(
             job: JobID(high: 1, low: 2), run: .first, term: term, body: .order(.beat(revision: 1)))
         #expect(refusal(of: .job(message)) == .refused("job.term", "\(term) is not valid"))
     }
 
-    @Test func aHeartbeatThatRunsWhatItDoesNotOwnIsRefused() {
+    @Test func aHeartbeatThatRunsAnUnclaimedTaskIsRefused() {
         let beat = Heartbeat(
-            start: 1, sequence: 1, owned: TaskSet(0, 2),
+            start: 1, sequence: 1, claimedTasks: TaskSet(0, 2),
             running: [RunningTask(task: TaskID(2), progress: 0, isCopy: false)])
         #expect(
             refusal(of: frame(.report(.heartbeat(plan: digest, beat))))
                 == .refused("heartbeat", "runs a task that it does not own"))
     }
 
-    @Test func longSentencesLoseTheirEnd() throws {
+    @Test func longMessagesAreTruncated() throws {
         let long = String(repeating: "é", count: 600)
         let frame = try WireFrame.decode(WireFrame.encode(frame(.report(.notKept(reason: long)))))
         guard case .job(let message) = frame, case .report(.notKept(let reason)) = message.body else {
@@ -81,8 +82,8 @@ import Wire
         }
     }
 
-    @Test func whatANewerVersionSaysIsSkippedOrUnknown() throws {
-        // Field 100 of a datagram, a varint, is skipped; a kind of message that is not known is told.
+    @Test func unknownFieldsAreSkippedAndUnknownMessagesReported() throws {
+        // Field 100 of a datagram, a varint, is skipped. An unknown kind of message is an error.
         let known = WireDatagram.encode(.ping(5))
         #expect(try WireDatagram.decode(known + [0xa0, 0x06, 0x01]).message == .ping(5))
         #expect(throws: WireError.unknown("frame")) { _ = try WireFrame.decode([0xa2, 0x06, 0x01, 0x00]) }
@@ -104,7 +105,7 @@ import Wire
         #expect(bytes.firstRange(of: Array(short.utf8)) != nil)
     }
 
-    @Test func aClaimThatSaysMoreIsRelayedWhole() throws {
+    @Test func aRecordWithUnknownFieldsIsRelayedUnchanged() throws {
         var samples = Samples(seed: 5, areExtreme: false)
         let record = samples.record()
         let newer = record.sealed + [1, 2, 3]
@@ -127,7 +128,7 @@ import Wire
         }
     }
 
-    @Test func placesThatAreNoneAreRefused() {
+    @Test func invalidTilesAndCoordinatesAreRefused() {
         let job = JobID(high: 1, low: 2)
         for (zoom, column, row) in [(-1, 0, 0), (25, 0, 0), (3, 8, 0), (3, 0, 8), (3, -1, 0)] {
             #expect(MapTileName(zoom: zoom, column: column, row: row) == nil, "\(zoom)/\(column)/\(row)")

@@ -2,23 +2,24 @@ import Cluster
 import Testing
 import Wire
 
-/// What is sent arrives: every kind of message, with usual and with extreme values.
+/// Tests that every kind of message survives encoding and decoding, with typical and with extreme values.
 @Suite struct RoundTripTests {
     private static let seeds: [UInt64] = Array(1...30)
 
-    @Test(arguments: [false, true]) func datagramsArrive(areExtreme: Bool) throws {
+    @Test(arguments: [false, true]) func datagramsRoundTrip(areExtreme: Bool) throws {
         for seed in Self.seeds {
             var samples = Samples(seed: seed, areExtreme: areExtreme)
             for message in samples.messages() {
                 let rumours = samples.some(5) { $0.rumour() }
-                let (said, told) = try WireDatagram.decode(WireDatagram.encode(message, rumours))
-                #expect(said == message, "seed \(seed)")
-                #expect(told == rumours, "seed \(seed)")
+                let (decodedMessage, decodedRumours) = try WireDatagram.decode(
+                    WireDatagram.encode(message, rumours))
+                #expect(decodedMessage == message, "seed \(seed)")
+                #expect(decodedRumours == rumours, "seed \(seed)")
             }
         }
     }
 
-    @Test(arguments: [false, true]) func framesArrive(areExtreme: Bool) throws {
+    @Test(arguments: [false, true]) func framesRoundTrip(areExtreme: Bool) throws {
         for seed in Self.seeds {
             var samples = Samples(seed: seed, areExtreme: areExtreme)
             for frame in samples.frames() {
@@ -27,7 +28,7 @@ import Wire
         }
     }
 
-    @Test(arguments: [false, true]) func whatTheJournalKeepsComesBack(areExtreme: Bool) throws {
+    @Test(arguments: [false, true]) func journalValuesRoundTrip(areExtreme: Bool) throws {
         for seed in Self.seeds {
             var samples = Samples(seed: seed, areExtreme: areExtreme)
             let (header, record, table) = (samples.header(), samples.record(), samples.keyTable())
@@ -37,7 +38,7 @@ import Wire
         }
     }
 
-    @Test(arguments: [false, true]) func bulkRequestsAndRepliesArrive(areExtreme: Bool) throws {
+    @Test(arguments: [false, true]) func bulkRequestsAndRepliesRoundTrip(areExtreme: Bool) throws {
         for seed in Self.seeds {
             var samples = Samples(seed: seed, areExtreme: areExtreme)
             for request in samples.bulkRequests() {

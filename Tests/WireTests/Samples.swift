@@ -1,11 +1,11 @@
 import Cluster
 import Wire
 
-/// Values as they cross the network, drawn from a seed.
+/// Generates random protocol messages from a seed, for the tests of the wire format.
 struct Samples {
     var generator: SeededGenerator
-    /// True: numbers anywhere within their bounds, texts and lists up to their limits. False: as a cluster
-    /// that runs for some months has them.
+    /// Whether numbers, strings and lists range up to their limits. Otherwise they are typical of a cluster
+    /// that has run for some months.
     let areExtreme: Bool
 
     init(seed: UInt64, areExtreme: Bool) {
@@ -20,7 +20,7 @@ struct Samples {
         return generator.next()
     }
 
-    /// Below `bound`; at times the bound's edges.
+    /// Returns a number below `bound`. Extreme samples favour both ends of the range.
     mutating func number(_ bound: Int) -> Int {
         if areExtreme, generator.chance(0.2) { return generator.chance(0.5) ? 0 : bound - 1 }
         return generator.below(bound)
@@ -76,7 +76,7 @@ struct Samples {
         some(areExtreme ? most : 8) { TaskResult(task: $0.task(), digest: $0.digest()) }
     }
 
-    mutating func sentence() -> String { text(areExtreme ? WireLimit.sentence : 60) }
+    mutating func errorMessage() -> String { text(areExtreme ? WireLimit.textBytes : 60) }
 
     // MARK: Membership
 
@@ -105,7 +105,7 @@ struct Samples {
         case 0: return .alive(record())
         case 1:
             var by = Suspecters(node())
-            for _ in 0..<number(Suspecters.most) { _ = by.add(node()) }
+            for _ in 0..<number(Suspecters.maxCount) { _ = by.add(node()) }
             return .suspect(node(), version(), by: by, age: span(20), refused: flag())
         case 2: return .dead(node(), version(), hasShutDown: flag())
         default: return .left(node(), version())
@@ -115,7 +115,7 @@ struct Samples {
     mutating func jobRumour() -> JobRumour {
         JobRumour(
             job: job(), term: term(), revision: UInt32(truncatingIfNeeded: counter(500)), stateStamp: word(),
-            run: run(), holders: number(JobHeader.holderLimit + 1))
+            run: run(), outputReplicaCount: number(JobHeader.maxOutputReplicas + 1))
     }
 
     /// Every kind of datagram, once.
@@ -129,10 +129,10 @@ struct Samples {
     }
 
     mutating func entry() -> TableEntry {
-        let standing = Standing.allCases[number(Standing.allCases.count)]
+        let status = MemberStatus.allCases[number(MemberStatus.allCases.count)]
         return TableEntry(
-            record: record(), version: version(), standing: standing,
-            hasShutDown: standing == .dead && flag())
+            record: record(), version: version(), status: status,
+            hasShutDown: status == .dead && flag())
     }
 
     mutating func keyTable() -> KeyTable {
@@ -164,7 +164,7 @@ struct Samples {
             .keys(keyTable()),
         ]
         frames += messages().map { .packet($0, some(4) { $0.rumour() }) }
-        frames += bookMessages().map(Frame.book)
+        frames += jobTableMessages().map(Frame.jobTable)
         frames += bodies().map { body in
             .job(JobMessage(job: job(), run: run(), term: term(), body: body))
         }

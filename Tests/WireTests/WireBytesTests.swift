@@ -2,8 +2,8 @@ import Cluster
 import Testing
 import Wire
 
-/// Bytes worked out by hand from the .proto files and the encoding's specification
-/// (protobuf.dev/programming-guides/encoding), and what older and newer versions say to each other.
+/// Tests the exact bytes of messages, which keep releases compatible. They were worked out by hand from the
+/// .proto files and protobuf.dev/programming-guides/encoding.
 @Suite struct WireBytesTests {
     private func bytes(_ text: String) -> [UInt8] {
         text.split(whereSeparator: \.isWhitespace).map { UInt8($0, radix: 16) ?? 0 }
@@ -22,8 +22,8 @@ import Wire
         #expect(rumours == [rumour])
     }
 
-    /// Older nodes skip the last field, and never say it.
-    @Test func aFarewellIsTheseBytes() throws {
+    /// Older nodes ignore the last field, and never send it.
+    @Test func aShutdownNoticeIsTheseBytes() throws {
         let expected = bytes("28 01  7a 0f  1a 0d  09  01 00 00 00 00 00 00 a0  10 05  20 01")
         let subject = NodeID(short: 0xa000_0000_0000_0001)
         let farewell = Rumour.dead(subject, Version(epoch: 5, incarnation: 0), hasShutDown: true)
@@ -31,7 +31,7 @@ import Wire
         #expect(try WireDatagram.decode(expected).rumours == [farewell])
     }
 
-    @Test func aCoordinatorsBeatIsTheseBytes() throws {
+    @Test func aCoordinatorsHeartbeatIsTheseBytes() throws {
         let expected = bytes(
             """
             32 2c
@@ -94,8 +94,8 @@ import Wire
         #expect(try WireRecord.decode(unsigned + claim.signedBytes).claim == claim)
     }
 
-    /// Older nodes know neither offset: they skip the first and send everything, and never say the second.
-    @Test func aQuestionForTheRestIsTheseBytes() throws {
+    /// Older nodes ignore the request's offset and send everything, and their replies have no offset.
+    @Test func aResumedDownloadIsTheseBytes() throws {
         let digest = (1...32).map { $0 < 16 ? "0\(String($0, radix: 16))" : String($0, radix: 16) }
         let blob = bytes("12 20 " + digest.joined(separator: " "))
         guard case .blob(let key) = try WireBulk.request(blob) else {

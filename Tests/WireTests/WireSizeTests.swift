@@ -2,17 +2,18 @@ import Cluster
 import Testing
 import Wire
 
-/// The protocol packs datagrams and counts traffic by its own estimates; the bytes must keep to them.
+/// Tests that encoded messages stay within the size estimates by which the protocol packs datagrams and
+/// counts traffic.
 @Suite struct WireSizeTests {
-    /// Bytes of values as a cluster has them, and what the core counts for them.
+    /// Sums the encoded and the estimated sizes of typical messages.
     private struct Tally {
         var encoded = 0
-        var counted = 0
+        var estimated = 0
         var largestExcess = 0
 
         mutating func add(_ bytes: Int, of estimate: Int) {
             encoded += bytes
-            counted += estimate
+            estimated += estimate
             largestExcess = max(largestExcess, bytes - estimate)
         }
     }
@@ -31,12 +32,13 @@ import Wire
     private func check(_ tallies: [String: Tally]) {
         for (name, tally) in tallies.sorted(by: { $0.key < $1.key }) {
             #expect(
-                tally.encoded <= tally.counted,
-                "\(name): \(tally.encoded) bytes, counted as \(tally.counted); worst \(tally.largestExcess)")
+                tally.encoded <= tally.estimated,
+                "\(name): \(tally.encoded) bytes, counted as \(tally.estimated); worst \(tally.largestExcess)"
+            )
         }
     }
 
-    /// `ping`, `results`, …
+    /// Returns the name of an enum case, such as `ping`.
     private func kind(_ value: Any) -> String {
         let mirror = Mirror(reflecting: value)
         return mirror.children.first?.label ?? "\(value)"
@@ -68,7 +70,7 @@ import Wire
         switch message.body {
         case .report(let report): kind(report)
         case .order(let order): kind(order)
-        case .talk(let talk): kind(talk)
+        case .peer(let talk): kind(talk)
         }
     }
 
@@ -79,7 +81,7 @@ import Wire
                 for frame in samples.frames() {
                     var name = kind(frame)
                     if case .job(let message) = frame { name += " " + kindOfJobMessage(message) }
-                    if case .book(let message) = frame { name += " " + kind(message) }
+                    if case .jobTable(let message) = frame { name += " " + kind(message) }
                     if case .packet = frame { name = "packet" }
                     // Nine bytes of header, the seal, TCP and IP are in the estimate.
                     sizes[name, default: []].append((WireFrame.encode(frame).count, frame.encodedSize - 65))

@@ -1,16 +1,16 @@
+import Basics
 import Foundation
 import HTTPTypes
 import Hummingbird
 import NIOCore
 import NIOFoundationEssentialsCompat
-import NodeRuntime
-import Raster
 import TestSupport
 import Testing
+import Writers
 
 @testable import Web
 
-/// What people add to the map, as the page does it.
+/// Tests the routes for map entries and uploads, with the requests that the web UI sends.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct EntryRoutesTests {
     private struct Browser {
         let client: RouterClient
@@ -57,9 +57,9 @@ import Testing
     }
 
     private func withBrowser(_ body: (Browser) async throws -> Void) async throws {
-        let station = try await Station()
-        try await body(Browser(client: RouterClient(station.server)))
-        try await station.stop()
+        let testNode = try await WebTestNode()
+        try await body(Browser(client: RouterClient(testNode.server)))
+        try await testNode.stop()
     }
 
     private func feature(_ name: String, _ more: String = "", id: String? = nil) -> String {
@@ -144,7 +144,7 @@ import Testing
         try await withBrowser { browser in
             let planes =
                 [UInt8](repeating: 90, count: 600 * 400 * 3) + [UInt8](repeating: 255, count: 600 * 400)
-            let picture = try SmallPicture.png(columns: 600, rows: 400, planes: planes)
+            let picture = try SmallImage.png(columns: 600, rows: 400, planes: planes)
             let file = try await browser.upload(picture, "map é.png")
             #expect(try await browser.send(.get, "/entries/files/\(file)/x").answer.status == .notFound)
             let photo = try await browser.send(
