@@ -26,7 +26,7 @@ jobs:
           persist-credentials: false
       - name: Compare the tag with the program's version
         if: github.ref_type == 'tag'
-        run: grep -F "let string = \"${GITHUB_REF_NAME#v}\"" Sources/Pixels/Mosaic/Version.swift
+        run: grep -F "let string = \"${GITHUB_REF_NAME#v}\"" Sources/Support/Basics/Version.swift
       - name: Install what packaging needs
         run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 curl python3-venv
       - uses: mamba-org/setup-micromamba@v3

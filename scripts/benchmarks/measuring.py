@@ -1,4 +1,5 @@
 """Processes and their cost: wall time, CPU of all descendants, peak memory."""
+import ctypes
 import datetime
 import mmap
 import os
@@ -74,8 +75,20 @@ def touch_memory(most=6 << 30):
         mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | mmap.MAP_POPULATE).close()
 
 
+def reap_orphans(session):
+    """Waits for the processes that a command has left behind, so that their CPU time counts."""
+    for entry in filter(str.isdigit, os.listdir("/proc")):
+        try:
+            if os.getsid(int(entry)) == session:
+                os.kill(int(entry), 9)
+                os.waitpid(int(entry), 0)
+        except OSError:
+            continue  # It has ended meanwhile, or its parent is still alive.
+
+
 def run(command, log, environment=None):
     """Runs a command in a session of its own: (wall s, CPU s, peak bytes). Ends the benchmark when it fails."""
+    ctypes.CDLL(None).prctl(36, 1)  # PR_SET_CHILD_SUBREAPER makes orphans children of this process.
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     start = time.monotonic()
     with open(log, "w") as output:
@@ -95,6 +108,7 @@ def run(command, log, environment=None):
         wall = time.monotonic() - start
         ended.set()
         watcher.join()
+    reap_orphans(process.pid)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     if status != 0:
         tail = "\n".join(open(log, errors="replace").read().splitlines()[-15:])

@@ -16,6 +16,7 @@ import mmap
 import os
 import secrets
 import signal
+import subprocess
 import sys
 import tempfile
 import threading
@@ -36,11 +37,15 @@ def checksums(folder: Path) -> dict[str, int]:
     return sums
 
 
+def function_options(request: dict[str, Any]) -> tuple[str, ...]:
+    return ("--allow-function", "--python", sys.executable) if "function" in request else ()
+
+
 def run_alone(machines: Machines, request: dict[str, Any]) -> tuple[float, dict[str, int]]:
     """CPU time and files of `arbutus run`, which makes no sheets."""
     file, out = machines.folder / "request.json", machines.folder / "out"
     file.write_text(json.dumps({key: value for key, value in request.items() if key != "sheets"}))
-    words = ("run", "--request", file, "--out", out, "--threads", 1, "--json")
+    words = ("run", "--request", file, "--out", out, "--threads", 1, "--json", *function_options(request))
     return machines.run("alone", machines.options.arbutus, *words), checksums(out)
 
 
@@ -53,10 +58,25 @@ def start_nodes(machines: Machines, count: int, scenes: Path) -> list[Node]:
     for number in range(count):
         # A node with a root reads nothing else from its own disk.
         root = ("--scene-root", empty if number else scenes) if machines.options.scenes == "one-node" else ()
-        nodes.append(Node(machines, number, key, *root))
+        python = ("--python", sys.executable) if machines.options.workload == "function" else ()
+        nodes.append(Node(machines, number, key, *root, *python))
     for node in nodes:
         node.wait_for_members(count)
     return nodes
+
+
+def submit(node: Node, request: dict[str, Any]) -> str:
+    """Submits a job. One with a function goes through the program, which first tries the function."""
+    if "function" not in request:
+        return str(node.ask("/processes/mosaic/execution", {"inputs": request})["jobID"])
+    token = node.ask("/tokens", {"name": "bench", "role": "submit", "functions": True})["token"]
+    words = [node.machines.options.arbutus, "submit", "--request", "-", "--node", node.url]
+    return subprocess.check_output(
+        [*words, *function_options(request)],
+        input=json.dumps(request),
+        text=True,
+        env={**os.environ, "ARBUTUS_TOKEN": token},
+    ).strip()
 
 
 def run_job(nodes: list[Node], request: dict[str, Any]) -> tuple[str, list[tuple[float, list[float]]]]:
@@ -73,7 +93,7 @@ def run_job(nodes: list[Node], request: dict[str, Any]) -> tuple[str, list[tuple
     sample()
     threading.Thread(target=watch, daemon=True).start()
     try:
-        job = nodes[0].ask("/processes/mosaic/execution", {"inputs": request})["jobID"]
+        job = submit(nodes[0], request)
         while (status := nodes[0].ask(f"/jobs/{job}"))["state"] == "running":
             time.sleep(1)
     finally:
@@ -165,6 +185,10 @@ def prepare(options: argparse.Namespace) -> tuple[Path, dict[str, Any]]:
     scenes = make_scenes(options.data, load)
     items = [f"{path}/item.json" for path in sorted(scenes.glob("scene-*"))]
     request = {"scenes": items, "indices": ["ndvi"], **load.request, **options.request}
+    if "function" in request:
+        request["function"] = (
+            f"{Path(__file__).resolve().with_name('peers')}/methods.py:{request['function']}"
+        )
     if "fields" in request:
         request["fields"] = str(scenes / request["fields"])
     return scenes, request

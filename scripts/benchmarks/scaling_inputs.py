@@ -26,6 +26,7 @@ WORKLOADS = {
     "deep": Workload(4096, 73, 1, 1, {"select": "median"}),
     "series": Workload(4096, 24, 1, 1, {"select": "median", "each": "month"}),
     "table": Workload(4096, 24, 1, 1, {"each": "date", "fields": "fields.geojson"}),
+    "function": Workload(4096, 4, 1, 1, {"each": "date", "function": "expensive", "margin": 2}),
     "many": Workload(256, 12, 16, 16, {"select": "median"}),
     "country": Workload(128, 100, 25, 20, {"select": "median"}),
 }

@@ -3,7 +3,7 @@ name=arbutus-$version-linux-$(uname -m)
 build
 
 # The Debian packages of the libraries that the program names itself; each brings what it needs.
-packages=(ca-certificates libjs-leaflet gmt-gshhg-low libtimezonemap-data)
+packages=(ca-certificates libjs-leaflet libjs-marked gmt-gshhg-low libtimezonemap-data)
 while read -r library; do
     file=$(ldd "$binary" | awk -v l="$library" '$1 == l && $3 ~ /^\// {print $3}')
     case $library in

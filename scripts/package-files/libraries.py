@@ -16,7 +16,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 # What the program itself is linked against.
-NEEDED = ["libgdal", "libisal", "libsodium", "libcurl", "libpq", "libssl", "libcrypto", "libsqlite3", "libz"]
+NEEDED = [
+    "libgdal", "libisal", "libsodium", "libcurl", "libpq", "libssl", "libcrypto", "libsqlite3",
+    "libz", "libexpat", "libpng16",
+]  # fmt: skip
 # Parts of glibc and of the compiler: every Linux that is new enough has them.
 SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|pthread|rt|resolv|util|anl|gcc_s|stdc\+\+))\.so\.\d+")
 # Licences of what is in rasterio's wheel. A library that is not here stops the packaging: look it up first.

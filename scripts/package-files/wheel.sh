@@ -40,11 +40,13 @@ web_files "$share/web"
 leaflet=/usr/share/javascript/leaflet
 cp -L $leaflet/leaflet.css $leaflet/leaflet.min.js "$share/leaflet/"
 cp -L $leaflet/images/marker-icon.png "$share/leaflet/images/"
+install -D -m 644 /usr/share/javascript/marked/marked.min.js "$share/marked/marked.min.js"
 cp -L /usr/share/gmt-gshhg/binned_GSHHS_{l,i}.nc "$share/"
 borders "$share" "$stage/licenses"
 mkdir "$share/geonames"
 cp /usr/share/libtimezonemap/ui/{countryInfo,admin1Codes,cities15000}.txt "$share/geonames/"
 cp /usr/share/doc/libjs-leaflet/copyright "$stage/licenses/leaflet.txt"
+cp /usr/share/doc/libjs-marked/copyright "$stage/licenses/marked.txt"
 cp /usr/share/doc/gmt-gshhg-low/copyright "$stage/licenses/coastlines.txt"
 cp /usr/share/doc/libtimezonemap-data/copyright "$stage/licenses/cities.txt"
 data=$(echo "$work"/python/lib/python3*/site-packages/rasterio)

@@ -28,6 +28,8 @@ def isolate(home: Path) -> None:
     os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
     # GDAL asks the cloud's metadata service when it has no keys for s3://. No test may leave the machine.
     os.environ["CPL_AWS_EC2_API_ROOT_URL"] = "http://127.0.0.1:9"
+    # Tests of servers that stay away would otherwise wait for minutes.
+    os.environ["ARBUTUS_WORK_RETRY_SECONDS"] = "5"
     for number in signal.valid_signals() - IGNORED_BY_PYTHON:
         if signal.getsignal(number) == signal.SIG_IGN:
             # A child inherits an ignored signal, but not a handler. With an empty handler, this process still

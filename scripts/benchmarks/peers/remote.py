@@ -9,6 +9,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import json
+import os
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlparse
@@ -94,3 +95,5 @@ if __name__ == "__main__":
     parser.add_argument("--window")
     parser.add_argument("--points", type=Path)
     asyncio.run(main(parser.parse_args()))
+    # The threads of obstore sometimes abort the interpreter while it shuts down.
+    os._exit(0)
