@@ -1,6 +1,7 @@
 """Real nodes on loopback for the tests in Python."""
 
 import contextlib
+import json
 import os
 import random
 import re
@@ -8,6 +9,7 @@ import socket
 import subprocess
 import time
 import urllib.request
+from pathlib import Path
 
 from harness import PROGRAM
 
@@ -50,7 +52,7 @@ def until(what, condition):
 
 
 class Cluster:
-    """Nodes that end with the block."""
+    """Nodes that know each other when the block begins, and end with it."""
 
     def __init__(self, folder, nodes, scenes, variables=None, options=(), scheme="http", prefix=()):
         self.web = [free_port() for _ in range(nodes)]
@@ -102,6 +104,9 @@ class Cluster:
         try:
             for number in range(len(self.web)):
                 until(f"node {number} is ready", lambda number=number: self._is_ready(number))
+            # A node that started before its seed listened is ready while it is still alone.
+            for number in range(len(self.web) if len(self.web) > 1 else 0):
+                until(f"node {number} has met the others", lambda number=number: self._has_met_all(number))
         except BaseException:
             self.__exit__()
             raise
@@ -121,6 +126,15 @@ class Cluster:
     def _is_ready(self, number):
         with urllib.request.urlopen(self.address(number) + "/readyz", timeout=PATIENCE) as answer:
             return answer.status == 200
+
+    def _has_met_all(self, number):
+        request = urllib.request.Request(self.address(number) + "/members")
+        command, _ = self._launches[number]
+        if "--web-token-file" in command:
+            token = Path(command[command.index("--web-token-file") + 1]).read_text().strip()
+            request.add_header("Authorization", f"Bearer {token}")
+        with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
+            return [member["state"] for member in json.load(answer)["members"]] == ["alive"] * len(self.web)
 
     def metric(self, name):
         """Returns the sum of a metric over all nodes."""
