@@ -215,7 +215,7 @@ public struct WebServer: Sendable {
         guard let id = JobID(text) else {
             throw Problem(.notFound, "there is no job \(text); ids have 32 hexadecimal digits")
         }
-        guard let job = await node.job(id) else {
+        guard let job = await node.job(id, waitingUpTo: .seconds(2)) else {
             throw Problem(.notFound, "there is no job \(id) known to this node")
         }
         return job
