@@ -64,7 +64,7 @@ final class XmlDocument {
             case (XML_ERROR_ABORTED, _): "elements are nested too deeply"
             case (let code, _): String(cString: XML_ErrorString(code))
             }
-        throw FeatureError("line \(XML_GetCurrentLineNumber(parser)): \(reason)")
+        throw FeatureError("line \(arbutus_xml_line_number(parser)): \(reason)")
     }
 
     private func startElement(_ name: UnsafePointer<CChar>, attributes: UnsafePointer<UnsafePointer<CChar>?>)
