@@ -91,6 +91,40 @@ import Testing
         #expect(victim?.isPromising == returns)
     }
 
+    /// Each of four nodes runs one task and has a second queued. The provider, node 9, needs 10 s for a task.
+    @Test func aSaturatedProviderGetsTheQueuedTasksThatItFinishesSooner() {
+        let plan = plan(8, cost: 1, bytes: 200_000_000) { _ in 9 }
+        var claims = Claims(open: plan.all, count: 8)
+        func report(_ number: UInt64, _ beat: Heartbeat, _ seconds: Double) -> TaskSet? {
+            claims.handleHeartbeat(beat, from: node(number), of: plan, now: at(seconds))?.elsewhere
+        }
+        func receiver(_ number: UInt64, sequence: UInt64) -> Heartbeat {
+            let first = 2 * Int(number)
+            return Heartbeat(
+                start: 1, sequence: sequence, claimedTasks: set(first..<first + 2),
+                running: [RunningTask(task: TaskID(first), progress: 1, isCopy: false)])
+        }
+        func recalled(after seconds: Double) -> TaskSet {
+            Recall.tasks(for: node(9), slots: 1, claims, plan, allowed: plan.all, now: at(seconds))
+        }
+        for number in UInt64(0)..<4 { _ = report(number, receiver(number, sequence: 1), 0) }
+        var provider = Heartbeat(start: 1, sequence: 1, claimedTasks: TaskSet(), running: [])
+        provider.secondsPerCost = 10
+        _ = report(9, provider, 0)
+        #expect(recalled(after: 41).isEmpty, "the link is not saturated")
+        (provider.sequence, provider.isSaturated) = (2, true)
+        _ = report(9, provider, 1)
+        #expect(recalled(after: 39).isEmpty)
+        let queued = TaskSet([1, 3, 5, 7].map { TaskID($0) })
+        #expect(recalled(after: 41) == queued)
+
+        // The provider keeps these tasks, although its id is the highest.
+        (provider.sequence, provider.claimedTasks) = (3, queued)
+        #expect(report(9, provider, 42) == TaskSet())
+        #expect(report(1, receiver(1, sequence: 2), 43) == set(3..<4))
+        #expect(recalled(after: 44).isEmpty)
+    }
+
     @Test func anIdleProviderCopiesATaskWhoseInputsArriveSlowly() {
         let plan = plan(1, cost: 1, bytes: 200_000_000)
         var claims = Claims(open: plan.all, count: 1)

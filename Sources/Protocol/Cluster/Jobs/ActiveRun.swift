@@ -161,6 +161,7 @@ struct ActiveRun: Sendable {
         }
         let reply = results.reply(to: beat, of: node, over: answer.over, elsewhere: answer.elsewhere)
         actions.append(record.send(.order(.reply(reply)), to: node))
+        if stage == .granting { actions += scheduler.recall(to: node, record, view, now: now) }
         return actions + complete(&record, now: now)
     }
 

@@ -23,10 +23,8 @@ struct BestVictim {
             guard let node = claims.nodes[id], !node.isSaturated else { continue }
             let cost = node.queuedCost - node.costPromisedToThieves
             guard cost > 1e-9 else { continue }
-            let rate = node.running.map {
-                plan.receivingRate(of: $0.key, on: id, after: now - $0.value.since)
-            }
-            .reduce(node.secondsPerCost > 0 ? node.secondsPerCost : model.secondsPerCost, max)
+            let measured = node.secondsPerCost > 0 ? node.secondsPerCost : model.secondsPerCost
+            let rate = node.rate(of: id, plan, atLeast: measured, now: now)
             let victimRate = rate / Double(max(1, view[id]?.slots ?? 1))
             let thiefRate =
                 (ask.secondsPerCost > 0 ? ask.secondsPerCost : rate) / Double(max(1, ask.idleSlots))

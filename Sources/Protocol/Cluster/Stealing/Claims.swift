@@ -40,6 +40,13 @@ public struct Claims: Sendable {
             return (queuedCost + left) * seconds
         }
 
+        /// Returns the seconds per unit of cost of the node `id`. It counts as no faster than its running
+        /// tasks have been so far, if they receive their inputs from other nodes.
+        func rate(of id: NodeID, _ plan: JobPlan, atLeast measured: Double, now: Instant) -> Double {
+            running.map { plan.receivingRate(of: $0.key, on: id, after: now - $0.value.since) }
+                .reduce(measured, max)
+        }
+
         /// Returns whether a task has taken twice its predicted time, at `rate` seconds per unit of cost.
         func isLate(_ plan: JobPlan, rate: Double, now: Instant) -> Bool {
             running.contains { (now - $0.value.since).seconds > 2 * plan.cost($0.key) * rate }
@@ -153,9 +160,8 @@ public struct Claims: Sendable {
         recordListed(new, node, now)
         release(before.subtracting(beat.claimedTasks), node)
         earliestExpiry = min(earliestExpiry ?? entry.expires, entry.expires)
-        return (
-            beat.claimedTasks.subtracting(open), tasksWonByOthers(node, beat.claimedTasks.intersection(open))
-        )
+        let elsewhere = tasksWonByOthers(node, beat.claimedTasks.intersection(open), plan)
+        return (beat.claimedTasks.subtracting(open), elsewhere)
     }
 
     /// If a node has restarted, returns the tasks that its previous process was running.
@@ -321,27 +327,31 @@ public struct Claims: Sendable {
         if !freed.isEmpty, !fault.isInjected.releasedTasksLost { free.formUnion(freed.intersection(open)) }
     }
 
-    /// Returns the tasks that another claimant wins, by running them or else by its lower id. Both heartbeats
-    /// must confirm the conflict, since a range that was just stolen is briefly listed twice.
-    private func tasksWonByOthers(_ node: NodeID, _ tasks: TaskSet) -> TaskSet {
+    /// Returns the tasks that another claimant wins: by running them, else by having to receive fewer of
+    /// their inputs, else by its lower id. Both heartbeats must confirm the conflict, since a range that was
+    /// just stolen is briefly listed twice.
+    private func tasksWonByOthers(_ node: NodeID, _ tasks: TaskSet, _ plan: JobPlan) -> TaskSet {
         var lost: [TaskID] = []
         for range in tasks.ranges {
             for index in range.lower..<range.upper where claimants[index].count > 1 {
-                if losesTask(node, TaskID(index)) { lost.append(TaskID(index)) }
+                if losesTask(node, TaskID(index), plan) { lost.append(TaskID(index)) }
             }
         }
         return TaskSet(lost)
     }
 
-    private func losesTask(_ node: NodeID, _ task: TaskID) -> Bool {
+    private func losesTask(_ node: NodeID, _ task: TaskID, _ plan: JobPlan) -> Bool {
         guard let listedSince = claimants[task.index].first(where: { $0.node == node })?.listed,
             nodes[node]?.running[task] == nil
         else { return false }
+        func rank(_ node: NodeID) -> (Int, NodeID) {
+            (WorkCost(of: TaskSet([task]), on: node, in: plan).received, node)
+        }
         return claimants[task.index].contains { other in
             guard other.node != node, let since = other.listed, let rival = nodes[other.node],
                 rival.heard > listedSince, rival.heard >= since
             else { return false }
-            return rival.running[task] != nil || other.node < node
+            return rival.running[task] != nil || rank(other.node) < rank(node)
         }
     }
 }

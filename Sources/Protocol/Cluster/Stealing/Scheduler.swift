@@ -212,6 +212,17 @@ struct Scheduler: Sendable {
         }
     }
 
+    /// Grants a provider of inputs the tasks that wait behind its saturated link, if it finishes them sooner.
+    /// The other nodes drop them when both have listed them.
+    mutating func recall(
+        to node: NodeID, _ record: ReplicatedRecord, _ view: PeerView, now: Instant
+    ) -> [JobAction] {
+        guard claims.nodes[node]?.isSaturated == true, let peer = view[node], peer.hasRoom else { return [] }
+        let allowed = allowed(for: node, memory: peer.memory, record, view)
+        let tasks = Recall.tasks(for: node, slots: peer.slots, claims, plan, allowed: allowed, now: now)
+        return tasks.isEmpty ? [] : [grant(tasks, to: node, record, now: now)]
+    }
+
     private mutating func grant(
         _ tasks: TaskSet, to node: NodeID, request: UInt64? = nil, areCopies: Bool = false,
         _ record: ReplicatedRecord, now: Instant
