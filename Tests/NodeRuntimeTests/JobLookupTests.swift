@@ -23,6 +23,7 @@ import Testing
         request.indices = ["ndvi"]
         _ = try await a.submit(request, id: id)
         #expect(await found?.id == id)
+        #expect(await b.job(id, waitingUpTo: hour, forEnd: true)?.state == .complete)
         await group.stop()
     }
 }

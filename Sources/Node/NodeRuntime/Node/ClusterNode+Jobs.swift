@@ -144,11 +144,14 @@ extension ClusterNode: JobService {
 
     /// Returns a job that a client names. If this node does not know the id, it waits for the gossip of its
     /// peers, because a client behind a load balancer asks one node about a job that another just accepted.
-    public func job(_ id: JobID, waitingUpTo timeout: Duration) async -> JobView? {
+    ///
+    /// - Parameter forEnd: also waits while the job is running, because another node may know of its end.
+    public func job(_ id: JobID, waitingUpTo timeout: Duration, forEnd: Bool = false) async -> JobView? {
         let deadline = ContinuousClock.now + timeout
         while ContinuousClock.now < deadline {
             let mayArrive = await readState { node in
-                node.jobs.map { $0.jobTable[id] == nil && !$0.view.others.isEmpty } ?? false
+                guard let jobs = node.jobs, !jobs.view.others.isEmpty else { return false }
+                return jobs.jobTable[id].map { forEnd && $0.isLive } ?? true
             }
             guard mayArrive else { break }
             do { try await Task.sleep(for: .milliseconds(50)) } catch { break }
