@@ -52,6 +52,8 @@ final class WebTestNode {
             }
         }
         for await port in ports.stream { self.port = port }
+        // The node is ready, and lists itself as a member, only after it has stored its epoch.
+        while !node.isReady { try await Task.sleep(for: .milliseconds(10)) }
     }
 
     func stop() async throws {
