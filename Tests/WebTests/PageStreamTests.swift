@@ -1,12 +1,13 @@
 import Cluster
 import Foundation
 import NIOCore
-import NodeRuntime
 import NodeState
 import Requests
+import Sample
 import TestSupport
 import Testing
 
+@testable import NodeRuntime
 @testable import Web
 
 /// Tests the combined stream of member and job events that the web UI uses.
@@ -39,7 +40,13 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func anEndedJobHasNoStreamUntilItIsResumed() async throws {
         let testNode = try await WebTestNode()
-        let job = try await submit(to: testNode)
+        var request = MosaicRequest()
+        request.scenes = try SampleWriter(
+            SampleOptions(outputFolder: testNode.folder + "/scenes", size: 64, granules: 1)
+        ).write { _ in }
+        // A run that ends before the stream has seen it gives no events, so the job must not finish.
+        testNode.node.shell.assembling.suspend()
+        let job = try await testNode.node.submit(request).id
         let path = "/jobs/\(job)"
         _ = try await testNode.ask(path, method: "DELETE")
         _ = try await testNode.node.end(of: job)
@@ -53,6 +60,7 @@ import Testing
         #expect(testNode.server.streams.count == 1)
         client.finish()
         #expect(testNode.server.streams.count == 0)
+        testNode.node.shell.assembling.resume()
         try await testNode.stop()
     }
 
