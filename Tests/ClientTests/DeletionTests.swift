@@ -19,6 +19,7 @@ import Testing
         try await eventually("the job is complete", within: 60) {
             try await api.job(id).job.state == "complete"
         }
+        try await eventually("its size is known") { try await api.job(id).job.size != nil }
         let size = try #require(try await api.job(id).job.size)
         let deleted = try await api.delete(id, forced: false)
         let title = "ndvi of 33TWM 33TXM, 2024-07-10 to 2024-07-15"

@@ -49,6 +49,10 @@ import Testing
         let (folderA, folderB) = (group.folder + "/a", group.folder + "/b")
         #expect(!files(folderB + "/mosaics/files").isEmpty)
         await group.stop(b)
+        try await eventually("its size is known") {
+            guard let view = await a.job(job) else { return false }
+            return await a.facts.sizes(of: [view])[job] ?? 0 > 1000
+        }
         let deleted = try await a.delete(try #require(await a.job(job)), forced: false)
         #expect(deleted.jobID == "\(job)")
         #expect(deleted.size ?? 0 > 1000)

@@ -25,8 +25,7 @@ import Testing
         #expect(sheets.map { [$0.column, $0.row] } == (0..<9).map { [$0 % 3, $0 / 3] })
         #expect(sheets.allSatisfy { $0.job.state == .complete })
         #expect(await node.jobs().map(\.id) == [id])
-        let size = await node.facts.sizes(of: [job])[id] ?? 0
-        #expect(size > 10_000_000, "all sheets count")
+        try await eventually("all sheets count") { await node.facts.sizes(of: [job])[id] ?? 0 > 10_000_000 }
         _ = try await node.delete(job, forced: false)
         #expect(await node.jobs().isEmpty)
         #expect(await node.sheets.jobs(of: [id]).isEmpty)
