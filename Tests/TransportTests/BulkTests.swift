@@ -105,8 +105,12 @@ struct BulkPair: Sendable {
         }
         // The sender offers 100 MB. Only the high watermark, the kernel's buffers and a read or two absorb
         // any.
-        try await Task.sleep(for: .milliseconds(500))
-        let before = counter.value
+        try await eventually("the first frame") { counter.value > 0 }
+        var before = 0
+        while counter.value != before {
+            before = counter.value
+            try await Task.sleep(for: .milliseconds(500))
+        }
         #expect(before < 200)
         try await Task.sleep(for: .milliseconds(300))
         #expect(counter.value == before)
