@@ -147,6 +147,10 @@ import Testing
 
         let gone = cluster.all.filter { holders.contains("\($0.node.id)") }
         let left = try #require(cluster.all.first { !holders.contains("\($0.node.id)") })
+        try await eventually("the third node knows where the mosaic is") {
+            let report = try? await client([left.url]).job(id)
+            return report?.job.holders.count == 2
+        }
         #expect(gone.count == 2)
         for testNode in gone { await testNode.stopServing() }
         await withTaskGroup { group in

@@ -64,6 +64,7 @@ import Testing
             group.log.count("a", message) + group.log.count("clone", message) > 0
         }
         let (stopped, survivor) = group.log.count("a", message) > 0 ? (a, clone) : (clone, a)
+        try await eventually("its protocol has exited") { stopped.waiters.exit != nil }
         #expect(stopped.waiters.exit == .anotherMachineHasOurKey)
         #expect(group.log.count("a", "node.key") + group.log.count("clone", "node.key") > 0)
         await group.stop(stopped)

@@ -77,6 +77,9 @@ import Wire
         }
         try await a.drains.cancel(of: a.id)
         #expect(a.isReady)
+        try await eventually("b knows that a stays") {
+            await b.members().first?.record.claim.engine?.isDraining == false
+        }
         try await a.drains.begin(b.id, forced: false)
         #expect(await b.departure() == .drained)
         // The node dies before it announces that it has left.
