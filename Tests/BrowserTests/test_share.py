@@ -31,9 +31,13 @@ def tap_map(page, x, y):
 
 def add_unconnected(page, node, photo):
     """A point with a photo waits in the browser, over a reload too, and is sent once."""
-    # The page's own files are kept as soon as the browser has its service worker.
-    until("the page can open without a connection", lambda: page.evaluate(
-        "caches.match('/share-side.js').then(Boolean)"))
+    # The service worker stores the page's files in no particular order, and the reload needs all of them.
+    until("the page can open without a connection", lambda: page.evaluate("""async () => {
+      const loaded = performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname);
+      const code = loaded.filter((path) => path.endsWith('.js') || path.endsWith('.css'));
+      const files = ['/', '/share-side.js', ...code];
+      return (await Promise.all(files.map((path) => caches.match(path)))).every(Boolean);
+    }"""))
     page.context.set_offline(True)
     page.get_by_role("button", name="Point").click()
     tap_map(page, 0.5, 0.4)
@@ -47,7 +51,7 @@ def add_unconnected(page, node, photo):
     expect(page.get_by_text("1 change is waiting in this browser")).to_be_visible()
     assert node.get("/entries")["numberMatched"] == 0, "an entry came through without a connection"
     page.context.set_offline(False)
-    expect(page.get_by_text("waits in this browser")).to_have_count(0)
+    expect(page.get_by_text("waiting in this browser")).to_have_count(0)
     page.reload()
     page.wait_for_timeout(1500)
     found = node.get("/entries")["features"]
