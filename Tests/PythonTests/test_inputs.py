@@ -45,8 +45,13 @@ def test_any_node_uses_the_catalogue_of_one(tmp_path):
 def test_a_job_is_limited_by_cpu(tmp_path):
     scenes = write_rain(tmp_path / "scenes", 4, 256, places=2)
     formula = "+".join(f"log(rain + {n}) ^ 1.{n}" for n in range(1, 6))
-    with Nodes(tmp_path, 1, scenes) as nodes:
+    # Rendering has to be the longest phase, even if a busy machine delays planning.
+    (hold := tmp_path / "hold").write_text("0")
+    with Nodes(tmp_path, 1, scenes, {0: {"ARBUTUS_HOLD": str(hold)}}) as nodes:
         job = nodes.submit(scenes, "--expression", f"slow = {formula}", "--range", "0,1", "--select", "mean")
+        until("a task has started", lambda: nodes.metric("arbutus_tasks_started_total"))
+        nodes.outlast()
+        hold.unlink()
         assert nodes.conclusion(job).startswith("Limited by CPU; more cores or nodes will help")
         tasks = json.loads(nodes.read(f"/artifacts/{job}/provenance.json"))["tasks"]
         assert all(task["cpuSeconds"] > task["waitSeconds"] and task["bytesRead"] > 0 for task in tasks)
