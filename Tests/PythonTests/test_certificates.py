@@ -138,7 +138,10 @@ def test_the_manual_locks_out_a_lost_machine(tmp_path, monkeypatch):
         assert "certificate" in attempt("jobs", node=nodes.address(0), token=token).stderr
         for node in nodes.address(1), nodes.address(2):
             assert "revoked" in attempt("jobs", node=node).stderr
-            assert succeed("members", node=node, token=token).count("reachable") == 1
+            until(
+                "only the other remaining node is reachable",
+                lambda node=node: succeed("members", node=node, token=token).count("reachable") == 1,
+            )
         # An old file that a backup or a deployment tool brings back opens nothing.
         Path("2.token").write_text(ADMIN)
         for former in ADMIN, token:

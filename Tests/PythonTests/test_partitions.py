@@ -111,6 +111,9 @@ class Nodes(Cluster):
         for number in self.alive:
             until("the job ends", lambda n=number: self.ask(f"/jobs/{job}", n)["state"] != "running")
         assert self.ask(f"/jobs/{job}")["state"] == "complete"
+        # Partitions have their own headers, which may reach a node later. Until then it names no holders.
+        for number in self.alive:
+            until("the partitions are known", lambda n=number: self.ask(f"/jobs/{job}", n)["holders"])
 
     def fetch(self, job):
         self.call("fetch", job, "--out", self.folder / "out")
