@@ -15,14 +15,25 @@ from harness import PROGRAM
 
 # Tests share the cores with nodes, browsers and other tests. This limit only ends a test that hangs.
 PATIENCE = 120
-PORTS = iter(random.sample(range(20_000, 32_000), 1000))
+# The Swift tests take their ports from 20,000 upwards (FreePort.swift).
+PORTS = iter(random.sample(range(11_000, 20_000), 1000))
+CLAIMS = []
+
+
+def claim(port):
+    """Keeps other Python test processes off a port until this one ends. Raises OSError if it is taken."""
+    with contextlib.ExitStack() as stack, socket.socket() as probe:
+        probe.bind(("127.0.0.1", port))
+        lock = stack.enter_context(socket.socket(socket.AF_UNIX))
+        lock.bind(f"\0arbutus-test-port-{port}")
+        CLAIMS.append(stack.pop_all())
 
 
 def free_port():
     """None twice, and none that the system may hand to another test before a node takes it."""
     for port in PORTS:
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
+        with contextlib.suppress(OSError):
+            claim(port)
             return port
     raise OSError("no port is free")
 
@@ -33,7 +44,7 @@ def free_ports():
         start = free_port() // 10
         with contextlib.suppress(OSError):
             for last in (1, 2, 3):
-                socket.create_server(("127.0.0.1", start * 10 + last)).close()
+                claim(start * 10 + last)
             return str(start)
 
 
