@@ -16,7 +16,7 @@ import rasterio
 import rasterio.shutil
 import xarray
 import zarr
-from cluster import Cluster, until
+from cluster import Cluster
 from cube_case import RANDOM, Case, Files, cube, fresh, netcdf, projected, stack, store
 from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose, assert_array_equal
@@ -442,7 +442,6 @@ class Elsewhere(Case):
                     [PROGRAM, *words, "--node", cluster.address(1)], capture_output=True, text=True
                 )
 
-            until("the nodes have met", lambda: all(f"vm{n}" in ask("members").stdout for n in range(3)))
             for path in paths:
                 if path == paths[-1]:
                     cluster.kill(2)

@@ -80,10 +80,6 @@ class Nodes(Cluster):
         super().__enter__()
         with contextlib.ExitStack() as stack:
             stack.push(self.__exit__)
-            until(
-                "all know all",
-                lambda: all(len(self.ask("/members", n)["members"]) == len(self.web) for n in self.alive),
-            )
             self.ids = [self.ask("/members", number)["node"] for number in self.alive]
             stack.pop_all()
         return self

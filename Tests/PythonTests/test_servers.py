@@ -6,7 +6,7 @@ import shutil
 import sys
 
 import arbutus_eo as ab
-from cluster import Cluster, until
+from cluster import Cluster
 from harness import PROGRAM, ROOT
 from server_case import BASIC, KEYS, NUMBERS, Ask, Case, Server, certificate, fresh
 
@@ -182,10 +182,6 @@ class Elsewhere(Case):
         settings = ["--config", self.home / ".config/arbutus/config.yaml"]
         with Cluster(fresh(), 3, self.home, {0: KEYS}, settings) as cluster:
             node = ["--node", cluster.address(1)]
-            until(
-                "the nodes have met",
-                lambda: all(f"vm{n}" in self.call("members", *node).stdout for n in range(3)),
-            )
             done = self.call(
                 "submit",
                 *words,
