@@ -142,23 +142,6 @@ extension ClusterNode: JobService {
         await jobIncludingDeleted(id).flatMap { $0.header.isDeleted ? nil : $0 }
     }
 
-    /// Returns a job that a client names. If this node does not know the id, it waits for the gossip of its
-    /// peers, because a client behind a load balancer asks one node about a job that another just accepted.
-    ///
-    /// - Parameter forEnd: also waits while the job is running, because another node may know of its end.
-    public func job(_ id: JobID, waitingUpTo timeout: Duration, forEnd: Bool = false) async -> JobView? {
-        let deadline = ContinuousClock.now + timeout
-        while ContinuousClock.now < deadline {
-            let mayArrive = await readState { node in
-                guard let jobs = node.jobs, !jobs.view.others.isEmpty else { return false }
-                return jobs.jobTable[id].map { forEnd && $0.isLive } ?? true
-            }
-            guard mayArrive else { break }
-            do { try await Task.sleep(for: .milliseconds(50)) } catch { break }
-        }
-        return await job(id)
-    }
-
     private func jobIncludingDeleted(_ id: JobID) async -> JobView? {
         await readState { node in
             node.jobs.flatMap { jobs in jobs.jobTable[id].map { JobView($0.seen(in: jobs.view)) } }

@@ -12,7 +12,7 @@ import NodeState
 extension WebServer {
     func addArtifactRoutes(to router: Router<BasicRequestContext>) {
         router.get("artifacts/:id/:file") { request, context in
-            try await self.artifact(of: try await self.job(context, forEnd: true), request, context)
+            try await self.artifact(of: try await self.job(context), request, context)
         }
     }
 

@@ -210,20 +210,19 @@ public struct WebServer: Sendable {
         }
     }
 
-    /// Returns the job that the URL names. With `forEnd`, news of the job's end also gets time to arrive.
-    func job(_ context: some RequestContext, forEnd: Bool = false) async throws -> JobView {
+    func job(_ context: some RequestContext) async throws -> JobView {
         let text = try context.parameters.require("id")
         guard let id = JobID(text) else {
             throw Problem(.notFound, "there is no job \(text); ids have 32 hexadecimal digits")
         }
-        guard let job = await node.job(id, waitingUpTo: .seconds(2), forEnd: forEnd) else {
+        guard let job = await node.job(id) else {
             throw Problem(.notFound, "there is no job \(id) known to this node")
         }
         return job
     }
 
     private func results(_ context: some RequestContext) async throws -> Response {
-        let job = try await job(context, forEnd: true)
+        let job = try await job(context)
         guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
         let files = try await withGatewayErrors { try await node.outputs(of: job) }
         let named = files.map { ($0.name, OutputReport(job: job.id, file: $0)) }
