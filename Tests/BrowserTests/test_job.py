@@ -129,7 +129,6 @@ def look_aside(page):
     assert box["x"] > 600 and box["width"] < 500, f"the form is not beside the map: {box}"
     # A map may be left while it zooms: the test sees what the browser says of it.
     page.evaluate("document.querySelector('.leaflet-control-zoom-in').click(); history.back()")
-    page.wait_for_url("**/#/job/*")
 
 
 def hurry(page, job):

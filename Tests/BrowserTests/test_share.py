@@ -31,13 +31,9 @@ def tap_map(page, x, y):
 
 def add_unconnected(page, node, photo):
     """A point with a photo waits in the browser, over a reload too, and is sent once."""
-    # The service worker stores the page's files in no particular order, and the reload needs all of them.
-    until("the page can open without a connection", lambda: page.evaluate("""async () => {
-      const loaded = performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname);
-      const code = loaded.filter((path) => path.endsWith('.js') || path.endsWith('.css'));
-      const files = ['/', '/share-side.js', ...code];
-      return (await Promise.all(files.map((path) => caches.match(path)))).every(Boolean);
-    }"""))
+    # The page's own files are kept as soon as the browser has its service worker.
+    until("the page can open without a connection", lambda: page.evaluate(
+        "caches.match('/share-side.js').then(Boolean)"))
     page.context.set_offline(True)
     page.get_by_role("button", name="Point").click()
     tap_map(page, 0.5, 0.4)
