@@ -39,7 +39,10 @@ export class Backdrop {
   /** @type {{ layer: any, address: string, credit: string } | null} */
   #shown = null;
   #timer = 0;
-  #asking = new AbortController();
+  /** @type {AbortController | null} */
+  #asking = null;
+  /** Whether the view or the scenes have changed since the last request. */
+  #isOutdated = false;
 
   /** @param {any} map of Leaflet */
   constructor(map) {
@@ -55,17 +58,25 @@ export class Backdrop {
    */
   show(choices, search) {
     [this.#choices, this.#search] = [choices, search];
-    if (!choices.length) this.#take(null);
+    if (!choices.length) {
+      this.#asking?.abort();
+      this.#take(null);
+    }
     this.#soon();
   }
 
+  /**
+   * Requests an image after a pause, and after the running request has ended. The node finishes an image even if
+   * its request is aborted, so a request for each movement would occupy the threads that also fetch thumbnails.
+   */
   #soon() {
     clearTimeout(this.#timer);
-    this.#asking.abort();
-    if (this.#choices.length) this.#timer = setTimeout(() => this.#ask(), pause);
+    this.#isOutdated = true;
+    if (this.#choices.length && !this.#asking) this.#timer = setTimeout(() => this.#ask(), pause);
   }
 
   async #ask() {
+    this.#isOutdated = false;
     const bounds = this.map.getBounds();
     /** @type {Box} */
     const view = [bounds.getWest(), bounds.getSouth(), bounds.getEast(), bounds.getNorth()];
@@ -82,10 +93,13 @@ export class Backdrop {
       const address = URL.createObjectURL(await send('/processes/mosaic/picture', { inputs }, 'POST', signal));
       const corners = [[bbox[1], bbox[0]], [bbox[3], bbox[2]]];
       const layer = L.imageOverlay(address, corners, { pane: 'backdrop', className: 'backdrop', alt: '' });
-      if (!signal.aborted) this.#take({ layer, address, credit: `Scene of ${clearest.day}` });
+      if (this.#isOutdated) URL.revokeObjectURL(address);
+      else this.#take({ layer, address, credit: `Scene of ${clearest.day}` });
     } catch {
       // Without a picture the map is as it was: scenes may lack a colour, or be too large to look at.
     }
+    this.#asking = null;
+    if (this.#isOutdated) this.#soon();
   }
 
   /** @param {{ layer: any, address: string, credit: string } | null} next */

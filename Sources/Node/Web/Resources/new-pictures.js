@@ -21,17 +21,21 @@ export function picture(scene) {
   if (!known.has(key))
     known.set(
       key,
-      wait(() => load(scene)),
+      wait(() => load(scene, key)),
     );
   return known.get(key);
 }
 
-/** @param {SceneName} scene */
-async function load({ service, collection, id }) {
+/**
+ * @param {SceneName} scene
+ * @param {string} key
+ */
+async function load({ service, collection, id }, key) {
   try {
     return URL.createObjectURL(await send('/search/quicklook', { service, collection, id }));
   } catch {
-    // A scene without a picture is as good as any other.
+    // A scene without a picture is as good as any other. The failure may be transient, so the next search tries again.
+    known.delete(key);
     return null;
   }
 }
