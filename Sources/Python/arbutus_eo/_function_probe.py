@@ -21,7 +21,8 @@ if TYPE_CHECKING:
 
 def is_library(path: str) -> bool:
     """Returns whether a source file belongs to Python or to an installed package, and not to the user."""
-    is_installed = not {"site-packages", "dist-packages"}.isdisjoint(Path(path).parts)
+    # This runs inside `__import__`, so it must not import anything, which `Path()` does in Python 3.13.
+    is_installed = not {"site-packages", "dist-packages"}.isdisjoint(path.split(os.sep))
     return is_installed or path.startswith(("<frozen", os.path.dirname(os.__file__) + os.sep))
 
 
