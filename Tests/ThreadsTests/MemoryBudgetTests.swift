@@ -54,6 +54,23 @@ private let mib = 1 << 20
         #expect(budget.reserved == 0)
     }
 
+    @Test(arguments: [(code: 100, other: 80, fits: true), (code: 10, other: 170, fits: false)])
+    func programCodeIsReleasedBeforePlanningIsRefused(code: Int, other: Int, fits: Bool) {
+        let releases = Monitor(0)
+        let budget = MemoryBudget(
+            resident: { (other + (releases.withLock { $0 } == 0 ? code : 0)) * mib },
+            releaseCode: { releases.withLock { $0 += 1 } })
+        budget.setLimit(212 * mib)
+        func plan(_ bytes: Int) -> Bool {
+            let result: Void? = try? MemoryAccount.run(.preparation, in: budget) {
+                try MemoryAccount.reserve(bytes, for: "a model")
+            }
+            return result != nil
+        }
+        #expect(plan(10 * mib) && releases.withLock { $0 } == 0)
+        #expect(plan(90 * mib) == fits && releases.withLock { $0 } == 1)
+    }
+
     @Test func manyThreadsFinishWithinTheLimitAndEmptyTheCache() {
         let memory = Monitor((used: 80 * mib, cached: 60 * mib, peak: 0))
         let budget = MemoryBudget { memory.withLock { $0.used + $0.cached } }

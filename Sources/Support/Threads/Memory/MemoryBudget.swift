@@ -31,8 +31,14 @@ public final class MemoryBudget: Sendable {
     private let reclaimers = Mutex<[Stage: [Reclaimer]]>([:])
     private let limitBytes = Atomic(0)
     private let resident: @Sendable () -> Int
+    private let releaseCode: @Sendable () -> Void
 
-    init(resident: @escaping @Sendable () -> Int = { ResidentMemory.bytes() }) { self.resident = resident }
+    init(
+        resident: @escaping @Sendable () -> Int = { ResidentMemory.bytes() },
+        releaseCode: @escaping @Sendable () -> Void = { ResidentMemory.releaseCode() }
+    ) {
+        (self.resident, self.releaseCode) = (resident, releaseCode)
+    }
 
     /// The limit in bytes, or nil if there is none.
     public var limit: Int? {
@@ -153,7 +159,7 @@ public final class MemoryBudget: Sendable {
         let request = MemoryLedger.Request(ticket: nextNumber(), account: account, bytes: bytes)
         change { $0.requests.append(request) }
         defer { change { $0.requests.removeAll { $0.ticket == request.ticket } } }
-        var (hasReclaimed, isFirst) = (false, true)
+        var (hasReclaimed, hasReleasedCode, isFirst) = (false, false, true)
         while true {
             let (verdict, ledger) = withLedger(afresh: !isFirst) { ledger in
                 let verdict = ledger.verdict(on: request, hasReclaimed: hasReclaimed)
@@ -173,6 +179,11 @@ public final class MemoryBudget: Sendable {
             }
             switch verdict {
             case .grant: return
+            case .refuse(.crowded) where !hasReleasedCode:
+                // The code that earlier jobs have used can fill half of a small limit. Releasing it slows all
+                // threads for a moment, so it is the last resort.
+                releaseCode()
+                (hasReclaimed, hasReleasedCode) = (true, true)
             case .refuse(let kind): throw shortage(kind)
             case .reclaim:
                 // If evicting blocks was enough, retry without setting `hasReclaimed`: another thread may

@@ -21,6 +21,35 @@ public enum ResidentMemory {
     /// Makes the allocator return its free pages to the system.
     static func trim() { _ = mallocTrim?(0) }
 
+    /// Removes the machine code of the program and its libraries from the resident set. Pages that are needed
+    /// again come back from the system's file cache.
+    static func releaseCode() {
+        let visit: ObjectVisitor = { object, _, _ in
+            // These are the fields dlpi_addr, dlpi_phdr and dlpi_phnum of `struct dl_phdr_info`.
+            let address = object.load(as: UInt.self)
+            let segments = UnsafeBufferPointer(
+                start: object.load(fromByteOffset: 16, as: UnsafePointer<Elf64_Phdr>.self),
+                count: Int(object.load(fromByteOffset: 24, as: UInt16.self)))
+            let page = UInt(sysconf(Int32(_SC_PAGESIZE)))
+            for segment in segments where segment.p_type == PT_LOAD && segment.p_flags == PF_R | PF_X {
+                // Only whole pages are released, because a neighbouring segment may have been written to.
+                let start = (address + UInt(segment.p_vaddr) + page - 1) / page * page
+                let end = (address + UInt(segment.p_vaddr + segment.p_filesz)) / page * page
+                guard start < end else { continue }
+                madvise(UnsafeMutableRawPointer(bitPattern: start), Int(end - start), MADV_DONTNEED)
+            }
+            return 0
+        }
+        _ = forEachLoadedObject?(visit, nil)
+    }
+
+    private typealias ObjectVisitor = @convention(c) (UnsafeRawPointer, Int, UnsafeRawPointer?) -> Int32
+
+    /// Swift's Glibc module does not declare dl_iterate_phdr(3). No library is unloaded while it runs.
+    private static let forEachLoadedObject = unsafeBitCast(
+        dlsym(nil, "dl_iterate_phdr"),
+        to: (@convention(c) @Sendable (ObjectVisitor, UnsafeRawPointer?) -> Int32)?.self)
+
     /// Swift's Glibc module does not declare malloc_trim(3).
     private static let mallocTrim = unsafeBitCast(
         dlsym(nil, "malloc_trim"), to: (@convention(c) @Sendable (Int) -> Int32)?.self)
