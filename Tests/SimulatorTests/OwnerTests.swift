@@ -15,7 +15,9 @@ import Testing
             job.owner = number == 0 ? "small" : owner
             return job
         }
-        let outcome = Simulation.runJob(options, limit: .seconds(90))
+        // There are no faults, so the simulation can end with the small job.
+        options.faultSpan = .seconds(15)
+        let outcome = Simulation.runJob(options, limit: .seconds(105))
         #expect(outcome.violation == nil)
         return outcome.makespan?.seconds ?? .infinity
     }

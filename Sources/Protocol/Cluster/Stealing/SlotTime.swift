@@ -9,6 +9,10 @@ struct SlotTime: Sendable {
         var competes: Bool { hasQueue || !running.isEmpty }
     }
 
+    /// A new user is ahead by these seconds. Otherwise rounding errors would decide the order of users whose
+    /// tasks take equally long.
+    private static let headStart = 0.001
+
     private var seconds: [String: Double] = [:]
     private var uses: [String: Use] = [:]
     private var updated = Instant.zero
@@ -29,7 +33,9 @@ struct SlotTime: Sendable {
             competing.map { owner, use in
                 self[owner] - use.running.reduce(Span.zero) { $0 + (now - $1) }.seconds
             }.min() ?? seconds.values.min() ?? 0
-        seconds = current.reduce(into: [:]) { $0[$1.key] = seconds[$1.key] ?? startingSeconds }
+        seconds = current.reduce(into: [:]) {
+            $0[$1.key] = seconds[$1.key] ?? startingSeconds - Self.headStart
+        }
         (uses, updated) = (current, now)
     }
 }
