@@ -80,7 +80,7 @@ import Testing
 
         let sheet = try await api.sheets(of: id).sheets[0].jobID
         await #expect { try await api.delete(sheet, forced: true) } throws: {
-            "\($0)".contains("one sheet of job \(id)")
+            "\($0)".contains("(a sheet) of job \(id)")
         }
         try await cluster.stop()
     }

@@ -169,7 +169,7 @@ import Testing
 
     @Test func filesThatWouldBeLostOrCountTwiceAreNamed() throws {
         let trial = try TrialJob(["a", "b"].map { ProductFile("rain_2020_\($0).tif", [1]) }, "sum(rain)")
-        #expect(try trial.job().plan.warnings.first?.contains("their names give the same date") == true)
+        #expect(try trial.job().plan.warnings.first?.contains("names contain the same date") == true)
         try Data().write(to: URL(filePath: trial.folder + "/in/rain_2021.tif.gz"))
         #expect(thrownMessage { try trial.job() }.contains("gunzip"))
     }

@@ -77,7 +77,7 @@ import Testing
                 try request.validate()
             } throws: {
                 "\($0)".hasPrefix(
-                    "the item \"S2\" has the path \"/data/S2.SAFE\", but only items from a search")
+                    "the item \"S2\" has the path \"/data/S2.SAFE\", but items from a catalogue")
             }
         }
         request.search = SceneQuery(stac: "nodes")

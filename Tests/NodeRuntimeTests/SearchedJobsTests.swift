@@ -131,7 +131,7 @@ import Testing
         #expect {
             try bench.plan(request, as: job)
         } throws: {
-            "\($0)".contains("only items from a search of the nodes may")
+            "\($0)".contains("items from a catalogue must use URLs")
         }
     }
 

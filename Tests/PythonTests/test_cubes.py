@@ -127,7 +127,7 @@ class Meanings(Case):
         data["ends"] = ("time", "two"), [[0, 31], [31, 59], [59, 90]]
         for way in netcdf, store:
             self.assertEqual(self.gives(way(data), data.v), ["2001-01-01", "2001-02-01", "2001-03-01"])
-            self.assertIn("start of the step's time bounds", self.said)
+            self.assertIn("each step is dated to its start", self.said)
             self.assertEqual(self.gives(way(one := cube().isel(time=1)), [one.v]), ["2021-01-02"])
 
     def test_numbers(self):

@@ -52,7 +52,8 @@ import Testing
         #expect(
             outcome.notes == [
                 "nodes: 1 acquisition (sentinel-2-l2a), 2024-07-03",
-                "not used, but also available: landsat-c2-l2; to use them, name the collections",
+                "these collections are available too, but were not used: landsat-c2-l2; "
+                    + "to use them, name the collections",
             ])
         try outcome.request.validate()
     }

@@ -67,7 +67,7 @@ import Testing
         let home = server.address.replacing("127.0.0.1", with: "localhost")
         #expect(
             await outcome(server, at: home, isPrivate: false)
-                == "earth-search did not return a quick look: its address is not a public IP address")
+                == "earth-search did not return a thumbnail: its address is not a public IP address")
         let redirecting = Addresses()
         redirecting.baseURL = other.address
         let second = try MockServer { request in
@@ -94,7 +94,7 @@ import Testing
             return MockServer.Answer(fields: ["Content-Type": "image/jpeg"], body: Data("<html>".utf8))
         }
         addresses.baseURL = server.address
-        #expect(await outcome(server) == "earth-search has no quick look of \"S2A_1\"")
+        #expect(await outcome(server) == "earth-search has no thumbnail of \"S2A_1\"")
     }
 
     @Test func namesCannotLeadElsewhere() async throws {
@@ -103,7 +103,7 @@ import Testing
         name.id = ".."
         #expect(await outcome(server, name).contains("not a valid name of an item"))
         name.id = "a/../../search?x"
-        #expect(await outcome(server, name).contains("has no quick look"))
+        #expect(await outcome(server, name).contains("has no thumbnail"))
         #expect(
             server.requests.map(\.target) == [
                 "/collections/sentinel-2-l2a/items/a%2F..%2F..%2Fsearch%3Fx"

@@ -104,7 +104,7 @@ import Testing
             do { try await dripping.send([0]) } catch is ChannelError { break }
             try await Task.sleep(for: .milliseconds(100))
         }
-        #expect(try await other.refusal() == "no more of a frame arrived for 1.2 s")
+        #expect(try await other.refusal() == "a partly received message stalled for 1.2 s")
         await node.transport.shutDown()
         await other.transport.shutDown()
     }

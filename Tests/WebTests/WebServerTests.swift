@@ -105,7 +105,7 @@ import Testing
         let other = try await submit("ndsi")
         #expect(other.status == 409)
         let refusal = try JSONDecoder().decode(Refusal.self, from: other.body)
-        #expect(refusal.detail.contains("exists with another request"))
+        #expect(refusal.detail.contains("exists with different options"))
         try await testNode.stop()
     }
 

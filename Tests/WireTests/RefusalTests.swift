@@ -25,7 +25,7 @@ import Wire
         for speed in [-1, .nan, .infinity, 1e10] {
             let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: speed)
             let refused = refusal(of: frame(.peer(.ask(ask, asVictim: false))))
-            #expect(refused == .refused("ask.secondsPerCost", "\(Double(speed)) seconds a unit of cost"))
+            #expect(refused == .refused("ask.secondsPerCost", "\(Double(speed)) seconds per unit of cost"))
         }
     }
 

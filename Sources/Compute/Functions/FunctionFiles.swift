@@ -116,8 +116,8 @@ public final class FunctionFiles: Sendable {
         func file(_ source: String?, isPathAllowed: Bool) throws -> PlannedFunction.File {
             guard let source, isPathAllowed || !PlannedModel.isAddress(source) else {
                 throw RequestError(
-                    "the request lacks the code or the files of its function, because results store only "
-                        + "their digests; pass `function=FILE.py:NAME` to arbutus again, or use the Python "
+                    "the request lacks the code or the files of its function, because they are not saved "
+                        + "with a result; pass `function=FILE.py:NAME` to arbutus again, or use the Python "
                         + "module"
                 )
             }

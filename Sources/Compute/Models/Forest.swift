@@ -59,7 +59,7 @@ struct Forest {
                     [tree, id, feature, trueChild, falseChild].map(\.count) + [threshold.count, modes.count]
                 ).count == 1,
                 Set([leafTree, leaf, target].map(\.count) + [weight.count]).count == 1
-            else { throw ModelError.damaged("the lists of its trees differ in length") }
+            else { throw ModelError.damaged("the arrays that define its trees differ in length") }
             guard weight.allSatisfy({ Float($0).isFinite }) else {
                 throw ModelError.damaged("a leaf's value is not finite")
             }

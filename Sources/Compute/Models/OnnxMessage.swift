@@ -174,7 +174,7 @@ struct OnnxNode {
         return (numbers ?? []).prefix(1 << 16).map { "\($0)" }
     }
 
-    var mismatchError: ModelError { .damaged("the inputs or attributes of \(name) do not fit") }
+    var mismatchError: ModelError { .damaged("the inputs or attributes of \(name) are inconsistent") }
 
     func unsupported(_ what: String) -> ModelError {
         ModelError("it uses \(name) \(what), which is not supported")

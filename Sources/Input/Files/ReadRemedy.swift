@@ -20,8 +20,8 @@ package struct ReadRemedy {
 
     /// The advice for a web server that requires credentials.
     static let login =
-        "use a signed URL, add a login to ~/.netrc, or set the catalogue's key (token_file and "
-        + "token_hosts under sources in the settings)"
+        "use a signed URL, add a login to ~/.netrc, or set token_file and token_hosts for the catalogue in "
+        + "the sources section of the settings"
 
     static let storeWithoutTLS = "set AWS_HTTPS=NO for a store without TLS"
 

@@ -278,7 +278,7 @@ struct WebFetch {
         return Refusal(
             reason: "\(server) \(meaning) (HTTP \(answer.status)\(code.map { ", \($0)" } ?? ""))",
             remedy: code == "RequestTimeTooSkewed"
-                ? "correct the clock of the machine that has the keys" : advice,
+                ? "correct the clock of the machine that signs the requests" : advice,
             failure: failure, failureThreshold: isLocked ? 3 : nil,
             fault: isBusy ? .busy : mayRecover ? .refused : nil, retryAfter: answer.head.retryAfter,
             code: code, isRateLimit: [429, 503].contains(answer.status))

@@ -12,8 +12,8 @@ extension Clip {
     /// The vertex counts above which the GeoJSON exceeds `targetBytes` and `VectorFile.maxBytes`.
     private static let (targetVertices, maxVertices) = (1_700_000, 6_800_000)
     private static let tooLarge = RasterError(
-        "its polygons near the scenes take more than the \(VectorFile.maxBytes >> 20) MiB that a job can "
-            + "carry; simplify them with ogr2ogr -simplify")
+        "its polygons near the scenes exceed a job's size limit of \(VectorFile.maxBytes >> 20) MiB; "
+            + "simplify them with ogr2ogr -simplify")
 
     /// Reads a clip in any CRS and any format that `FeatureFile` supports.
     ///
@@ -202,7 +202,7 @@ extension VectorFile.Layer {
                 transform?.transform(x: &x, y: &y)
                 guard let first = x.first, !x.contains(where: { !$0.isFinite }) else {
                     throw RasterError(
-                        "a polygon of layer \(name.quoted) has a vertex that is not on the Earth")
+                        "a polygon of layer \(name.quoted) has a vertex with coordinates out of range")
                 }
                 // A polygon across 180° stays in one piece.
                 return Ring(

@@ -65,7 +65,7 @@ extension FieldFile {
         var (x, y) = (ring.x, ring.y)
         transform?.transform(x: &x, y: &y)
         guard !x.contains(where: { !$0.isFinite }) else {
-            throw RasterError("a field has a vertex that is not on the Earth")
+            throw RasterError("a field has a vertex with coordinates out of range")
         }
         return "[" + zip(x, y).map { "[\($0),\($1)]" }.joined(separator: ",") + "]"
     }

@@ -226,7 +226,9 @@ extension FeatureLayer {
         get throws {
             // PROJ would open a grid file at any path.
             if let crs, crs.contains("../") || crs.contains(/[=",@](\.|~)?\//) {
-                throw RasterError("its CRS names a file; give the CRS as an EPSG code")
+                throw RasterError(
+                    "its CRS definition refers to another file, which is not allowed; give the CRS as an "
+                        + "EPSG code")
             }
             return try crs.map { try CoordinateSystem(text: $0).crs } ?? .wgs84
         }

@@ -47,8 +47,8 @@ struct FileTransfer {
             unlink(partialPath)
             guard suspectNodes.insert(node).inserted, suspectNodes.count <= client.nodes.count else {
                 throw ClientError.file(
-                    "\(path) does not match its checksum, even after another download from \(node), whose "
-                        + "replica may be damaged; to have it repaired, run arbutus verify"
+                    "\(path) does not match its checksum, even after another download. The replica on "
+                        + "\(node) may be damaged; to repair it, run arbutus verify"
                 )
             }
             if suspectNodes.count > 1 || client.nodes.count > 1 { client.skip(node) }

@@ -284,7 +284,7 @@ public final class Journal: Sendable {
     /// - Throws: `JournalError`, also while another process reads the journal.
     public func purge() throws {
         do { _ = try database.writeWithoutTransaction { try $0.checkpoint(.truncate) } } catch {
-            throw JournalError("cannot empty the log of the journal \(database.path)", error)
+            throw JournalError("cannot truncate the write-ahead log of the journal \(database.path)", error)
         }
         reserve.refill()
     }

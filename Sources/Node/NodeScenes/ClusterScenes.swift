@@ -146,7 +146,7 @@ extension ClusterScenes {
             guard request.search?.searchesNodes == true else {
                 guard let services else {
                     throw CredentialsMissing(
-                        "this node cannot search catalogues; submit the job to another one")
+                        "this node cannot search catalogues; submit the job to another node")
                 }
                 return try services(request, area, bands)
             }

@@ -40,7 +40,7 @@ package final class ClusterServices: FileSigner {
         names = Set(catalogues?.states.map(\.name) ?? [])
         self.search =
             search ?? { _, _, _ in
-                throw CredentialsMissing("this node cannot search catalogues; submit the job to another one")
+                throw CredentialsMissing("this node cannot search catalogues; submit the job to another node")
             }
     }
 
@@ -82,7 +82,7 @@ package final class ClusterServices: FileSigner {
             throw TransientSearchError(noteMissingCredentials(missing))
         } catch let error as RequestError where isUnknown && !members().isEmpty {
             throw RequestError(
-                "\(error); no other reachable node has this service and its credentials either")
+                "\(error); no other reachable node has the settings and credentials for this service")
         }
     }
 

@@ -145,7 +145,7 @@ enum Field {
 
     static func speed(_ secondsPerCost: Double, _ name: String) throws(WireError) -> Double {
         guard secondsPerCost >= 0, secondsPerCost <= WireLimit.secondsPerCost else {
-            throw .refused(name, "\(secondsPerCost) seconds a unit of cost")
+            throw .refused(name, "\(secondsPerCost) seconds per unit of cost")
         }
         return secondsPerCost
     }

@@ -190,7 +190,7 @@ extension PeerQuestion {
             guard
                 let box = MapBox(
                     west: values.west, south: values.south, east: values.east, north: values.north)
-            else { throw .refused("values", "their box is not on the globe") }
+            else { throw .refused("values", "their bounding box is out of range") }
             self = .values(try Field.job(values.job, "values.job"), index: index, box)
         case .node: self = proto.service.isEmpty ? .node : .service(Array(proto.service))
         }

@@ -272,7 +272,8 @@ extension JobTableMessage {
             self = .headers(aged)
         case .want(let want):
             guard want.jobs.count % 16 == 0 else {
-                throw .refused("book.want", "\(want.jobs.count) bytes are not whole ids")
+                throw .refused(
+                    "book.want", "\(want.jobs.count) bytes are not a multiple of the size of a job id")
             }
             try Field.checkCount(want.jobs.count / 16, most: JobTable.chunk, "book.want")
             self = .want(Field.jobs(want.jobs))

@@ -74,7 +74,7 @@ extension KeyTable {
                 keys: keys, use: use, denied: proto.denied.map(NodeID.init(short:)), tokens: tokens,
                 hosts: CredentialHosts(changes: hosts))
         else {
-            throw .refused("keys", "a name comes twice, a secret is too long or a round too high")
+            throw .refused("keys", "a name is duplicated, or a secret or round number exceeds its limit")
         }
         self = table
     }

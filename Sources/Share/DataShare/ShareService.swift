@@ -91,7 +91,9 @@ public actor ShareService {
         }
         let exchange = entries.map { store in
             EntryExchange(store, database) { error in
-                Task { await self.logOnce("entries are waiting for the data share", error) }
+                Task {
+                    await self.logOnce("map entries are waiting to be synchronised with the database", error)
+                }
             }
         }
         for await _ in database.wakeUps {
@@ -202,7 +204,7 @@ public actor ShareService {
             switch refusal {
             case .wrong(let reason): return .failed(reason)
             case .idTaken:
-                logger.debug("a node of another version wrote the request of job \(id) differently")
+                logger.debug("a node of another version already submitted job \(id) with different options")
             case .notNow, .unconfirmed: throw refusal
             }
         } catch {
@@ -285,7 +287,7 @@ public actor ShareService {
         guard database.connectionState == .connected else { return }
         let queue = queue
         do { try await database.perform { try queue.leave($0) } } catch {
-            logger.debug("the lease of the data share will expire: \(error)")
+            logger.debug("cannot release the data share's lease; it will expire instead: \(error)")
         }
     }
 

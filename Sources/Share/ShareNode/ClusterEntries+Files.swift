@@ -65,7 +65,7 @@ extension ClusterEntries {
                     missing.remove(digest)
                 }
             } catch {
-                logger.debug("files of entries will be fetched later: \(error)")
+                logger.debug("cannot fetch the attachments of map entries; retrying later: \(error)")
             }
         }
     }

@@ -51,7 +51,9 @@ struct FetchCommand: ParsableCommand {
             var fetch = JobFetch(client, job: id, into: folder)
             fetch.willPlaceFile = { name in
                 guard let new = previousOutputs.setAside(name) else { return }
-                renameNotes.withLock { $0.append("renamed \(name), which arbutus did not write, to \(new)") }
+                renameNotes.withLock {
+                    $0.append("renamed the existing file \(name) to \(new), because arbutus did not write it")
+                }
             }
             let sheets = try await client.sheets(of: id)
             if !sheets.sheets.isEmpty, job.ending == .done || job.ending == .partial {
@@ -63,7 +65,9 @@ struct FetchCommand: ParsableCommand {
                 return (job, files, [], incompleteSheets)
             }
             guard area == nil else {
-                throw RequestError("the mosaic is one file; fetch it without --bbox and --corners")
+                throw RequestError(
+                    "the mosaic is one file, which cannot be downloaded in parts; fetch it without --bbox "
+                        + "and --corners")
             }
             let files = try await recovery.retrying(notifying: Terminal.say) {
                 try await fetch.run { printer.report($0) }

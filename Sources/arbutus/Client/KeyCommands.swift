@@ -57,7 +57,7 @@ struct KeyRetire: ParsableCommand {
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
-    @Flag(help: "Delete the key even if a member lacks the active key; that member cannot reconnect.")
+    @Flag(help: "Delete the key even if that locks out nodes that do not have the active key yet.")
     var force = false
 
     mutating func run() throws {

@@ -9,7 +9,8 @@ import Simulator
 struct ForecastOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Mean duration of a task in seconds, on a core of speed 1. Set the number of tasks with --tasks.",
+            "Mean duration of a task in seconds, at relative speed 1 (see --speeds). Set the number of "
+                + "tasks with --tasks.",
             valueName: "s"))
     var taskSeconds: Double?
 
@@ -52,10 +53,12 @@ struct ForecastOptions: ParsableArguments {
             "Number of mosaics in a time series, with the tasks divided evenly among them.", valueName: "n"))
     var periods = 1
 
-    @Flag(help: "Forecast a table, which one node assembles.")
+    @Flag(help: "Forecast a zonal statistics job, whose table is written by a single node.")
     var table = false
 
-    @Option(help: ArgumentHelp("Duration of planning in seconds, on a core of speed 1.", valueName: "s"))
+    @Option(
+        help: ArgumentHelp(
+            "Duration of planning in seconds, at relative speed 1 (see --speeds).", valueName: "s"))
     var planSeconds = 0.1
 
     @Option(
@@ -322,7 +325,7 @@ struct JobForecast: Codable {
             (computingSeconds.map(Quantity.duration) ?? "not finished")
                 + "; the rest is planning and writing")
         table.add(
-            "work", "\(tasks) tasks, \(Quantity.duration(workSeconds)) of one core of speed 1")
+            "work", "\(tasks) tasks, \(Quantity.duration(workSeconds)) of CPU time at relative speed 1")
         table.add("steals", "\(steals)")
         table.add("duplicates", "\(percent(rescuedTwice)) from rescues, \(percent(duplicates)) others")
         table.add(
@@ -330,8 +333,8 @@ struct JobForecast: Codable {
             detections.isEmpty ? "nobody died" : detections.map(Quantity.duration).joined(separator: ", "))
         table.add(
             "bytes per node",
-            "at most \(largest(sentBytes)) sent and \(largest(receivedBytes)) received, of which "
-                + "\(largest(controlBytes)) control")
+            "at most \(largest(sentBytes)) sent and \(largest(receivedBytes)) received, including "
+                + "\(largest(controlBytes)) of control messages")
         table.add("lost", lostTasks == 0 && makespanSeconds != nil ? "nothing" : "\(lostTasks) tasks")
         if let violation { table.add("violated", violation) }
         return table.text

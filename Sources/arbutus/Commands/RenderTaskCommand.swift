@@ -5,7 +5,7 @@ import NodeRuntime
 /// before.
 struct RenderTaskCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "render-task", abstract: "Renders, plans or assembles for the node that started it.",
+        commandName: "render-task", abstract: "Runs a step of a job in a child process of a node (internal).",
         shouldDisplay: false)
 
     mutating func run() throws { try TaskChild.run() }

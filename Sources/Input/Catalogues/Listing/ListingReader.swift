@@ -91,8 +91,8 @@ public final class ListingReader {
         let jsonCount = entries.files.count { $0.lowercased().hasSuffix("json") }
         guard jsonCount <= Self.maxItems else {
             throw SceneError(
-                "\(path.onOneLine) contains rasters and \(jsonCount) JSON files, too many to search "
-                    + "for the rasters' STAC item; move the scenes to separate folders")
+                "\(path.onOneLine) contains rasters and \(jsonCount) JSON files, which is too many to find "
+                    + "the STAC item among them; move the scenes to separate folders")
         }
         let rasters = try BandFolder.names(in: path, files).filter(BandFileName.isRaster)
         switch Result(catching: { try FolderScenes.drafts(folder: path, called: path, in: files) }) {

@@ -50,7 +50,7 @@ public struct ListedSearch: Sendable {
             "\(SceneQuery.nodes): \(count) acquisition\(count == 1 ? "" : "s") "
                 + "(\(used.sorted().joined(separator: ", ")))\(period.map { ", \($0.sentence)" } ?? "")")
         if request.filter != nil {
-            outcome.notes.append("`filter` is applied to these scenes later, when a job is planned")
+            outcome.notes.append("this list ignores `filter`, which is applied only when a job is planned")
         }
         outcome.notes += unusedCollectionNotes(
             besides: used, filter, usable, isChosen: !query.collections.isEmpty)
@@ -92,8 +92,8 @@ public struct ListedSearch: Sendable {
         let unused = Set(usable.filter(filter.admits).map(\.collection)).subtracting(used).sorted()
         guard !unused.isEmpty else { return [] }
         return [
-            "not used, but also available: \(unused.joined(separator: ", ")); to use them, name the "
-                + "collections"
+            "these collections are available too, but were not used: \(unused.joined(separator: ", ")); to "
+                + "use them, name the collections"
         ]
     }
 

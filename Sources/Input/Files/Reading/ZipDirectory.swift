@@ -38,8 +38,8 @@ public enum ZipDirectory {
         let address = Location.restoringPaths(in: archive)
         guard [0, 8].contains(member.method), max(member.size, member.storedSize) <= 256 << 20 else {
             throw RasterError(
-                "cannot read \(address.onOneLine): a file in it was replaced by one that is too "
-                    + "large, or not deflated; unpack the zip file")
+                "cannot read \(address.onOneLine): the zip file has two versions of an entry, and the newer "
+                    + "one is too large or uses an unsupported compression; unpack the zip file")
         }
         return try withReader(of: archive, called: address) { reader in
             var bytes = try reader.storedBytes(of: member)

@@ -72,7 +72,7 @@ struct CubeGrid {
         }
         let (x, y) = (spacings[0], spacings[1])
         guard let width = (x.step ?? y.step).map(abs), let height = (y.step ?? x.step).map(abs) else {
-            throw refusal("is a single pixel of unknown size; save it with its neighbours, or with bounds")
+            throw refusal("is a single pixel of unknown size; save a larger area, or add coordinate bounds")
         }
         if x.step == nil || y.step == nil {
             warnings.append("it has a single row or column; assuming square pixels")

@@ -126,7 +126,8 @@ final class Jpeg2000Tiles {
         guard outcome.value else {
             guard outcome.failure != nil else { return nil }
             throw dataset.access.error(
-                at: "pixel \(column * width),\(row * height)", outcome, "the file ends before the tile does")
+                at: "pixel \(column * width),\(row * height)", outcome,
+                "the file ends in the middle of a tile")
         }
         let result = arb_jp2_decode_tile(
             &header, tile, compressed.baseAddress, length, target.baseAddress,

@@ -317,9 +317,9 @@ extension Dataset {
         // Writers keep their usual block size even for a small raster, so a block may exceed the raster.
         guard area <= max(0x1p20, 4 * Double(columns) * Double(rows)) else {
             throw RasterError(
-                "cannot use \(shownAddress): its header specifies blocks of \(blockColumns) "
-                    + "× \(blockRows) pixels, but the raster has \(columns) × \(rows); restore the "
-                    + "file or remove it from the job")
+                "cannot use \(shownAddress): its header specifies implausibly large blocks of "
+                    + "\(blockColumns) × \(blockRows) pixels, but the raster has \(columns) × \(rows); "
+                    + "restore the file or remove it from the job")
         }
         guard bytes <= Self.maxBlockBytes else {
             throw RasterError(

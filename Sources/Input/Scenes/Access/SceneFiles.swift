@@ -308,7 +308,7 @@ package final class SceneFiles: Codable, Equatable, Sendable {
             let nodes = [other, disk].map { $0.map { "one on node \($0.node)" } ?? "one on this node" }
             throw SceneError(
                 "cannot use \(address.onOneLine): this path refers to two different files in this job, "
-                    + "\(nodes[0]) and \(nodes[1]); rename one of them")
+                    + "\(nodes[0]) and \(nodes[1]); rename one of the files")
         }
     }
 }

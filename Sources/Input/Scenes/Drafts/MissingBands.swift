@@ -38,8 +38,8 @@ struct MissingBands {
                     + FormulaNames.inspectHint
             }
             return
-                "no other scene of \(day) at the same location has the missing bands; add one, or leave the "
-                + "date out with `datetime`"
+                "no other scene of \(day) at the same location has the missing bands; add such a scene, or "
+                + "exclude the date with `datetime`"
         }
         if let firstBand = draft.sources.keys.sorted().first(where: { $0 != BandName.classification }),
             !draft.about.profile.bandNames.contains(where: missing.contains),

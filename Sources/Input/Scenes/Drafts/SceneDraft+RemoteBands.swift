@@ -37,8 +37,8 @@ extension SceneDraft {
         }
         let reason =
             isMissingLocally(source)
-            ? "the folder has no \(name) file, and the one in its item cannot be read: \(error); "
-                + "download \(source.shown) into the folder"
+            ? "the folder has no \(name) file, and the file that its STAC item links to cannot be read: "
+                + "\(error); download \(source.shown) into the folder"
             : "\(error)"
         if isClassification {
             let sentence = "cannot mask clouds in scene \(address.onOneLine): \(reason); or use `mask=none`"

@@ -82,8 +82,8 @@ struct RasterContents {
                     $0.label.isEmpty ? "b1" : FormulaNames.quotedIfNeeded(NameWords($0.label).identifier)
                 }
                 warning =
-                    "its bands are dates, but the job uses individual bands by name; to read all dates, "
-                    + "use \(names.joined(separator: ", "))"
+                    "the file has one band per date, but the job uses only individual bands; to read all "
+                    + "dates, use \(names.joined(separator: ", "))"
             }
             warning = warning ?? dated.warning
             return

@@ -99,7 +99,9 @@ package struct SceneFinder {
         // GDAL would otherwise repeat its cached "no such file" without the cause.
         if status == nil { files.forget(path) }
         if SourceAddress.name(of: path) == "mosaic.json" {
-            var stray = NotAScene(address, "cannot use \(address.onOneLine): it is the item of a mosaic")
+            var stray = NotAScene(
+                address,
+                "cannot use \(address.onOneLine): it is the STAC item of a finished mosaic, not of a scene")
             stray.results = try ResultScenes.drafts(
                 in: SourceAddress.folder(of: path), called: address, files)
             guard stray.results.isEmpty else { throw stray }

@@ -37,8 +37,8 @@ enum TimeAxis {
         var notes: [String] = []
         if let bounds = axis.bounds, bounds[0] < bounds[1], bounds[1] == axis.values.first {
             notes.append(
-                "time: the timestamps mark the end of each step, so the start of the step's time bounds is "
-                    + "used as the date")
+                "time: the timestamps mark the end of each time step; each step is dated to its start "
+                    + "instead")
         }
         if let name = axis.calendar?.lowercased(), !name.hasSuffix("gregorian"), name != "standard" {
             notes.append("time: dates are taken unchanged from the calendar \(name.onOneLine)")

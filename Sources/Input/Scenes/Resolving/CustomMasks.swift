@@ -97,9 +97,9 @@ struct CustomMasks {
             }
         guard found == nil, isScene else { return found }
         throw SceneError(
-            "cannot mask clouds in scene \(draft.address.onOneLine): the mask file is the scene itself, and "
-                + "none of its bands is named as a mask; add the mask's band number to `bands` as "
-                + "\(BandName.classification)=N"
+            "cannot mask clouds in scene \(draft.address.onOneLine): `mask_file` points to the scene "
+                + "itself, but it is unclear which band is the mask; add the mask's band number to `bands` "
+                + "as \(BandName.classification)=N"
         )
     }
 

@@ -67,8 +67,8 @@ enum SceneDuplicates {
                 let grid = scene.bands.min(by: { $0.key < $1.key })?.value.grid
             else { return nil }
             return seen[grid, default: [:]].updateValue(scene.id, forKey: time).map {
-                "\($0.onOneLine) and \(scene.id.onOneLine) have the same bands and location, "
-                    + "and their names give the same date, \(Timestamp.day(time))"
+                "\($0.onOneLine) and \(scene.id.onOneLine) have the same bands and location, and their file "
+                    + "names contain the same date, \(Timestamp.day(time))"
             }
         }
         return pairs.first.map {

@@ -101,8 +101,8 @@ struct SceneJoin {
             throw SceneError(
                 "cannot join \(needed.sorted().joined(separator: ", ")) by location and date: both "
                     + "\(a.draft.about.id.onOneLine) and \(b.draft.about.id.onOneLine) have "
-                    + "\(a.bands.min() ?? "") \(date); remove one, or first make one raster of each day with "
-                    + "`each=day`"
+                    + "\(a.bands.min() ?? "") \(date); remove one scene, or first merge the scenes of each "
+                    + "day in a separate job with `each=day`"
                     + FormulaNames.inspectHint)
         }
     }

@@ -92,7 +92,8 @@ struct SceneSelector {
             for place in members where drafts[place].about.acquired.map(Timestamp.day) != day {
                 dated[place].about.acquired = first
                 dated[place].warnings.append(
-                    "its pass began before midnight (UTC); the scene is dated to the day the pass began"
+                    "the satellite pass began before midnight (UTC), so the scene is dated to the previous "
+                        + "day"
                 )
             }
         }

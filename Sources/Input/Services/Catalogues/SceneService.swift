@@ -83,8 +83,7 @@ public struct SceneService: Hashable, Sendable {
         if let tokenFile { return "check the token in \(tokenFile), and token_as under sources.\(name)" }
         return hasKey
             ? "check the key in its URL"
-            : "if it needs a key, name the key's file in the settings (token_file and token_as under "
-                + "sources)"
+            : "if it needs a key, set token_file and token_as in the sources section of the settings"
     }
 
     /// Host and port of the object storage or, without one, of the API.

@@ -48,7 +48,7 @@ extension SceneSearch {
     }
 
     private static func timeoutError(_ name: String) -> ServiceError {
-        ServiceError("\(name) did not return a quick look in time; try again later", isTransient: true)
+        ServiceError("\(name) did not return a thumbnail in time; try again later", isTransient: true)
     }
 
     static func thumbnail(of scene: SceneName, from catalogue: Catalogue) async throws -> QuickLook {
@@ -57,7 +57,7 @@ extension SceneSearch {
         (http.policy.maxAttempts, http.bodyLimit) = (min(2, http.policy.maxAttempts), maxImageBytes)
         var itemRequest = HTTPRequest(catalogue.address(ofItem: scene.id, in: scene.collection))
         if catalogue.service.access == .signedItems { itemRequest.fields["X-Signed-Asset-Urls"] = "True" }
-        let notFound = ServiceError("\(name) has no quick look of \(RequestError.quoted(scene.id))")
+        let notFound = ServiceError("\(name) has no thumbnail of \(RequestError.quoted(scene.id))")
         do {
             let item = try await catalogue.send(itemRequest, http)
             guard item.status != 404 else { throw notFound }
@@ -68,7 +68,7 @@ extension SceneSearch {
             return image
         } catch let error as HTTPError {
             throw ServiceError(
-                "\(name) did not return a quick look: \(error.reason)", isTransient: error.isTransient)
+                "\(name) did not return a thumbnail: \(error.reason)", isTransient: error.isTransient)
         }
     }
 }

@@ -32,7 +32,7 @@ struct ContainerTokens: SceneSigner {
         var signed = SignedAddress(url: "\(file.href)?\(lease.value)", ends: lease.ends)
         let name = catalogue.service.name
         signed.remedy =
-            "\(name) issued a token for it that the storage service rejects: try again later, or check "
+            "\(name) issued an access token, but the storage service rejects it; try again later, or check "
             + "sources.\(name).tokens"
         return signed
     }

@@ -164,7 +164,7 @@ public final class JobAssembler {
             of: job, run, tasks: mosaics.flatMap(\.facts), products: products, files: files)
         summary.output = folder.path
         summary.warnings += renamed.map {
-            "renamed \($0), which arbutus did not write, to \($1) in \(folder.path)"
+            "renamed the existing file \($0) to \($1) in \(folder.path), because arbutus did not write it"
         }
         return (files, summary)
     }

@@ -167,7 +167,9 @@ final class OutputFolder {
     func seal(_ name: String) throws -> WrittenFile {
         let part = temporaryPath(of: name)
         let file = open(part, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { throw EngineError("cannot read \(path)/\(name) again; check the disk") }
+        guard file >= 0 else {
+            throw EngineError("cannot read \(path)/\(name) after writing it; check the disk")
+        }
         defer { close(file) }
         let hasher = ContentHasher()
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 4096)
@@ -178,7 +180,8 @@ final class OutputFolder {
             if found < 0 && errno == EINTR { continue }
             guard found >= 0 else {
                 throw EngineError(
-                    "cannot read \(path)/\(name) again: \(String(cString: strerror(errno))); check the disk")
+                    "cannot read \(path)/\(name) after writing it: \(String(cString: strerror(errno))); "
+                        + "check the disk")
             }
             guard found > 0 else { break }
             hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<found]))

@@ -83,6 +83,6 @@ public struct PartitionRecord: Codable, Sendable {
     }
 
     private static func lacking(_ what: String) -> EngineError {
-        EngineError("no partition of the job describes \(what); submit the job again")
+        EngineError("the metadata of \(what) is missing from the job's results; submit the job again")
     }
 }

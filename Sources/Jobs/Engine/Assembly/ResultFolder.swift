@@ -30,7 +30,9 @@ public struct ResultFolder {
         item = try read("mosaic.json") { ResultItem(parsing: $0) }
         request = try read("provenance.json") { try JSONDecoder().decode(Provenance.self, from: $0).request }
         guard !item.assets.values.contains(where: { $0.href.hasSuffix(".vrt") }) else {
-            throw EngineError("this mosaic has sheets; open it in the cluster's web UI, or in QGIS")
+            throw EngineError(
+                "this mosaic is split into several files (sheets); open it in the cluster's web UI, or in "
+                    + "QGIS")
         }
     }
 

@@ -58,7 +58,7 @@ public struct InputCheck: Sendable {
         -> ProductManifest.Verdict
     {
         guard let manifest = try ProductManifest(around: file, from: sources) else {
-            return .unknown("no manifest.safe in the folders above it")
+            return .unknown("no manifest.safe in any of its parent folders")
         }
         return try manifest.verify(file)
     }

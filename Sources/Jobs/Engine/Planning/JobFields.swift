@@ -85,7 +85,7 @@ struct JobFields {
         let whole = Area(west: -180, south: -90, east: 180, north: 90)
         guard let area = try? file.area(within: whole) else {
             return EngineError(
-                "\(Self.errorPrefix(of: request)): they are not on the Earth; check their CRS")
+                "\(Self.errorPrefix(of: request)): their coordinates are out of range; check their CRS")
         }
         let swapped = Area(west: area.south, south: area.west, east: area.north, north: area.east)
         let isSwapped =

@@ -61,7 +61,9 @@ public struct RenderPlan: Sendable {
     /// - Throws: `EngineError` if a task's result would be stored under the key of other pixels.
     func verifyKey(ofTask number: Int) throws {
         guard let verifier, verifier.value.key(of: plan.tasks[number]) != keys[number] else { return }
-        throw EngineError("task \(number) does not match its key in the plan; submit the job again")
+        throw EngineError(
+            "the inputs or settings of task \(number) differ from those that were planned; submit the job "
+                + "again")
     }
 
     /// A hash that identifies the job. Equal requests over equal scenes have equal hashes.

@@ -67,8 +67,8 @@ public struct FieldOutlines: Hashable, Sendable {
         let (right, bottom) = (Double(grid.columns), Double(grid.rows))
         add("all", [[Ring(x: [0, right, right, 0, 0], y: [0, 0, bottom, bottom, 0])]])
         notes = [
-            "the job's area is measured as a single field, in whole pixels; use `fields` to measure "
-                + "exact outlines"
+            "the job's area is measured as a single field, in whole pixels; use `fields` to weight the "
+                + "pixels on its boundary by their overlap"
         ]
     }
 

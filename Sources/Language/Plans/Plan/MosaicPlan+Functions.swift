@@ -26,8 +26,8 @@ extension MosaicPlan {
             }
         guard Set(outputs.map(\.name)).count == count else {
             throw PlanError(
-                "two outputs of the function would have the same name once the period is appended; rename "
-                    + "one of its variables"
+                "two outputs of the function would get the same file name (NAME_PERIOD); rename one of its "
+                    + "variables"
             )
         }
         if !variables.isEmpty { try checkGroups(single: single.map(\.name), series: series.map(\.name)) }

@@ -85,7 +85,7 @@ public enum Planner {
             abs(area.top - unboundedGrid.originY) / unboundedGrid.pixelHeight < 1e15
         else {
             throw PlanError(
-                "the mosaic would have more than \(largestSide) pixels a side; choose a smaller "
+                "the mosaic would have more than \(largestSide) pixels in width or height; choose a smaller "
                     + "area or a coarser `resolution`")
         }
         let window = unboundedGrid.windowCovering(area)

@@ -41,9 +41,9 @@ extension MosaicPlan {
         // The 3 days of tolerance keep a short month such as February from counting as less than a step.
         guard cutsAStep, rule == .year || days + 3 < Double(rule.days) else { return }
         throw PlanError(
-            "the period [\(bracket.text)] covers only part of a time step, which has one value for the whole "
-                + "\(rule.title); use `step=\(bracket.isWhole(.month) ? "month" : "date")`, or select the "
-                + "season with `months`"
+            "the period [\(bracket.text)] covers only part of a \(rule.title), but the series is resampled "
+                + "to one value per \(rule.title); use "
+                + "`step=\(bracket.isWhole(.month) ? "month" : "date")`, or select the season with `months`"
         )
     }
 
@@ -76,9 +76,9 @@ extension MosaicPlan {
             guard dates == [nil], window.lag != 0 || window.length > 1, maxDates <= max(1, abs(window.lag))
             else { continue }
             throw PlanError(
-                "in \(name), lag and moving have too few dates, because they use only the selected "
-                    + "`months` of one \(each.title); use `step=\(each.rawValue)` to count whole periods, "
-                    + "or leave out `each`"
+                "in \(name), the functions lag() and moving() have too few dates, because they use only the "
+                    + "selected `months` of one \(each.title); use `step=\(each.rawValue)` to count whole "
+                    + "periods, or leave out `each`"
             )
         }
         guard time.step == nil, time.fill != nil, !hasWindow,

@@ -120,7 +120,8 @@ struct ExpressionParser {
         }
         if let place = operandTypes[0].windowPosition {
             throw scanner.failure(
-                "lag and moving return a time series; wrap it in a statistic, such as max(moving(ndvi, 3))",
+                "lag() and moving() return a time series; wrap it in a statistic, such as "
+                    + "max(moving(ndvi, 3))",
                 at: place)
         }
         if let place = operandTypes[0].seriesPosition, parsed.terms.hasStatistic {

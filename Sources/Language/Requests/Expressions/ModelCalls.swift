@@ -39,7 +39,8 @@ extension ExpressionParser {
         if let names = signature?.names, names != written, Set(names) == Set(written) {
             parsed.warnings.insert(
                 "model \(name) was trained on \(ModelSignature.abbreviatedList(names)), but is called with "
-                    + "these inputs in a different order; write \(name)()"
+                    + "these inputs in a different order; write \(name)() without arguments to use the "
+                    + "training order"
             )
         }
         try emit(.operation(.model(name, arguments: written.count, result: result)), at: start)

@@ -198,7 +198,9 @@ struct TimeCompiler {
                 stack.append(Value(node: node))
             case .operation(let step) where step.isDate:
                 if case .geomedian = source {
-                    throw RequestError("a geomedian has no date; use doy and year inside a statistic")
+                    throw RequestError(
+                        "a geomedian has no date, because it blends several scenes; use doy and year inside "
+                            + "a statistic, such as median(doy)")
                 }
                 stack.append(apply(step, to: try presence.map { try value(of: $0, from: source) }))
             case .operation(let step): stack.append(apply(step, to: operands))

@@ -28,7 +28,7 @@ extension MosaicRequest {
         if let fieldsPath { try checkAddress(fieldsPath, called: "file of fields") }
         guard fields.utf8.count <= Self.maxFieldsBytes else {
             throw RequestError(
-                "the fields take \(fields.utf8.count >> 20) MiB, but a request can carry at most "
+                "the fields take \(fields.utf8.count >> 20) MiB, but the limit for a request is "
                     + "\(Self.maxFieldsBytes >> 20) MiB; simplify them, or split them into several jobs")
         }
         guard fieldID != "" else {

@@ -14,7 +14,7 @@ extension MosaicRequest {
         if let clipPath { try checkAddress(clipPath, called: "clip file") }
         if let clip, clip.utf8.count > Self.largestClip {
             throw RequestError(
-                "the clip takes \(clip.utf8.count >> 20) MiB, but a request can carry at most "
+                "the clip takes \(clip.utf8.count >> 20) MiB, but the limit for a request is "
                     + "\(Self.largestClip >> 20) MiB; simplify it, or give the path of a file")
         }
         try checkFields()

@@ -18,8 +18,8 @@ extension MosaicRequest {
     func checkTime() throws {
         if let step, step.poolsYears {
             throw RequestError(
-                "`step=\(step.rawValue)` combines several years, so it cannot be a time step; use "
-                    + "`step=\(step.inOneYear.rawValue)`"
+                "`step=\(step.rawValue)` groups dates of different years, so it cannot be used for temporal "
+                    + "resampling; use `step=\(step.inOneYear.rawValue)`"
             )
         }
         if let rule = select.rules.first(where: { $0.statistic.arguments > 1 }) {

@@ -151,8 +151,8 @@ package struct RequestedOutputs {
         var parsed = try ExpressionParser.parse(index.formula, in: scope)
         guard !parsed.terms.hasStatistic, !parsed.terms.inputs.isEmpty else {
             throw RequestError(
-                "index \(name) must be computed from the bands of a single scene; for a statistic over "
-                    + "time, or a formula that uses only layers, use `expressions`")
+                "index \(name) must be computed from the bands of a single scene; use `expressions` for "
+                    + "statistics over time and for formulas without bands")
         }
         let formula = parsed.terms.sceneFormula(presence: nil)
         if case .program = formula, BuiltInIndex.of(formula) == nil {

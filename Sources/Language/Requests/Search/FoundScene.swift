@@ -86,9 +86,8 @@ public struct FoundScene: Codable, Hashable, Sendable {
         if let address {
             guard query?.searchesNodes == true else {
                 throw RequestError(
-                    "the item \(RequestError.quoted(id)) has the path "
-                        + "\(RequestError.quoted(address)), but only items from a search of the nodes may "
-                        + "have a path; list the path in `scenes` instead")
+                    "the item \(RequestError.quoted(id)) has the path \(RequestError.quoted(address)), but "
+                        + "items from a catalogue must use URLs; list the path in `scenes` instead")
             }
             guard Location(address).isAbsoluteLocal, address.utf8.count <= 4096,
                 address.allSatisfy(\.isPrintable)

@@ -80,7 +80,7 @@ package final class DataFolder: Sendable {
         let other = otherFolder(in: path)
         if other != nil || info.st_mode & S_ISVTX != 0 {
             say(
-                "other users can open the data folder \(path), which is not used only by this node"
+                "other users can open the data folder \(path), which is shared with other programs"
                     + (other.map { ": it holds \($0)" } ?? "") + "; give node.data a dedicated folder")
         } else if chmod(path, info.st_mode & 0o700) != 0 {
             say(

@@ -12,7 +12,7 @@ extension StoreFolder {
         guard isAzure else { return link }
         guard let (account, text) = azureKey, let key = Data(base64Encoded: text) else {
             throw StoreFailure(
-                "links need the account key; set AZURE_STORAGE_CONNECTION_STRING with "
+                "signed download links need the Azure account key; set AZURE_STORAGE_CONNECTION_STRING with "
                     + "AccountKey, or outputs.url")
         }
         return AzureLink(account: account, key: Array(key)).signed(link, from: Date(), seconds: seconds)

@@ -46,9 +46,8 @@ struct ChildProcess {
         let code = posix_spawn(&id, command[0], &actions, &attributes, arguments + [nil], environment + [nil])
         guard code == 0 else {
             throw RuntimeError(
-                "cannot start \(command[0]) for work that crashed earlier processes: "
-                    + "\(String(cString: strerror(code))); check the installation and the machine's "
-                    + "memory")
+                "cannot start \(command[0]) to retry crashed work in a separate process: "
+                    + "\(String(cString: strerror(code))); check the installation and the machine's memory")
         }
         self.id = id
     }

@@ -65,7 +65,8 @@ extension JobShell {
             let loaded = try contents.plan(order.plan, of: origin.whole, from: dependencies.scenes.members())
             let partitions = OutputPartition.all(of: loaded.renderPlan)
             guard partitions.count == order.count, order.missing.upper <= loaded.renderPlan.keys.count else {
-                throw RuntimeError("the plan of job \(origin.whole) has no such partition")
+                throw RuntimeError(
+                    "the plan of job \(origin.whole) does not contain the requested group of output files")
             }
             let manifest = OutputManifest(
                 files: try write(

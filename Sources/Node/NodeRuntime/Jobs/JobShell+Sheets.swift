@@ -27,12 +27,15 @@ extension JobShell {
     func sheetContent(_ request: MosaicRequest, of job: JobID) throws -> JobContent? {
         guard let part = request.sheet else { return nil }
         guard let digest = Digest(hexadecimal: part.plan) else {
-            throw RuntimeError("the sheet has no reference to a plan; submit the whole mosaic again")
+            throw RuntimeError(
+                "this part of the mosaic (a sheet) has no job plan; submit the whole mosaic again")
         }
         let whole = try contents.plan(digest, of: job, from: dependencies.scenes.members())
         // Otherwise a token without the permission for functions could run that of another job.
         guard request.function == whole.content.request.function else {
-            throw RuntimeError("the sheet does not belong to its plan; submit the whole mosaic again")
+            throw RuntimeError(
+                "this part of the mosaic (a sheet) does not match the job's plan; submit the whole mosaic "
+                    + "again")
         }
         return try whole.content.part(part, fingerprint: dependencies.fingerprint)
     }

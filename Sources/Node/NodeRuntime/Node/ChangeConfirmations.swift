@@ -130,7 +130,7 @@ public struct ChangeConfirmations: Sendable {
             problem =
                 (standing.isPresent
                     ? "has not confirmed this change" : "is down and does not know this change yet")
-                + "; it gets the change when it reaches a node that has it"
+                + "; it will receive the change once it reaches an up-to-date node"
         }
         let name = member.claim.name.isEmpty ? nil : member.claim.name
         return UnconfirmedNode(

@@ -202,7 +202,7 @@ extension ClusterNode: JobService {
         switch answer {
         case .accepted?: logger.notice("job \(job.id) deleted\(CurrentClient.logSuffix)")
         case .refused(let reason)?: throw RuntimeError(reason)
-        case .superseded?, nil: throw RuntimeError("node \(id) is busy; delete job \(job.id) again")
+        case .superseded?, nil: throw RuntimeError("node \(id) is busy; try again to delete job \(job.id)")
         }
         for gone in sheets + [job] { await shell.waitForDeletions(of: gone.id) }
         return DeletionReport(

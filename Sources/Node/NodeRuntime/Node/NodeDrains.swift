@@ -86,7 +86,8 @@ extension Duties {
             let jobs = "the outputs of \(heldAlone.count) jobs, such as \(first),"
             found.append(
                 hasSuccessor
-                    ? "\(jobs) would remain only on older releases, which keep no plans; upgrade a node first"
+                    ? "\(jobs) would remain only on nodes with an older release, which cannot store job "
+                        + "plans; upgrade a node first"
                     : "\(jobs) are only on node \(node), or on nodes that are also leaving; start another "
                         + "node, or cancel a drain"
             )

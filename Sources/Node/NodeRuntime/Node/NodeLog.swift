@@ -76,7 +76,7 @@ final class NodeLog: Sendable {
     /// Warns that a member's release treats this guest as a regular node.
     func warnOfNoGuestSupport(_ member: NodeID) {
         warnThrottled(
-            "a node's release does not support guests, so it may leave jobs and mosaics to this guest",
+            "an older node treats this guest as a regular node, and may store jobs and mosaics on it",
             ["guests"],
             ["member": "\(member)", "remedy": "upgrade the regular nodes"])
     }
@@ -151,7 +151,7 @@ final class NodeLog: Sendable {
         switch journal[key.id]?.stage {
         case .retired?:
             logger.warning(
-                "the key file contains a deleted key; using the journal's key. Replace the file",
+                "the key file contains a deleted key; using the last active key. Update the file",
                 metadata: metadata)
         case .installed?, .narrowed?:
             logger.notice("the key file contains a key that is no longer active", metadata: metadata)

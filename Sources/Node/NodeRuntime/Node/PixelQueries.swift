@@ -50,7 +50,7 @@ public struct PixelQueries: Sendable {
             return nil
         }
         do { return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes)) } catch {
-            throw RuntimeError("the node with the pixels runs an older release; upgrade it")
+            throw RuntimeError("the node that stores this result runs an older release; upgrade it")
         }
     }
 

@@ -93,7 +93,7 @@ public struct TaskVerifier: Sendable {
                 guard !others.isEmpty else {
                     try await report(
                         verification.failed(
-                            task, "no node other than the one that computed it can recompute it"))
+                            task, "no second node is available to recompute the task"))
                     continue
                 }
                 queues[others[number % others.count], default: []].append(task)

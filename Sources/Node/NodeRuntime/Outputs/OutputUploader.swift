@@ -71,7 +71,7 @@ final class OutputUploader: Sendable {
                 (copied, isMarked) = (saved.copied, saved.isMarked == true)
             }
         } catch {
-            dependencies.logger.warning("checking the store again for all copies: \(error)")
+            dependencies.logger.warning("checking again which mosaics are in object storage: \(error)")
         }
         tracker = Mutex(CopyTracker(copied: copied))
         mountedStore = settings.address.folder.map { MountedStore(ExternalFolder($0), isMarked: isMarked) }
@@ -195,7 +195,9 @@ final class OutputUploader: Sendable {
                 store: "\(settings.address)", copied: tracker.withLock { $0.copied },
                 isMarked: mountedStore?.isMarked)
             try journal.setValue(Self.key, Array(try JSONEncoder().encode(saved)))
-        } catch { logger.warning("all copies will be checked again at the next start: \(error)") }
+        } catch {
+            logger.warning("the mosaics in object storage will be checked again at the next start: \(error)")
+        }
     }
 
     // MARK: Copying

@@ -20,7 +20,9 @@ extension WebServer {
             let last = try text.map { text in
                 guard let id = LiveEventID(text) else {
                     throw Problem(
-                        .badRequest, "Last-Event-ID \(text.prefix(50)) does not come from this server")
+                        .badRequest,
+                        "Last-Event-ID \(text.prefix(50)) was not issued by this server; reconnect "
+                            + "without that header")
                 }
                 return id
             }
@@ -146,11 +148,12 @@ extension WebServer {
     /// Why no node has pixels of a job, and what to do.
     static func noPixelsError(_ job: JobView) -> Problem {
         if job.state == .running, job.outputs == nil {
-            return Problem(.notFound, "job \(job.id) has no pixels yet; try again when it is running")
+            return Problem(.notFound, "job \(job.id) has no results yet; try again when it is running")
         }
         return Problem(
             .notFound,
-            "no node with the pixels of job \(job.id) can be reached; start one of them, or resume the job")
+            "no node that stores the results of job \(job.id) can be reached; start one of them, or resume "
+                + "the job")
     }
 
     static let cacheForOneDay = "private, max-age=86400"

@@ -123,7 +123,7 @@ enum Metrics {
                 $1
             })
         page.add(
-            "arbutus_jobs_by_role", .gauge, "Running jobs in which this node has a role.", by: "role",
+            "arbutus_jobs_by_role", .gauge, "Running jobs in which this node takes part.", by: "role",
             ["coordinator": node.coordinates, "keeper": node.recordReplicas])
         page.add("arbutus_slots", .gauge, "Maximum number of tasks at a time.", Double(node.slots))
         page.add(
@@ -148,7 +148,7 @@ enum Metrics {
             sum: node.work.waited.seconds)
         page.add(
             "arbutus_steals_total", .counter,
-            "Task ranges taken over by this node (in), or from it in other nodes' jobs (out).",
+            "Task ranges stolen by this node (in) or from it (out, excluding jobs it coordinates).",
             by: "direction", ["in": node.work.steals, "out": node.stealsOut])
     }
 

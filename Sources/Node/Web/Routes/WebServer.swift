@@ -237,7 +237,8 @@ public struct WebServer: Sendable {
             let unconfirmed = try await node.confirmations.of(kind, job)
             return try Self.json(await reports([node.job(job.id) ?? job])[0], unconfirmed: unconfirmed)
         case .superseded(let run)?:
-            throw Problem(.conflict, "job \(job.id) is now in \(run); repeat the request for that run")
+            throw Problem(
+                .conflict, "job \(job.id) was resumed and is now in \(run); repeat the request for that run")
         case .refused(let reason)?: throw Problem(.conflict, reason)
         case nil:
             throw Problem(

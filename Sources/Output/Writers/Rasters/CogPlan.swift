@@ -30,8 +30,8 @@ struct CogPlan {
         let (columns, rows) = (image.grid.columns, image.grid.rows)
         guard min(columns, rows) >= 1, max(columns, rows) <= Int(Int32.max) else {
             throw RasterError(
-                "a TIFF cannot have \(columns) x \(rows) pixels; the limit is 2147483647 pixels a side. "
-                    + "Choose another area or `resolution`")
+                "a TIFF cannot have \(columns) x \(rows) pixels; the limit is 2147483647 pixels in width or "
+                    + "height. Choose another area or `resolution`")
         }
         let layout = CogLayout(columns: columns, rows: rows)
         self.layout = layout

@@ -21,8 +21,8 @@ public struct PngWriter: Sendable {
     public init(to file: OutputWriter, columns: Int, rows: Int, palette: Palette?) throws {
         guard min(columns, rows) >= 1, max(columns, rows) <= Int(Int32.max) else {
             throw RasterError(
-                "a PNG cannot have \(columns) x \(rows) pixels; the limit is 2147483647 pixels a side. "
-                    + "Choose a coarser `resolution` or `png=false`")
+                "a PNG cannot have \(columns) x \(rows) pixels; the limit is 2147483647 pixels in width or "
+                    + "height. Choose a coarser `resolution` or `png=false`")
         }
         self.file = file
         rowBytes = columns * (palette == nil ? 3 : 1)

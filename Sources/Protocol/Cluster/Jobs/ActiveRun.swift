@@ -221,11 +221,13 @@ struct ActiveRun: Sendable {
             return fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
         case .conflict where !results.blobLocations.held.contains(task):
             let reason =
-                "the input of task \(task) changed: its lost result was computed again on \(node), "
-                + "and differs; restore the scenes, or submit the job again"
+                "the input of task \(task) changed: recomputing the task on \(node) gave a different "
+                + "result; restore the scenes, or submit the job again"
             return fail(JobReason(reason, code: .inputChanged, nodes: [node]), &record)
         case .conflict(let known):
-            let reason = "\(task) gave two digests, \(known) and \(result.digest), the second on \(node)"
+            let reason =
+                "\(task) gave two different results, with the digests \(known) and \(result.digest), the "
+                + "second on \(node)"
             return [.conflict(record.header.id, task, known, result.digest)]
                 + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
         case .new, .known: break
@@ -256,7 +258,8 @@ struct ActiveRun: Sendable {
         let (new, conflicts) = results.unite(logged)
         if let first = conflicts.first, let known = results.done[first.task] {
             let reason =
-                "\(first.task) gave two digests, \(known) and \(first.digest), in the log of \(node)"
+                "\(first.task) gave two different results, with the digests \(known) and \(first.digest), "
+                + "in the log of \(node)"
                 + (plan.python == nil ? "" : "; the function probably uses random numbers")
             return [.conflict(record.header.id, first.task, known, first.digest)]
                 + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)

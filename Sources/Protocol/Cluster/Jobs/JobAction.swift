@@ -97,7 +97,8 @@ public enum JobRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     /// The error message for the client.
     public var description: String {
         switch self {
-        case .idTaken(let id): "job \(id) exists with another request; submit your request with a new id"
+        case .idTaken(let id):
+            "job \(id) already exists with different options; submit your request with a new id"
         case .deleted(let id): "job \(id) was deleted; submit the request with a new id"
         case .unconfirmed(let id):
             "job \(id) has not been confirmed yet, because nodes are busy; submit it again with its id"

@@ -16,7 +16,9 @@ extension NodeJobs {
         guard view.localPeer.canCoordinateAndStore, view.localPeer.fingerprint == parent.termState.fingerprint
         else {
             return [
-                report(order, PartitionFailure(reason: "node \(me) accepts no partition of this job"), parent)
+                report(
+                    order, PartitionFailure(reason: "node \(me) cannot assemble output files for this job"),
+                    parent)
             ]
         }
         assemblies[origin] = order

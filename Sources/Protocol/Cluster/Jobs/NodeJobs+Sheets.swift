@@ -85,6 +85,7 @@ extension NodeJobs {
     /// Returns the refusal for a user who cancels or deletes a single sheet, or nil for other jobs.
     func refusal(toTouch header: JobHeader, verb: String) -> UserAnswer? {
         guard let parent = header.sheet?.whole, jobTable[parent] != nil else { return nil }
-        return .refused(reason: "job \(header.id) makes one sheet of job \(parent); \(verb) that job instead")
+        return .refused(
+            reason: "job \(header.id) computes one part (a sheet) of job \(parent); \(verb) that job instead")
     }
 }

@@ -34,7 +34,8 @@ public enum KeyRefusal: Error, Equatable, Sendable, CustomStringConvertible {
         case .tokenExists(let name): "\(name) already has a token; revoke it first, or choose another name"
         case .unknownToken(let name): "no token has the name \(name.prefix(64)); see arbutus token list"
         case .tooManyTokens: "the limit of \(NamedToken.maxCount) tokens is reached, revoked ones included"
-        case .unknownHost(let host): "no job has named \(host.prefix(300)); see arbutus credential-hosts"
+        case .unknownHost(let host):
+            "\(host.prefix(300)) is not among the hosts that jobs have added; see arbutus credential-hosts"
         case .ourselves: "a node cannot ban itself; use another node"
         }
     }

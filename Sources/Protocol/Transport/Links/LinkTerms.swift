@@ -78,13 +78,12 @@ public enum HandshakeFailure: Error, Equatable, Sendable, CustomStringConvertibl
             "the other side does not speak the cluster's protocol; check the address and port"
         case .noCommonKey: "the nodes have no cluster key in common; use the same key file on both"
         case .noCommonVersion(let theirs):
-            "the other node supports protocol versions \(theirs.lowerBound) to "
-                + "\(theirs.upperBound), none of which this node supports; run releases that are at "
-                + "most one release apart"
+            "the other node supports protocol versions \(theirs.lowerBound) to \(theirs.upperBound), but "
+                + "this node does not; upgrade the older node"
         case .busy: "the other node has too many unfinished handshakes; retrying"
         case .noise(let error): "the handshake failed: \(error)"
         case .malformed: "the handshake failed: invalid message"
-        case .falseIdentity: "the node does not have the private key of its identity"
+        case .falseIdentity: "the node could not prove its identity"
         case .notAdmitted(let node, let key):
             "node \(node) was rejected with key \(key): it is banned, or joined after another node was banned"
         case .ourselves: "the address belongs to this node itself"

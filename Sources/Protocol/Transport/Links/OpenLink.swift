@@ -135,10 +135,10 @@ final class OpenLink {
         }
         if isReading, canResume, partial != nil, now - lastReceived > .nanoseconds(seconds: limits.standstill)
         {
-            return "a frame made no progress for \(limits.standstill) s"
+            return "the transfer of a message made no progress for \(limits.standstill) s"
         }
         if isReading, let partial, now - partial.since > .nanoseconds(seconds: limits.stall) {
-            return "no more of a frame arrived for \(limits.stall) s"
+            return "a partly received message stalled for \(limits.stall) s"
         }
         if waitingBytes > 0,
             now - max(lastWriteProgress, acknowledged.at) > .nanoseconds(seconds: limits.stall)

@@ -82,7 +82,9 @@ public struct RequestRules: Sendable {
                 "raster \(RequestError.quoted(path)) is not allowed; use a path below work.scene_roots")
         }
         guard request.like == nil || request.search == nil || geometryBounds != nil else {
-            throw RequestError("a database request cannot search by `like`; add a `clip`, or list the scenes")
+            throw RequestError(
+                "a database request cannot take its search area from `like`; add a `clip`, or list the "
+                    + "scenes")
         }
         if let mask = request.maskFile {
             let isPath = Location(mask).isAbsoluteLocal
