@@ -87,7 +87,7 @@ import Testing
         #expect(decodingError(#"{"bands": {"red": 1.5}}"#) == "bands.red must be an integer")
         #expect(decodingError(#"{"expressions": [{"name": "a"}]}"#) == "expressions[0] lacks formula")
         #expect(decodingError("scenes: [[A]]") == "scenes[0] must be a single value")
-        #expect(decodingError("[1, 2]") == "the request must be a table of keys and values")
+        #expect(decodingError("[1, 2]") == "the request must be a mapping of keys and values")
         #expect(decodingError("select: frist").hasPrefix("invalid value \"frist\" for select"))
         #expect(decodingError("mask: clouds").hasPrefix("invalid mask \"clouds\""))
     }

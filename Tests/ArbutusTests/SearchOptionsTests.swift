@@ -121,7 +121,7 @@ import Testing
         ("sources: { mine: { uri: x } }", "sources.mine.uri (config.yaml): there is no such setting"),
         ("sources: { mine: { url: /data } }", "sources.mine.url (config.yaml): invalid value \"/data\""),
         ("sources: { nodes: { url: \"https://a\" } }", "sources in config.yaml: invalid service name"),
-        ("sources: 3", "sources in config.yaml is not a section"),
+        ("sources: 3", "the setting 'sources' in config.yaml is not a section"),
         ("sources: { cdse: { token_as: \"a b\" } }", "sources.cdse.token_as (config.yaml): invalid value"),
         ("sources: { cdse: { connections: 0 } }", "sources.cdse.connections (config.yaml): invalid value"),
     ])

@@ -147,7 +147,8 @@ import Testing
         (
             "abs(nir, red)",
             "cannot read expression \"abs(nir, red)\" at character 8: expected ), found \",\""
-                + "; write one argument for a statistic, which is always over time, and decimals with a point"
+                + "; write only one argument in a statistic over time, as in median(ndvi). If you meant a "
+                + "decimal number, write 0.5 instead of 0,5"
         ),
         ("1 + 2", "expression \"1 + 2\" uses no band; name at least one"),
         ("", "cannot read expression \"\" at character 1: expected a band, a number or (, but the text ends"),

@@ -105,7 +105,8 @@ import Testing
         #expect(
             errorMessage([dated, TinyPlan.scene("bare", grid)])
                 == "cannot make a mosaic for each date: scene bare has no acquisition date; "
-                + "remove it, put its STAC item beside it, or leave out `each`" + FormulaNames.inspectHint)
+                + "put its STAC item next to its files, remove the scene, or leave out `each`"
+                + FormulaNames.inspectHint)
         #expect(errorMessage([dated], indices: 10001).contains("would make 10001 mosaics"))
         #expect(errorMessage([dated], indices: 2000) == "")
     }

@@ -212,7 +212,7 @@ class Together(Land):
             (self.model, "crop(red)", r"takes 2 arguments \(red, nir\), not 1"),
             (self.model, "probability(crop(), 4)", "no such class"),
             (self.model, "red", "no formula calls"),
-            ("", "lag(red, 1)", "wrap it in a statistic"),
+            ("", "lag(red, 1)", "wrap the call in a statistic"),
             ("", "max(moving(red, 0))", "from 1 to 366"),
             ("--by x", "red", "distinct integer values"),
         ]:

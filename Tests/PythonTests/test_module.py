@@ -251,7 +251,7 @@ class ThisMachine(unittest.TestCase):
             ({"index": "nvdi"}, "unknown index"),
             ({"colour": "red"}, "unknown key"),
             ({"bbox": (1, 2, 3)}, "bbox has 3 numbers"),
-            ({"datetime": "1999"}, "no scene is left"),
+            ({"datetime": "1999"}, "no scene matches .*datetime"),
         ]:
             with self.subTest(options), self.assertRaisesRegex(ab.ArbutusError, words):
                 ab.run(SCENES, out=WORK / "none", **options)

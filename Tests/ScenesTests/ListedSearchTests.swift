@@ -78,7 +78,7 @@ import Testing
         #expect(lack.hasPrefix("the nodes have no scene with swir22"))
         #expect(
             thrownMessage { try ListedSearch([]).find(request(), in: area, bands: []) }
-                .hasPrefix("the nodes have no scenes; add folders with scenes to work.scene_roots"))
+                .hasPrefix("the nodes have no scenes; add scene folders to their work.scene_roots"))
         let unknown = try request { $0.collections = ["sentinel-2-l2"] }
         #expect(
             thrownMessage { try ListedSearch(scenes).find(unknown, in: area, bands: []) }

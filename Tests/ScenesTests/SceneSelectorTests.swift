@@ -55,7 +55,7 @@ import Testing
         let paths = try scenes([("june", "2024-06-30", 5)])
         #expect(
             thrownMessage { try chosen(paths, "2025") }
-                == "no scene is left for `datetime=2025`: june (2024-06-30); choose other limits, or name "
+                == "no scene matches `datetime=2025`: june (2024-06-30); choose other limits, or name "
                 + "other scenes" + FormulaNames.inspectHint)
     }
 

@@ -78,7 +78,7 @@ import Testing
         request.filter = "id = a"
         #expect(
             await errorMessage(search, request).contains(
-                "none has a; id is 'a', 'b'; text goes in single quotes"))
+                "none has a; id is 'a', 'b'; put text values in single quotes"))
     }
 
     @Test func anUnknownServiceIsNamedWithThoseThereAre() async throws {
@@ -123,8 +123,8 @@ import Testing
         let server = try MockServer { _ in .init(status: 403, body: Data("key needed".utf8)) }
         #expect(
             await errorMessage(SceneSearch("mine", at: server.address), try request("mine", "2024-07"))
-                == "mine rejected the search with status 403 (\"key needed\"); if it needs a key, set "
-                + "token_file and token_as in the sources section of the settings")
+                == "mine rejected the search with status 403 (\"key needed\"); if the service needs a key, "
+                + "set token_file and token_as in the sources section of the settings")
     }
 
     /// URLs pasted from a portal contain an API key, which must not appear in any message.

@@ -76,7 +76,8 @@ public final class FunctionFiles: Sendable {
     private static func content(of file: PlannedFunction.File) throws -> Data {
         let data = try content(at: file.source)
         guard digest(of: data) == file.digest else {
-            throw FunctionFailure("\(file.source.prefix(200)) has changed since the job began; run it again")
+            throw FunctionFailure(
+                "\(file.source.prefix(200)) has changed since the job began; run the job again")
         }
         return data
     }

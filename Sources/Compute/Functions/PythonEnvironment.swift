@@ -33,8 +33,8 @@ public struct PythonEnvironment: Codable, Hashable, Sendable {
         guard request.function?.contains(":") == false, !python.hasPrefix(probe.python + ".") else {
             return nil
         }
-        return "it was pickled by Python \(probe.python), which Python \(python) cannot load; "
-            + "give it as a file, such as methods.py:smooth"
+        return "it was pickled by Python \(probe.python), which Python \(python) cannot load; give the "
+            + "function as a file, such as methods.py:smooth"
     }
 
     /// Names the first differences from another environment, such as `numpy 2.1.0 instead of 2.2.0`.

@@ -47,7 +47,7 @@ public struct Model: ModelEvaluator {
         if let text = try file.messages(14).first(where: { try $0.text(1) == "arbutus_training" })?.text(2) {
             guard let recipe = try? JSONDecoder().decode(TrainingRecipe.self, from: Data(text.utf8)) else {
                 throw ModelError(
-                    "its metadata arbutus_training is invalid; save the model again with save_model")
+                    "its metadata entry arbutus_training is invalid; save the model again with save_model")
             }
             signature.recipe = recipe
         }
@@ -88,7 +88,7 @@ public struct Model: ModelEvaluator {
         ]
         for (starts, name) in formats where starts.contains(where: { bytes.starts(with: $0) }) {
             throw ModelError(
-                "it is \(name); export the model as ONNX, with save_model of the Python module or skl2onnx")
+                "it is \(name); export the model as ONNX, with skl2onnx or the Python module's save_model")
         }
     }
 

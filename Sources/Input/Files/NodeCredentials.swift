@@ -96,6 +96,7 @@ package struct NodeCredentials: Codable, Sendable {
         guard let current, !current.variables.isEmpty, !current.allows(address),
             let host = CredentialHost.of(address)
         else { return nil }
-        return "if it needs the node's login, ask an admin to add \(host) to work.credential_hosts"
+        return "if the server needs the credentials stored on the node, ask an admin to add \(host) to "
+            + "work.credential_hosts"
     }
 }

@@ -43,9 +43,8 @@ package struct ReadRemedy {
         if mentions("certificate") {
             let names = ["CURL_CA_BUNDLE", "SSL_CERT_FILE"]
             let set = names.first { ProcessInfo.processInfo.environment[$0]?.isEmpty == false }
-            return set.map { "add its CA certificate to the file that \($0) names" }
-                ?? "name its CA certificate with CURL_CA_BUNDLE=FILE, or install "
-                + "ca-certificates"
+            return set.map { "add the server's CA certificate to the file named by \($0)" }
+                ?? "give the server's CA certificate with CURL_CA_BUNDLE=FILE, or install ca-certificates"
         }
         let isBucket = Location(path).uncached.store == .s3
         if Self.indicatesMissingTLS(message) {

@@ -62,14 +62,14 @@ public struct SceneFence: Codable, Hashable, Sendable {
     public func check(system text: String) throws {
         guard isSet, text.contains("../") || text.contains(/[=",@](\.|~)?\//) else { return }
         throw RasterError(
-            "`crs` names a file, which a node with scene_roots does not open; give the datum grid's "
-                + "name without a path")
+            "`crs` names a file, but this node restricts file access (work.scene_roots); if the file is a "
+                + "datum grid, give its name without a path")
     }
 
     /// Returns the error message for a path outside the roots.
     package static func refusal(_ address: String) -> String {
-        "cannot read \(address.onOneLine): it is outside this node's scene_roots; check the path, or add its "
-            + "folder to work.scene_roots"
+        "cannot read \(address.onOneLine): it is outside this node's scene_roots; check the path, or add "
+            + "its folder to the setting work.scene_roots"
     }
 
     /// Resolves a path like `realpath`, and a missing one from its nearest existing folder. Returns nil if

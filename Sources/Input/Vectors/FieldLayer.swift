@@ -25,7 +25,7 @@ public struct FieldLimit: Codable, Equatable, Sendable {
         guard rows < 0 || self.corners < 0 else { return }
         throw RasterError(
             "it has more than \(limit.rows) rows or \(limit.corners) vertices, the most that a node reads; "
-                + "split it, or use arbutus run"
+                + "split it, or process it without a node: arbutus run"
         )
     }
 }

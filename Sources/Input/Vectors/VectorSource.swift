@@ -88,7 +88,8 @@ struct VectorSource {
         } else if size > FeatureFile.maxBytes {
             let kind = String(decoding: start, as: UTF8.self).contains("<kml") ? " of KML" : ""
             throw RasterError(
-                "it has more than \(FeatureFile.maxBytes >> 20) MiB\(kind); convert it: ogr2ogr new.gpkg FILE"
+                "it is larger than \(FeatureFile.maxBytes >> 20) MiB\(kind); convert it: ogr2ogr new.gpkg "
+                    + "FILE"
             )
         } else {
             try Self.reserve(size)
@@ -181,7 +182,7 @@ extension VectorFile {
             let contents = ending == "gpkg" ? withoutLog(bytes, &warnings) : bytes
             guard copy(contents, to: "\(folder)/places.\(ending)") else {
                 throw RasterError(
-                    "its .\(ending) file is empty, or too large for the memory; export it again")
+                    "its .\(ending) file is empty, or too large to fit in memory; export it again")
             }
         }
         let encoding = isShapefile ? DbfEncoding(dbf: parts["dbf"], cpg: parts["cpg"]) : nil

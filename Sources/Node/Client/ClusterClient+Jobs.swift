@@ -149,8 +149,9 @@ extension ClusterClient {
         else {
             throw ClientError.refused(
                 status: 404,
-                detail: "'\(text)' is not a job id; use at least the first four of its 32 hexadecimal "
-                    + "digits, as listed by arbutus jobs")
+                detail:
+                    "'\(text)' is not a job id; use at least the first four of its 32 hexadecimal digits. "
+                    + "To list the ids, run arbutus jobs")
         }
         guard text.utf8.count < 32 else { return text }
         var found: [String] = []
@@ -164,7 +165,7 @@ extension ClusterClient {
         case 0:
             throw ClientError.refused(
                 status: 404,
-                detail: "there is no job whose id starts with \(text); list the jobs with arbutus jobs")
+                detail: "there is no job whose id starts with \(text); to list the jobs, run arbutus jobs")
         default:
             throw ClientError.refused(
                 status: 409, detail: "the ids of \(found.count) jobs start with \(text); add more digits")

@@ -108,7 +108,7 @@ public struct JobFetch: Sendable {
         let path = "\(folder)/\(Self.itemName)"
         guard let bytes = FileManager.default.contents(atPath: path), let item = ResultItem(parsing: bytes)
         else {
-            throw ClientError.file("\(path) is not a STAC item; check the job's files with arbutus verify")
+            throw ClientError.file("\(path) is not a STAC item; to check the job's files, run arbutus verify")
         }
         return item
     }
@@ -136,8 +136,8 @@ public struct JobFetch: Sendable {
             guard let other = offered[name], let checksum = asset.checksum else { continue }
             guard other.checksum == nil || other.checksum == checksum else {
                 throw ClientError.file(
-                    "the node's \(name) of job \(job) differs from the one listed in \(Self.itemName); "
-                        + "check the job's files with arbutus verify"
+                    "the node's \(name) of job \(job) differs from the one listed in \(Self.itemName); to "
+                        + "check the job's files, run arbutus verify"
                 )
             }
             var known = other

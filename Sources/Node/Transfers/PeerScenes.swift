@@ -137,7 +137,7 @@ package final class PeerScenes: PeerFileSource {
     private func provider(_ text: String) throws -> NodeID {
         guard let id = NodeID(text) else {
             throw RuntimeError(
-                "'\(text)' is not a node id; use one with 16 digits, as listed by arbutus members")
+                "'\(text)' is not a node id; ids have 16 digits. To list them, run arbutus members")
         }
         return id
     }
@@ -190,7 +190,7 @@ package final class PeerScenes: PeerFileSource {
                     + "wait for it to return", remote, .unreachable)
         } catch BulkFailure.absent {
             throw note(
-                "\(what): it is no longer below its scene_roots; restore the file, or add its "
+                "\(what): the file is no longer below that node's scene_roots; restore the file, or add its "
                     + "folder to work.scene_roots there", remote, .absent)
         } catch BulkFailure.refused(_, let reason) {
             let isReplaced = version.map { self.isReplaced(remote, $0) } == true

@@ -222,7 +222,7 @@ public actor ShareService {
             return job.state == .cancelled ? .cancelled : .failed(reason)
         }
         guard let item = try await jobService.smallOutput("mosaic.json", of: job) else {
-            return .failed("job \(job.id) has no mosaic.json; run arbutus resume \(job.id) to create it")
+            return .failed("job \(job.id) has no mosaic.json; to create it, run: arbutus resume \(job.id)")
         }
         guard let address = options.url ?? jobService.webURL else {
             throw SubmitError.notNow("the HTTP API of this node has not started yet; set share.url, or wait")

@@ -53,7 +53,8 @@ public struct ShareStatus: Codable, Equatable, Sendable {
             let schema = row["schema"] ?? "public"
             problems.append(
                 row.flag("may")
-                    ? "the share has no tables yet; a node with share.postgres creates them when it starts"
+                    ? "the share has no tables yet; a node with the share.postgres setting creates them "
+                        + "when it starts"
                     : "the share has no tables, and \(user) cannot create them; run as the owner "
                         + "of the database: GRANT CREATE ON SCHEMA \(schema) TO \(user)")
             return
@@ -78,7 +79,9 @@ public struct ShareStatus: Codable, Equatable, Sendable {
         nodes = try session.run("SELECT name FROM share_node WHERE until > now() ORDER BY name").compactMap {
             $0["name"]
         }
-        if nodes.isEmpty { problems.append("no node is answering requests; start one with share.postgres") }
+        if nodes.isEmpty {
+            problems.append("no node is answering requests; start one with the share.postgres setting")
+        }
     }
 
     /// Reports the rows of `entry` that were rejected as invalid.

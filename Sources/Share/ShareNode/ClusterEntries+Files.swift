@@ -47,7 +47,7 @@ extension ClusterEntries {
         let file = try PartialFile(temporaryPath)
         try peers.copy(.output(Digest(digest)), from: [node], limit: limits.file) { try file.take($0) }
         guard try file.finish() == digest else {
-            throw BulkFailure.refused(node, "the content of \(digest) does not match its digest")
+            throw BulkFailure.refused(node, "its copy of the file \(digest) has the wrong checksum")
         }
         try files.take(temporaryPath, as: digest)
     }

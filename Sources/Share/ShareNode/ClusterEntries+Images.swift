@@ -89,7 +89,7 @@ extension ClusterEntries {
 
     private func upload(_ attached: EntryDraft.Attachment) throws -> (path: String, type: ImageType) {
         guard let digest = ContentHash(hexadecimal: attached.digest) else {
-            throw EntryRefusal("\(attached.digest.prefix(80)) is not the digest of an upload")
+            throw EntryRefusal("\(attached.digest.prefix(80)) is not the checksum of an uploaded file")
         }
         let path = try fetched(digest)
         guard let type = ImageType(of: path) else {

@@ -62,7 +62,7 @@ extension WebServer {
             guard draft.creator.count <= EntryQuery.creatorLimit else {
                 throw Problem(
                     .badRequest,
-                    "the creator has more than \(EntryQuery.creatorLimit) characters; shorten it")
+                    "the creator's name has more than \(EntryQuery.creatorLimit) characters; shorten it")
             }
             return draft
         } catch { throw Problem(entry: error) }
@@ -89,7 +89,8 @@ extension WebServer {
             guard name.utf8.count == 64, name.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
                 throw Problem(
                     .badRequest,
-                    "If-Match has \(name.prefix(80)), which is not a version; use the entry's \"version\"")
+                    "the If-Match header contains \(name.prefix(80)), which is not a version; use the "
+                        + "entry's \"version\"")
             }
             return name.lowercased()
         }

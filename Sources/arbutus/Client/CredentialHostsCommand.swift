@@ -12,7 +12,9 @@ struct CredentialHostsCommand: ParsableCommand {
             settings or in an admin's job. This command needs an admin token.
             """)
 
-    @Option(help: ArgumentHelp("Remove a host that a job added, on all nodes.", valueName: "url"))
+    @Option(
+        help: ArgumentHelp(
+            "Remove a host that a job added to the list; applies to all nodes.", valueName: "url"))
     var remove: String?
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions

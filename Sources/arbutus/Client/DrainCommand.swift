@@ -39,7 +39,9 @@ struct DrainCommand: ParsableCommand {
                 try await client.cancelDrain(of: id)
                 return "node \(id) stays in the cluster"
             }
-            if try await client.drain(id, forced: forced) { return "node \(id) was dead and is removed" }
+            if try await client.drain(id, forced: forced) {
+                return "node \(id) was dead and has been removed"
+            }
             Terminal.say("arbutus: node \(id) is moving its work to other nodes")
             try await client.waitForDeparture(of: id) { Terminal.say("arbutus: \(Terminal.printable($0))") }
             return "node \(id) has left"
@@ -68,8 +70,8 @@ extension ClusterClient {
             throw ClientError.refused(
                 status: 404,
                 detail:
-                    "\(why) the name '\(text)' or an id that starts with it; list the nodes with arbutus "
-                    + "members, and give an id")
+                    "\(why) the name '\(text)' or an id that starts with it; give an id from the output of: "
+                    + "arbutus members")
         }
         return only
     }

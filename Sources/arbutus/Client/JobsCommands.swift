@@ -172,7 +172,8 @@ enum JobListing {
         table.add("coordinator", names[job.coordinator])
         table.add("job state on", job.keepers.isEmpty ? "none yet" : names.list(job.keepers))
         let noReplicaText =
-            job.lacksReplicas ? "no reachable node; arbutus fetch assembles the files again" : "none yet"
+            job.lacksReplicas
+            ? "no reachable node; to assemble the files again, run arbutus fetch" : "none yet"
         table.add("outputs on", job.holders.isEmpty ? noReplicaText : names.list(job.holders))
         if let copy = job.copy {
             table.add("copy", copy.state == "copied" ? copy.address : "\(copy.state), to \(copy.address)")

@@ -74,8 +74,8 @@ enum SecretFile {
         let digits = text.compactMap(\.hexDigitValue)
         guard text.utf8.count == 64, digits.count == 64 else {
             throw SettingsError(
-                "the key file \(path) does not contain a cluster key (64 hexadecimal digits); "
-                    + "create one with arbutus key new"
+                "the key file \(path) does not contain a cluster key (64 hexadecimal digits); to create "
+                    + "one, run arbutus key new"
             )
         }
         return stride(from: 0, to: 64, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) }

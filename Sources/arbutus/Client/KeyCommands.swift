@@ -9,10 +9,10 @@ struct KeyInstall: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "install",
         abstract: "Installs a key on all nodes of the cluster and prints its id.",
-        discussion: "Use `arbutus key use` to switch to it. The key is sent only to a node on this machine, "
-            + "or by HTTPS.")
+        discussion: "Use `arbutus key use` to switch to the new key. The key is sent only to a node on this "
+            + "machine, or by HTTPS.")
 
-    @Argument(help: "File with the new key, made with arbutus key new.", completion: .file())
+    @Argument(help: "File with the new key (create one with: arbutus key new).", completion: .file())
     var file: String
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
@@ -29,7 +29,7 @@ struct KeyUse: ParsableCommand {
         abstract: "Switches the cluster to an installed key.",
         discussion: "Waits up to 15 s for every reachable node to receive the key.")
 
-    @Argument(help: "Key id, as printed by key install.")
+    @Argument(help: "Key id, as printed by 'arbutus key install'.")
     var id: String
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
@@ -81,7 +81,7 @@ struct KeyDeny: ParsableCommand {
     @Argument(help: "Name, id or id prefix of the node, as listed by arbutus members.")
     var node: String
 
-    @Argument(help: "File with the new key, made with arbutus key new.", completion: .file())
+    @Argument(help: "File with the new key (create one with: arbutus key new).", completion: .file())
     var file: String
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions

@@ -94,7 +94,7 @@ struct SheetFetch {
             let bytes = try await client.data(.anywhere("/artifacts/\(sheet.jobID)/mosaic.json")).0
             guard let bbox = ResultItem(parsing: bytes)?.bbox else {
                 throw ClientError.file(
-                    "mosaic.json of job \(sheet.jobID) has no bbox; check the job's files with arbutus "
+                    "mosaic.json of job \(sheet.jobID) has no bbox; to check the job's files, run arbutus "
                         + "verify")
             }
             if Footprint(bbox).touches(area) { selected.append(sheet) }

@@ -35,7 +35,7 @@ struct CertificatesCommand: ParsableCommand {
         let authority =
             isNew ? Certificate.authority() : Certificate(text: stored[0] ?? "", key: stored[1] ?? "")
         if let days = authority?.daysLeft, days < Certificate.serverDays {
-            let remedy = "create a new authority with another --out"
+            let remedy = "create a new authority in a different --out folder"
             guard days > 0 else {
                 throw SettingsError("the authority \(out)/ca.pem has expired or expires today; \(remedy)")
             }
@@ -44,7 +44,7 @@ struct CertificatesCommand: ParsableCommand {
         let signed = try nodes.map { names in
             guard let certificate = authority?.signing(hosts: names + ["localhost", "127.0.0.1"]) else {
                 throw SettingsError(
-                    "cannot sign for \(names[0]) with \(out)/ca.pem and ca.key; restore both, "
+                    "cannot sign a certificate for \(names[0]) with \(out)/ca.pem and ca.key; restore both, "
                         + "or choose another --out"
                 )
             }

@@ -31,7 +31,8 @@ struct ExplainCommand: RequestCommand {
 
     @Option(
         help: ArgumentHelp(
-            "With --fields: name of the field whose table row to explain, pixel by pixel.", valueName: "name")
+            "With --fields: name of a polygon or point; explains its table row pixel by pixel.",
+            valueName: "name")
     )
     var field: String?
 
@@ -67,7 +68,8 @@ struct ExplainCommand: RequestCommand {
         }
         guard plan.zones == nil else {
             throw RequestError(
-                "the fields of this table are on several pixel grids; choose one field with --field NAME")
+                "the polygons or points are on several pixel grids; choose one polygon or point with "
+                    + "--field NAME")
         }
         let explanation = try Explanation(
             plan, from: sources, longitude: place.longitude, latitude: place.latitude)

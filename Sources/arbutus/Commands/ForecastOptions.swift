@@ -110,7 +110,8 @@ struct ForecastOptions: ParsableArguments {
         options.checks = options.nodes <= 64
         let all = try costs().tasks(tasks, seed: options.seed)
         guard (1...min(tasks, SheetOrigin.maxCount)).contains(sheets ?? 1) else {
-            throw RequestError("invalid value \(sheets ?? 1) for --sheets: use 1 to the number of tasks")
+            throw RequestError(
+                "invalid value \(sheets ?? 1) for --sheets: use 1 to \(min(tasks, SheetOrigin.maxCount))")
         }
         // The overview of a mosaic in sheets is one more task.
         var job = Workload(

@@ -50,7 +50,9 @@ struct NodeCommand: ParsableCommand {
         help: ArgumentHelp("Address of a node in the cluster to join; repeatable.", valueName: "host:port"))
     var seeds: [String] = []
 
-    @Option(help: ArgumentHelp("File with the cluster key, made with arbutus key new.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp("File with the cluster key (create one with: arbutus key new).", valueName: "file")
+    )
     var keyFile: String?
 
     @Option(help: ArgumentHelp("Address and port of the HTTP API and web UI.", valueName: "host:port"))

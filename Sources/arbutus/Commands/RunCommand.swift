@@ -71,7 +71,7 @@ struct RunCommand: RequestCommand {
             throw RequestError("run needs an output folder: --out DIR")
         }
         guard wanted.sheets == nil else {
-            throw RequestError("`sheets` needs a cluster; use arbutus submit, or leave it out")
+            throw RequestError("`sheets` needs a cluster; use arbutus submit, or leave out this option")
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
         let limits = try machine.limits()

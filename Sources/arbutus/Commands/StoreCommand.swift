@@ -54,8 +54,8 @@ extension StoreOptions {
         let folder = try folder()
         guard BlobStore.exists(in: folder) else {
             throw StoreError(
-                "there is no cache in \(folder.onOneLine); the first run creates one, or choose "
-                    + "another with --store")
+                "there is no cache in \(folder.onOneLine); the first run creates one. To use another "
+                    + "folder, set --store")
         }
         return folder
     }

@@ -44,7 +44,7 @@ struct TableCommand: ParsableCommand {
     mutating func run() throws {
         try machine.configureRetries()
         guard ["fields", "by", "columns"].contains(where: table.given.keys.contains) else {
-            throw RequestError("table needs a file with polygons or points: `fields=FILE`")
+            throw RequestError("the table command needs a file with polygons or points: `fields=FILE`")
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
         var request = MosaicRequest()

@@ -79,7 +79,7 @@ struct ViewCommand: ParsableCommand {
             return try result.replanned(signer: setup.signer, fingerprint: fingerprint)
         } catch {
             guard !result.hasTables else {
-                throw RuntimeError("showing a table needs its scenes and fields: \(error)")
+                throw RuntimeError("showing a table needs its scenes and its polygons or points: \(error)")
             }
             Terminal.say(
                 "arbutus: pixels are shown without their time series: " + Terminal.userMessage("\(error)"))

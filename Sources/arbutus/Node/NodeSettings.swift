@@ -196,7 +196,8 @@ struct NodeSettings: Equatable {
         throw table.invalidValue(
             "cluster.advertise", "\(address)",
             because:
-                "because the node picks any free port (write \(address.host):0, or set cluster.listen)"
+                "because the node listens on a port that is chosen at startup (write \(address.host):0, or "
+                + "set cluster.listen)"
         )
     }
 
@@ -292,7 +293,8 @@ struct NodeSettings: Equatable {
         case "true" where hasToken: return true
         case "true":
             throw table.invalidValue(
-                "web.private", "true", because: "because it needs a token, and web.token_file is not set")
+                "web.private", "true",
+                because: "because this setting needs a token, and web.token_file is not set")
         case let text?: throw table.invalidValue("web.private", text)
         }
     }
@@ -305,7 +307,8 @@ struct NodeSettings: Equatable {
         case "own" where !hasToken: return true
         case "own":
             throw table.invalidValue(
-                "web.users", "own", because: "because with web.token_file the token decides who has access")
+                "web.users", "own",
+                because: "because web.token_file is set, so the token decides who has access")
         case let text?: throw table.invalidValue("web.users", text)
         }
     }

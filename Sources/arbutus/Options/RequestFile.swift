@@ -131,7 +131,7 @@ enum RequestFile {
         case is Bool.Type: "true or false"
         case is Node.Scalar.Type: "a single value"
         case is Node.Sequence.Type: "a list"
-        default: "\(type)".hasPrefix("Array") ? "a list" : "a table of keys and values"
+        default: "\(type)".hasPrefix("Array") ? "a list" : "a mapping of keys and values"
         }
     }
 }

@@ -110,7 +110,8 @@ extension RequestOptions {
         if search.filter.given != nil,
             let date = scenes.first(where: { (try? DateRange($0)) != nil && access($0, F_OK) != 0 })
         {
-            throw RequestError("\(date) is not a file; write a period with a slash: --datetime FIRST/\(date)")
+            throw RequestError(
+                "\(date) is not a file; for a date range, use a slash: --datetime FIRST/\(date)")
         }
         request.product = try request.product.map(ProfileFile.product)
         request.area = try box.area() ?? request.area

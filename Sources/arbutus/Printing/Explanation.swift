@@ -64,9 +64,9 @@ struct Explanation: Codable {
             let pixel = plan.grid.pixel(at: point)
         else {
             throw RequestError(
-                "--at \(longitude) \(latitude) is outside the mosaic, which has "
-                    + "\(plan.grid.columns) × \(plan.grid.rows) pixels in \(plan.grid.crs.title); see its "
-                    + "extent with arbutus plan")
+                "--at \(longitude) \(latitude) is outside the mosaic, which has \(plan.grid.columns) × "
+                    + "\(plan.grid.rows) pixels in \(plan.grid.crs.title); to see its extent, run arbutus "
+                    + "plan")
         }
         let probe = try PixelProbe(plan: plan, sources: sources)
         let centre = plan.grid.bounds(of: pixel).centre

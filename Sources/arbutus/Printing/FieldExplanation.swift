@@ -28,7 +28,7 @@ struct FieldExplanation: Codable {
         _ plan: MosaicPlan, from sources: any SourceOpener, field name: String, period: String?
     ) throws {
         guard let fields = plan.fields else {
-            throw RequestError("--field names a field of a table; add `fields=FILE`")
+            throw RequestError("--field names a polygon or point for zonal statistics; add `fields=FILE`")
         }
         guard let field = fields.names.firstIndex(of: name) else {
             throw RequestError(

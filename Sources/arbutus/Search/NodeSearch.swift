@@ -19,8 +19,8 @@ extension ClientOptions {
         } catch ClientError.noNode(let reasons) {
             throw RequestError(
                 "cannot search the scenes of the nodes, because no node answers: "
-                    + "\(reasons.joined(separator: "; ")). Start one with arbutus node --scene-root "
-                    + "FOLDER, choose another with --node, or give a folder of scenes instead")
+                    + "\(reasons.joined(separator: "; ")). Choose another node with --node, or give a "
+                    + "folder of scenes instead. To start a node, run: arbutus node --scene-root FOLDER")
         } catch ClientError.refused(404, _) {
             throw RequestError(
                 "the connected node is too old to list its scenes; upgrade it, or give a "
@@ -50,15 +50,15 @@ extension ClientOptions {
         let remoteCount = listing.scenes.count - usable.count
         guard !usable.isEmpty || remoteCount == 0 else {
             throw RequestError(
-                "the \(remoteCount) scenes in the area are on other machines; use arbutus submit, "
-                    + "which reads them there")
+                "all scenes in the area (\(remoteCount)) are on other machines; to process them there, use "
+                    + "arbutus submit")
         }
         let outcome = try ListedSearch(usable).find(request, in: area, bands: bands)
         for note in outcome.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
         if remoteCount > 0 {
             Terminal.say(
-                "arbutus: \(remoteCount) more scenes in the area are on other machines; arbutus "
-                    + "submit uses them, too")
+                "arbutus: \(remoteCount) more scenes in the area are on other machines; to include them, "
+                    + "use arbutus submit")
         }
         return outcome.request
     }

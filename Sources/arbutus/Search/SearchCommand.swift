@@ -28,7 +28,7 @@ struct SearchCommand: RequestCommand {
         if request.printRequestSchema { return try Terminal.print(RequestSchema.text) }
         let wanted = try request.request()
         guard wanted.search != nil else {
-            throw RequestError("search needs a service: --stac earth-search, or --stac nodes")
+            throw RequestError("the search command needs a catalogue: --stac earth-search, or --stac nodes")
         }
         try wanted.validate()
         let found = try request.search.find(wanted, on: cluster, isForJob: false)

@@ -15,14 +15,15 @@ struct ServiceSettings: Equatable {
     /// Maps each key of a catalogue to a description of its valid values.
     private static let known = [
         "url": "the URL of a STAC API, such as https://stac.example.org/v1",
-        "collections": "a list of names in order of preference, such as [sentinel-2-l2a]",
+        "collections": "a list of collection names in order of preference, such as [sentinel-2-l2a]",
         "tokens": "the URL that issues tokens for Azure blob containers",
         "storage":
-            "the URL of object storage with access keys (NAME_ACCESS_KEY_ID, NAME_SECRET_ACCESS_KEY)",
+            "the URL of object storage whose access keys are in the variables NAME_ACCESS_KEY_ID and "
+            + "NAME_SECRET_ACCESS_KEY",
         "token_file": "the path of a file with a token for the API",
         "token_as": "bearer, the name of a header field such as X-Api-Key, or a parameter such as ?api_key",
         "token_hosts": "a list of file servers that take the token, such as [data.example.org]",
-        "connections": "the number of requests that its file server accepts at a time: 1 to 64",
+        "connections": "the number of requests that the service's file server accepts at a time: 1 to 64",
     ]
 
     /// Merges the section from a settings file, overriding earlier values.
@@ -32,7 +33,7 @@ struct ServiceSettings: Equatable {
         if case .scalar(let scalar) = section, scalar.string.isEmpty { return }
         guard case .mapping(let entries) = section else {
             throw SettingsError(
-                "sources in \(file) is not a section; write for example: sources: { mine: { "
+                "the setting 'sources' in \(file) is not a section; write for example: sources: { mine: { "
                     + "url: https://… } }")
         }
         for (key, content) in entries {

@@ -11,13 +11,13 @@ extension SettingsTable {
         "cluster.listen": "an address with its port, such as 0.0.0.0:7480",
         "cluster.advertise": "the address and port at which other nodes reach this one, such as vm1:7480",
         "cluster.seeds": "a list of addresses with ports, such as [\"vm1:7480\", \"vm2:7480\"]",
-        "cluster.key_file": "the path of a file made with arbutus key new",
+        "cluster.key_file": "the path of a cluster key file (create a key with: arbutus key new)",
         "web.listen": "an address with its port, such as 127.0.0.1:8480",
         "web.advertise":
             "an address by which browsers reach this node, such as vm1:8480 or https://vm1.example.org",
         "web.token_file": "the path of a file with a token",
         "web.tls.certificate_file": "the path of the node's certificate in PEM",
-        "web.tls.key_file": "the path of its private key in PEM",
+        "web.tls.key_file": "the path of the certificate's private key in PEM",
         "web.names":
             "a list of host names at which clients reach this node, without ports, such as "
             + "[\"arbutus.example.org\"]",

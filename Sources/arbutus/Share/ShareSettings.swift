@@ -18,7 +18,7 @@ struct ShareSettings: Equatable {
             "the URL at which browsers reach this node or its proxy, such as https://mosaics.example.org",
         "share.largest_area":
             "a number above 0: the largest area in km² that a request from the database may cover",
-        "share.overlay_catalogue": "the name of a catalogue in sources, such as earthdaily",
+        "share.overlay_catalogue": "the name of a catalogue in the sources section, such as earthdaily",
     ]
 
     /// The URL plus a job id and file name must fit the 255-character database column `overlays.file_path`.

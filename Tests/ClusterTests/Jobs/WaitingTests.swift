@@ -142,7 +142,8 @@ import Testing
         let ended = try #require(machine.jobTable[job(1)])
         #expect(!ended.isLive)
         #expect(ended.state.outcome == .partial(done: 0, outputs: nil))
-        #expect(ended.note == "no live node has the plan; start a node that stored it, then resume the job")
+        #expect(
+            ended.note == "no live node has the job's plan; start a node that stored it, then resume the job")
     }
 
     /// The write completes after a coordinator without the plan has stepped down, so its record is

@@ -192,7 +192,7 @@ extension TaskRenderer {
         var located = failure
         located.description =
             "\(FunctionFailure.chunkPrefix) \(text([area.west, area.south, area.east, area.north])): "
-            + "\(failure.description.prefix(200)). To rerun it, give the job's options to: "
+            + "\(failure.description.prefix(200)). To rerun this chunk, pass the job's options to: "
             + "\(FunctionFailure.rerunCommand) \(centre), or to ab.chunk(at=(\(centre)))"
         return located
     }

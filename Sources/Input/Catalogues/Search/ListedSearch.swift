@@ -102,8 +102,8 @@ public struct ListedSearch: Sendable {
     ) -> RequestError {
         guard !scenes.isEmpty else {
             return RequestError(
-                "the nodes have no scenes; add folders with scenes to work.scene_roots of the "
-                    + "nodes, or wait for a new node to read its folders")
+                "the nodes have no scenes; add scene folders to their work.scene_roots setting, or wait if "
+                    + "a new node is still reading its folders")
         }
         // If scenes match the area and dates, report their missing bands instead of suggesting another area.
         let missing =

@@ -66,7 +66,8 @@ extension FeatureFile {
             return "it is an old Excel workbook (.xls), or has a password; save it as .xlsx with no password"
         }
         if bytes.starts(with: "PAR1".utf8), bytes.suffix(4).elementsEqual("PAR1".utf8) {
-            return "it is Parquet, which only the Python module reads; use that, or save it as a GeoPackage"
+            return "it is Parquet, which only the Python module reads; use the module, or save the file as a "
+                + "GeoPackage"
         }
         return kinds.first { bytes.starts(with: $0.start) }.map { "it is \($0.name); use \(formats)" }
     }

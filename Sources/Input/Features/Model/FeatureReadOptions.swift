@@ -28,7 +28,7 @@ public struct FeatureReadOptions: Sendable {
             }
         guard found.isEmpty else { return found }
         throw FeatureError(
-            "it has no layer “\(layer.tidyLine)”; `field_layer` may name one of "
+            "it has no layer “\(layer.tidyLine)”; set `field_layer` to one of "
                 + all.map(name).joined(separator: ", ").tidyLine)
     }
 }

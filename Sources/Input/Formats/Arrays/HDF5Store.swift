@@ -246,9 +246,9 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
             }
             guard let plugin = filters.first(where: { $0 > Self.lastBuiltInFilter }) else { return nil }
             throw RasterError(
-                "cannot read \(store.access.address.onOneLine): this GDAL lacks the HDF5 filter "
-                    + "\(plugin), or the file is damaged; "
-                    + "set HDF5_PLUGIN_PATH, or save it with zlib", .damaged)
+                "cannot read \(store.access.address.onOneLine): this GDAL lacks the HDF5 filter \(plugin), "
+                    + "or the file is damaged; set HDF5_PLUGIN_PATH, or save the file with zlib compression",
+                .damaged)
         }
         guard let stored, var rawLayout else {
             return ChunkLayout(strides: extent.strides, bytesRead: target.count)

@@ -49,7 +49,7 @@ extension SceneFence {
     private static func refusal(of address: String, naming other: String) -> RasterError {
         RasterError(
             "cannot read \(address.onOneLine): it refers to \(other.onOneLine), which is outside this "
-                + "node's scene_roots; add that folder to work.scene_roots")
+                + "node's scene_roots; add that folder to the setting work.scene_roots")
     }
 }
 

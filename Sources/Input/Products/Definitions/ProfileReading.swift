@@ -112,7 +112,7 @@ extension Product.Mask {
         let flags = try value["flags"]?.list().map { flag in
             guard let meaning = try flag.keys("is", "band", "bits", "values")["is"]?.choice(of: meanings)
             else {
-                throw flag.failure("needs a meaning, such as is: cloud")
+                throw flag.failure("needs a meaning, such as \"is: cloud\"")
             }
             return MaskCoding.Flag(
                 meaning, band: try flag["band"]?.integer(1...65_535),

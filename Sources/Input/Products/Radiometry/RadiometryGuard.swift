@@ -104,7 +104,7 @@ package struct RadiometryGuard: Sendable {
                 scene.bands[name]?.nodata.zero = nil
             }
             scene.note(
-                "no metadata gives its offset, but its digital numbers include the +1000 of baseline "
+                "its offset is not in any metadata, but its digital numbers include the +1000 of baseline "
                     + "04.00 and later; using -1000 (`offset=0` overrides this)")
         }
         return scene

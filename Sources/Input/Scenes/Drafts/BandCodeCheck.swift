@@ -22,9 +22,10 @@ enum BandCodeCheck {
         guard draft.about.evidence == .bandCodes, let reason = contradiction(draft, files) else { return }
         let product = draft.about.profile
         throw SceneError(
-            "cannot read scene \(draft.address.onOneLine): its bands have the codes of \(product.title), but "
-                + "\(reason); name the product with `product`, such as `product=\(product.name)` or "
-                + "`product=plain`, or assign the bands of a raster with `bands`", isAboutBands: true)
+            "cannot read scene \(draft.address.onOneLine): its bands are named like those of "
+                + "\(product.title), but \(reason); name the product with `product`, such as "
+                + "`product=\(product.name)` or `product=plain`, or assign the bands of a raster with "
+                + "`bands`", isAboutBands: true)
     }
 
     /// Returns the first word in the names that denotes another sensor.

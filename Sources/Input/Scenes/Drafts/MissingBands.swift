@@ -34,7 +34,8 @@ struct MissingBands {
         let defaultRemedy = "remove the scene or choose another index" + FormulaNames.inspectHint
         if Set(missing).isDisjoint(with: BandName.common), isElsewhere {
             guard let day = draft.about.acquired.map(Timestamp.day) else {
-                return "it has no date, so it cannot be joined with other scenes; add it with `layers`"
+                return "it has no date, so it cannot be joined with other scenes; to use it as a layer, pass "
+                    + "it to `layers`"
                     + FormulaNames.inspectHint
             }
             return

@@ -83,8 +83,8 @@ struct StackBands {
         }
         let shown = labels.filter { !$0.isEmpty }.prefix(8).map(\.onOneLine).joined(separator: ", ")
         return SceneError(
-            "cannot read scene \(address.onOneLine): the satellite of its bands \(shown) is "
-                + "unknown; assign the bands: \(choices.joined(separator: " or "))", isAboutBands: true)
+            "cannot read scene \(address.onOneLine): it is unclear which satellite its bands \(shown) are "
+                + "from; assign the bands: \(choices.joined(separator: " or "))", isAboutBands: true)
     }
 
     private static func numbers(_ labels: [String], of satellite: Product?) -> [String: Int] {

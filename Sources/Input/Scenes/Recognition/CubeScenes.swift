@@ -74,7 +74,8 @@ struct CubeScenes {
                 )
             }
             draft.warnings.add(
-                "\(name) has \(levels.count) layers but no time axis; using the first of \(choice)")
+                "\(name) has \(levels.count) layers but no time axis; using the first of these layers: "
+                    + "\(choice)")
         }
         guard let time else { return nil }
         let axis = variable.axes[time]

@@ -58,8 +58,8 @@ package enum FolderScenes {
             throw SceneError(
                 "cannot read scene \(address.onOneLine): the file names do not say which bands they are "
                     + "(\(rasters.prefix(4).map(\.onOneLine).joined(separator: ", "))); rename the files to "
-                    + "B04.tif or red.tif, or give a raster as the scene, with `bands`; to use the values as "
-                    + "stored, select the bands by file name: `indices=\(PlainScenes.name(of: rasters[0]))`"
+                    + "B04.tif or red.tif, or give one raster and set `bands`. To use the values as stored, "
+                    + "select the bands by file name: `indices=\(PlainScenes.name(of: rasters[0]))`"
                     + FormulaNames.inspectHint,
                 isAboutBands: true)
         }
@@ -107,7 +107,7 @@ package enum FolderScenes {
             return "its folders (\(shown)) contain no scene either; give the folder of a scene"
         }
         if files.status(SourceAddress.join(folder, "mosaic.json")) != nil {
-            return "it contains a mosaic; to use it, give one of its rasters as the scene, with `bands`"
+            return "it contains a mosaic; to use it, give one of its rasters as the scene, and set `bands`"
         }
         return SourceAddress.isLocal(folder)
             ? "give a SAFE product, a folder of band files, or a raster"

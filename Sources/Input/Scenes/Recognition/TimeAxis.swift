@@ -41,7 +41,7 @@ enum TimeAxis {
                     + "instead")
         }
         if let name = axis.calendar?.lowercased(), !name.hasSuffix("gregorian"), name != "standard" {
-            notes.append("time: dates are taken unchanged from the calendar \(name.onOneLine)")
+            notes.append("time: dates are taken unchanged from the \(name.onOneLine) calendar")
         }
         return notes
     }

@@ -93,7 +93,7 @@ struct BandDescriber {
             let list = replacedNodata.map(RequestError.formatted).joined(separator: ",")
             warnings.append(
                 "`nodata` replaces the nodata value that \(name) declares, so \(list) counts as valid data; "
-                    + "to exclude it, add it to `nodata`"
+                    + "to exclude that value, add it to `nodata`"
             )
         }
     }

@@ -60,9 +60,10 @@ struct ItemCubes {
             guard let member = named ?? (variable.isEmpty && members.count == 1 ? members[0] : nil) else {
                 throw SceneError(
                     "cannot read scene \(whole.address.onOneLine): \(source.address.onOneLine) is not a "
-                        + "NetCDF or Zarr dataset with the variable \(wanted.joined(separator: "_")) (it has "
+                        + "NetCDF or Zarr dataset with the variable \(wanted.joined(separator: "_")) (it "
+                        + "has "
                         + "\(members.prefix(8).map(\.variable.name.onOneLine).joined(separator: ", "))); "
-                        + "give its URL as the scene"
+                        + "give the asset's URL as the scene"
                 )
             }
             (source.address, source.number, source.variable, source.isWholeFile) = (

@@ -26,8 +26,8 @@ extension SceneAssembler {
             !bands.contains(where: { $0.value.radiometry.scale == request.scale })
         {
             warnings.append(
-                "`scale` has no effect, because the scene's files or product declare a different scale; "
-                    + "to override it, give a profile as `product`"
+                "`scale` has no effect, because the scene's files or product declare a different scale; to "
+                    + "override that scale, set `product` to a YAML profile"
             )
         }
         let floats = bands.filter { !$0.value.sample.isInteger }

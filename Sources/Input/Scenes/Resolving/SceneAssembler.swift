@@ -215,9 +215,9 @@ struct SceneAssembler {
         try FoundDrafts.check(info, of: draft)
         guard info.bands.indices.contains(source.number - 1) else {
             throw SceneError(
-                "cannot read scene \(draft.address.onOneLine): \(source.address.onOneLine) "
-                    + "should have \(name) as band \(source.number), but has \(info.bands.count); "
-                    + "restore the file")
+                "cannot read scene \(draft.address.onOneLine): \(source.address.onOneLine) should have "
+                    + "\(name) as band \(source.number), but its last band is \(info.bands.count); restore "
+                    + "the file")
         }
         return info
     }

@@ -73,8 +73,8 @@ enum SceneDuplicates {
         }
         return pairs.first.map {
             $0 + (pairs.count > 1 ? " (and \(pairs.count - 1) more like these)" : "")
-                + "; all of them are used. Remove or rename files, or give the pattern of their names with "
-                + "`product`"
+                + "; all of them are used. Remove or rename files, or set `product` to a profile with the "
+                + "pattern of their names"
         }
     }
 

@@ -40,7 +40,7 @@ struct SceneSelector {
         }
         guard excluded.isEmpty || !kept.isEmpty || others > 0 else {
             throw SceneError(
-                "no scene is left for \(limitsText): \(list(excluded)); choose other limits, or name other "
+                "no scene matches \(limitsText): \(list(excluded)); choose other limits, or name other "
                     + "scenes" + FormulaNames.inspectHint)
         }
         guard !unknown.isEmpty else { return (kept, nil) }
@@ -70,7 +70,7 @@ struct SceneSelector {
         }
         guard kept.count + others > 0 else {
             throw SceneError(
-                "`filter` leaves none of the \(drafts.count) scenes: \(filter.values(in: rejected)); "
+                "`filter` matches none of the \(drafts.count) scenes: \(filter.values(in: rejected)); "
                     + "\(ItemFilter.remedy)"
             )
         }
@@ -113,7 +113,7 @@ struct SceneSelector {
             guard let acquired = draft.about.acquired else {
                 throw SceneError(
                     "cannot choose scenes for \(wanted): scene \(draft.about.id.onOneLine) has no "
-                        + "acquisition date; remove it, or put its STAC item beside it"
+                        + "acquisition date; remove the scene, or put its STAC item next to it"
                         + FormulaNames.inspectHint)
             }
             return acquired

@@ -80,10 +80,13 @@ public struct SceneService: Hashable, Sendable {
     /// The advice to give when the service rejects or demands credentials.
     var keyRemedy: String {
         if access == .signedItems { return "check EDS_CLIENT_ID and EDS_SECRET" }
-        if let tokenFile { return "check the token in \(tokenFile), and token_as under sources.\(name)" }
+        if let tokenFile {
+            return "check the token in \(tokenFile), and the setting sources.\(name).token_as"
+        }
         return hasKey
             ? "check the key in its URL"
-            : "if it needs a key, set token_file and token_as in the sources section of the settings"
+            : "if the service needs a key, set token_file and token_as in the sources section of the "
+                + "settings"
     }
 
     /// Host and port of the object storage or, without one, of the API.

@@ -82,8 +82,8 @@ extension [String: String] {
         guard missing.isEmpty else {
             let list = missing.formatted(.list(type: .and).locale(Locale(identifier: "en")))
             throw CredentialsMissing(
-                "\(purpose) \(list), which \(ProcessInfo.processInfo.hostName) does not have; "
-                    + "set them in the environment there")
+                "\(purpose) \(list), which \(ProcessInfo.processInfo.hostName) does not have; set them as "
+                    + "environment variables on that machine")
         }
         return names.compactMap { self[$0] }
     }

@@ -271,7 +271,7 @@ public struct SceneSearch: Sendable {
             cloudier.isEmpty
         {
             return RequestError(
-                "`filter` leaves none of the \(rejected.count) items of \(name): "
+                "`filter` matches none of the \(rejected.count) items of \(name): "
                     + "\(condition.values(in: rejected)); \(ItemFilter.remedy)"
             )
         }

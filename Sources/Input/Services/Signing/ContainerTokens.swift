@@ -33,7 +33,7 @@ struct ContainerTokens: SceneSigner {
         let name = catalogue.service.name
         signed.remedy =
             "\(name) issued an access token, but the storage service rejects it; try again later, or check "
-            + "sources.\(name).tokens"
+            + "the setting sources.\(name).tokens"
         return signed
     }
 
@@ -77,12 +77,12 @@ struct ContainerTokens: SceneSigner {
             guard seconds > 0 else {
                 throw ServiceError(
                     "\(name) issued a token for \(container) that expired on \(Timestamp.text(ends)); try "
-                        + "again later, or check sources.\(name).tokens"
+                        + "again later, or check the setting sources.\(name).tokens"
                 )
             }
             return (token.token, Date() + seconds)
         } catch is DecodingError {
-            throw ServiceError("\(name) did not return a token; check sources.\(name).tokens")
+            throw ServiceError("\(name) did not return a token; check the setting sources.\(name).tokens")
         }
     }
 }

@@ -25,9 +25,8 @@ struct JobArea {
         self.clip = clip
         guard let area = request.area ?? clip.area(within: near) else {
             throw EngineError(
-                "cannot use the clip \(path.onOneLine): it is outside the mosaic, whose scenes "
-                    + "cover \(near.sentence); check `clip`, whose coordinates are longitude, then "
-                    + "latitude")
+                "cannot use the clip \(path.onOneLine): it is outside the mosaic, whose scenes cover "
+                    + "\(near.sentence); check that `clip` gives longitude first, then latitude")
         }
         degrees = area
     }

@@ -135,18 +135,23 @@ public struct JobContent: Codable, Sendable {
     public init(reading bytes: [UInt8]) throws {
         guard bytes.count <= Self.byteLimit else {
             throw EngineError(
-                "plan of \(bytes.count >> 20) MB rejected; the limit is \(Self.byteLimit >> 20) MB")
+                "the job's plan is too large (\(bytes.count >> 20) MB); the limit is "
+                    + "\(Self.byteLimit >> 20) MB")
         }
         do {
             self = try JSONDecoder().decode(JobContent.self, from: Data(bytes))
         } catch {
-            throw EngineError("cannot read a plan: \(error); the node that made it may run another version")
+            throw EngineError(
+                "cannot read the job's plan: \(error); the node that planned the job might be running a "
+                    + "different version of Arbutus")
         }
         do {
             if let compact { try restore(compact) } else { try plan.check(answering: request) }
             guard cut?.isValid != false else { throw EngineError("its sheets are invalid") }
         } catch {
-            throw EngineError("cannot use a plan: \(error); the node that made it may run another version")
+            throw EngineError(
+                "cannot use the job's plan: \(error); the node that planned the job might be running a "
+                    + "different version of Arbutus")
         }
     }
 
@@ -169,7 +174,7 @@ public struct JobContent: Codable, Sendable {
             let extents = compact.extents.elements(),
             compact.estimates.count == plan.tasks.count, compact.keys.count == plan.tasks.count,
             compact.keys.allSatisfy({ ContentHash(hexadecimal: $0) != nil })
-        else { throw EngineError("its scenes or keys are damaged") }
+        else { throw EngineError("its scenes or task hashes are damaged") }
         (plan.scenes, plan.extents) = (scenes, extents)
         try plan.outline.check(answering: request, inAnyOrder: true)
     }

@@ -7,8 +7,8 @@ import Requests
 extension PixelCheck {
     /// Returns the error message for class codes that float32 would round.
     static func longCodes(in name: String) -> String {
-        "\(name) has codes above 16,777,216, which float32 rounds, so different classes would be merged; "
-            + "renumber the classes from 1 in a copy of the raster"
+        "\(name) has class values above 16,777,216, which float32 rounds, so different classes would be "
+            + "merged; renumber the classes from 1 in a copy of the raster"
     }
 
     /// - Returns: warnings about bands that are assumed to be categorical only from their use in a formula.
@@ -35,9 +35,9 @@ extension PixelCheck {
             let (name, example) = (blend.name, (values.max() ?? 1).brief)
             let frequent = blend.cause.contains("select") ? "`select=mode`" : "mode(\(name))"
             let text =
-                "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class "
-                + "codes; use \(frequent) for the most frequent class, or test one class "
-                + "in each scene: `indices='share = \(name) == \(example)'`"
+                "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class codes; use "
+                + "\(frequent) for the most frequent class, or define an index that is 1 for one class "
+                + "and 0 for the others: `indices='share = \(name) == \(example)'`"
             guard uses.classes.contains(name), firstBand(name)?.isMask == nil else { throw EngineError(text) }
             warnings.append(text)
         }

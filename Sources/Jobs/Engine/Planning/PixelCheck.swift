@@ -173,7 +173,7 @@ struct PixelCheck {
         guard uses.bits.contains(name), band.missing.contains(0) else { return nil }
         return
             "\(name) declares 0 as nodata, so pixels with no bit set are excluded; to keep them, set "
-            + "nodata: none for this band in a profile (`product`)"
+            + "\"nodata: none\" for this band in a product profile (`product`)"
     }
 
     private func units(of name: String, _ bands: [Band]) -> String? {

@@ -71,7 +71,7 @@ public struct SearchedArea: Equatable, Sendable {
         if let first = failures.first {
             let warning =
                 "no scenes for \(failures.count) of \(parts.count) groups of fields; the search for the "
-                + "first group reported: \(first)"
+                + "first of these groups reported: \(first)"
             let others = merged.request.found?.first?.warnings ?? []
             // Attaching the warning to a scene carries it into the plan and the outputs.
             if merged.request.found?.isEmpty == false {

@@ -27,8 +27,8 @@ public enum Backdrop {
             other.scenes.count + (other.found?.count ?? 0) <= maxScenes
         else {
             throw RequestError(
-                "an image needs a `bbox` on one side of 180° and within 85° of the equator, and at most "
-                    + "\(maxScenes) scenes in `scenes` or `found`"
+                "an image needs a `bbox` that does not cross the 180° meridian and is within 85° of the "
+                    + "equator, and at most \(maxScenes) scenes in `scenes` or `found`"
             )
         }
         try area.validate()

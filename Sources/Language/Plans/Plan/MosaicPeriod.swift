@@ -46,9 +46,9 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
         let times = try scenes.map { scene in
             guard let acquired = scene.acquired, CivilDate(secondsSince1970: acquired) != nil else {
                 throw PlanError(
-                    "cannot make a mosaic for each \(rule.rawValue): scene \(scene.id) has no "
-                        + "acquisition date; remove it, put its STAC item beside it, or leave out "
-                        + "`each`" + FormulaNames.inspectHint)
+                    "cannot make a mosaic for each \(rule.rawValue): scene \(scene.id) has no acquisition "
+                        + "date; put its STAC item next to its files, remove the scene, or leave out `each`"
+                        + FormulaNames.inspectHint)
             }
             return acquired
         }

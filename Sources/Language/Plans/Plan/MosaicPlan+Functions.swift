@@ -17,7 +17,7 @@ extension MosaicPlan {
         guard count <= PlannedFunction.maxRasters else {
             throw PlanError(
                 "the function would give \(count) rasters, and the limit is \(PlannedFunction.maxRasters); "
-                    + "choose longer periods, or return fewer variables with time")
+                    + "choose longer periods, or return fewer variables that have a time dimension")
         }
         let outputs =
             single
@@ -46,8 +46,8 @@ extension MosaicPlan {
         guard let by = rules.areas?.by, !single.contains(by), rules.layers?[by] == nil else { return }
         guard series.contains(by) else {
             throw PlanError(
-                "`by` \(RequestError.quoted(by)) is not a variable of the function or a layer; "
-                    + "use \((single + series).prefix(12).joined(separator: ", "))")
+                "`by` \(RequestError.quoted(by)) is neither a layer nor a variable that the function "
+                    + "returns; use \((single + series).prefix(12).joined(separator: ", "))")
         }
         guard single.isEmpty else {
             throw PlanError(

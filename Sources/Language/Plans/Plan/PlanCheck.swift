@@ -65,7 +65,7 @@ extension MosaicPlan {
         for index in indices { try index.range.validate() }
         try Self.check(grid, "the job grid")
         guard taskEdge.nonzeroBitCount == 1, (Grid.blockEdge...65_536).contains(taskEdge) else {
-            throw PlanError("the plan has invalid tasks of \(taskEdge) pixels a side")
+            throw PlanError("the plan has an invalid task size of \(taskEdge) pixels")
         }
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: taskEdge) }
         try checkZones { try Self.check($0, "a grid of fields") }

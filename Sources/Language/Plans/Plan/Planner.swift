@@ -61,8 +61,8 @@ public enum Planner {
             resolution > max(union.right - union.left, union.top - union.bottom)
         {
             throw PlanError(
-                "a pixel of `resolution` \(resolution) is larger than all scenes together (\(text(union)) in "
-                    + "\(crs)); give `resolution` in the units of that CRS"
+                "with `resolution` \(resolution), one pixel is larger than the extent of the scenes "
+                    + "(\(text(union)) in \(crs)); give `resolution` in the units of that CRS"
             )
         }
         let width = request.resolution ?? placements.map(\.pixelWidth).reduce(.infinity, min)

@@ -116,8 +116,8 @@ extension MosaicPlan {
         else { return nil }
         return JobWarning(
             .time,
-            "the period [\(bracket.text)] includes all seasons, so every period of `each` is compared "
-                + "with whole years; to compare it with the same part of those years, use "
+            "the period [\(bracket.text)] includes all seasons, so every period of `each` is compared with "
+                + "whole years; to compare each period with the same part of those years, use "
                 + "`each=\(rule.rawValue)` and put a period in brackets on both sides of the comparison"
         )
     }

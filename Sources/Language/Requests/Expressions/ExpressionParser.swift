@@ -120,7 +120,7 @@ struct ExpressionParser {
         }
         if let place = operandTypes[0].windowPosition {
             throw scanner.failure(
-                "lag() and moving() return a time series; wrap it in a statistic, such as "
+                "lag() and moving() return a time series; wrap the call in a statistic, such as "
                     + "max(moving(ndvi, 3))",
                 at: place)
         }
@@ -248,7 +248,7 @@ struct ExpressionParser {
             var ahead = scanner
             if let word = ahead.word(), word.contains("_"), ahead.position == scanner.position + word.count {
                 throw scanner.failure(
-                    "write a name that begins with a digit in quotes: \"\(ahead.text(from: start))\"",
+                    "a name that begins with a digit must be in quotes: \"\(ahead.text(from: start))\"",
                     at: start)
             }
             return try emit(.constant(number))

@@ -112,7 +112,8 @@ struct ExpressionScanner {
         try expect("]")
         guard !written.contains(where: "<>=".contains) else {
             throw failure(
-                "square brackets must contain a period; for a condition write X where \(written)", at: start)
+                "square brackets must contain a time period; for a condition, write: X where \(written)",
+                at: start)
         }
         do { return try DateRange(written) } catch { throw failure("\(error)", at: start) }
     }

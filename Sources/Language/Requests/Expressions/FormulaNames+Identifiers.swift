@@ -14,7 +14,7 @@ extension FormulaNames {
     }
 
     /// The hint that ends error messages about bands or dates.
-    public static let inspectHint = "; arbutus inspect shows the bands and dates"
+    public static let inspectHint = "; to list the bands and dates, run arbutus inspect"
 
     /// Converts a name to snake case: `500 m NDVI` becomes `500_m_ndvi`.
     public static func identifier(_ name: String) -> String {

@@ -22,7 +22,7 @@ extension ExpressionParser {
             let count = signature?.results ?? .max
             guard let number = written.popLast().flatMap({ Int($0) }), (1...count).contains(number) else {
                 throw scanner.failure(
-                    "model \(name) has several results; choose one with a last argument"
+                    "model \(name) has several results; choose one by ending the arguments with a number"
                         + (signature == nil ? "" : " from 1 to \(count)") + ", such as \(name)(…, 1)",
                     at: start)
             }
@@ -57,18 +57,17 @@ extension ExpressionParser {
         }
         guard let names = signature.names else {
             throw scanner.failure(
-                "the file of model \(model) does not name its \(signature.arguments) arguments; "
-                    + "list them in the call, or save the model with save_model of the Python "
-                    + "module", at: start)
+                "the file of model \(model) does not name its \(signature.arguments) arguments; list them "
+                    + "in the call, or save the model with save_model() from the Python module", at: start)
         }
         var scope = scope
         scope.model = model
         for name in names {
             guard case (let text, var feature)? = try scope.feature(name) else {
                 throw scanner.failure(
-                    "model \(model) takes \(RequestError.quoted(name)) as an input, which is undefined; "
-                        + "define it with `lets` as it was in training, or save the model with "
-                        + "save_model(…, samples=TABLE)",
+                    "model \(model) takes \(RequestError.quoted(name)) as an input, but that name is "
+                        + "undefined; give its training formula with `lets=NAME=FORMULA`, or store the "
+                        + "formulas in the model from Python: save_model(…, samples=TABLE)",
                     at: start)
             }
             // A formula from `lets` may be invalid as an output, so check it.

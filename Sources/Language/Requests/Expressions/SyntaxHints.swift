@@ -46,7 +46,8 @@ enum SyntaxHints {
     private static let operators = [
         "=": "==", "&": "and", "|": "or", "! ~": "not", "? if": "where(condition, a, b)",
         "in": "scl == 4 or scl == 5", "%": "a fraction from 0 to 1; there is no modulo operator",
-        ",": "one argument for a statistic, which is always over time, and decimals with a point",
+        ",": "only one argument in a statistic over time, as in median(ndvi). If you meant a decimal number, "
+            + "write 0.5 instead of 0,5",
     ]
 
     private static func remedy(for word: some StringProtocol, in table: [String: String]) -> String? {
@@ -56,7 +57,7 @@ enum SyntaxHints {
 
     static func remedy(forFunction name: String) -> String? {
         unsupportedFunctions.split(separator: " ").contains(name[...])
-            ? "arbutus help expressions lists the functions" : remedy(for: name, in: functions)
+            ? "to list the functions, run: arbutus help expressions" : remedy(for: name, in: functions)
     }
 
     static func remedy(forName name: String) -> String? { remedy(for: name, in: names) }

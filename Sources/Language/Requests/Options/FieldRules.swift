@@ -18,7 +18,7 @@ extension MosaicRequest {
                 (fieldPlace != nil, "field_place"), (fieldCRS != nil, "field_crs"),
             ] where isWanted {
                 throw RequestError(
-                    "`\(name)` applies only to a table of fields, but the job has no fields; add "
+                    "`\(name)` applies only to zonal statistics of fields, but the job has no fields; add "
                         + "`fields=FILE`"
                 )
             }
@@ -40,8 +40,8 @@ extension MosaicRequest {
     private func refuseRasters() throws {
         guard !indices.contains(OutputLayer.trueColour) || function != nil else {
             throw RequestError(
-                "a table has one value per field, but truecolor is a colour image; use the bands red, green "
-                    + "and blue"
+                "zonal statistics need single-band values, but truecolor is a colour image; use the bands "
+                    + "red, green and blue"
             )
         }
         for (isWanted, name) in [(overlay, "overlay"), (provenance, "provenance"), (rgb != nil, "rgb")]

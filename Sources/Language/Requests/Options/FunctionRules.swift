@@ -11,7 +11,7 @@ extension MosaicRequest {
 
     /// The error message for a function whose outputs no client has found out.
     public static let lacksProbe =
-        "the request lacks `function_probe`; submit it with arbutus submit or the Python module"
+        "the request lacks `function_probe`; submit the job from the Python module, or run arbutus submit"
 
     /// Whether failed tasks may leave gaps. A function's never do, because its errors are the user's to fix.
     public var allowsGaps: Bool { onError == .partial && function == nil }

@@ -74,7 +74,7 @@ extension OptionType<String> {
         json("string").parsing { text in
             (4...6).contains(text.count) && text.allSatisfy { $0.isASCII && $0.isNumber }
                 ? "EPSG:" + text : text
-        }.with { $0.remark = "In a JSON or YAML request, a code needs the prefix EPSG:." }
+        }.with { $0.remark = "In a JSON or YAML request, an EPSG code needs its prefix, as in EPSG:32633." }
     }
 }
 

@@ -104,7 +104,7 @@ extension RequestOption {
             .json(
                 "array",
                 limits: #""items": {"type": "object", "required": ["id", "collection", "sensor", "bands"]}"#),
-            help: "Scenes found by a search, as arbutus search writes them."),
+            help: "Scenes found by a search, in the output format of 'arbutus search'."),
         Self(
             "datetime", \.datetime,
             .json("string", limits: #""examples": ["2024-07", "2024-07-01/2024-07-31"]"#),
@@ -232,8 +232,8 @@ extension RequestOption {
         Self(
             "by", \.by, .text(), Flag(.table, "name"),
             help:
-                "Group the pixels by the integer values of this output or layer, and write one row with the "
-                + "area of each class."
+                "Group the pixels by the integer values of this output or layer, and write one row per "
+                + "class, with its area."
         ),
     ]
 

@@ -111,8 +111,8 @@ extension MosaicRequest {
         for (name, number) in bands.sorted(by: { $0.key < $1.key }) {
             guard FormulaNames.isName(name) else {
                 throw RequestError(
-                    "`bands` has the name \(RequestError.quoted(name)), which no expression can use; use "
-                        + "red, nir, \(BandName.classification), or up to 40 characters from a-z, 0-9 and _")
+                    "`bands` name \(RequestError.quoted(name)) cannot be used in an expression; use red, "
+                        + "nir, \(BandName.classification), or up to 40 characters from a-z, 0-9 and _")
             }
             guard (1...65535).contains(number) else {
                 throw RequestError(

@@ -55,8 +55,8 @@ extension MosaicRequest {
         }
         guard models.values.reduce(0, { $0 + $1.utf8.count }) / 4 * 3 <= Self.maxInlineModelBytes else {
             throw RequestError(
-                "a request can carry at most \(Self.maxInlineModelBytes >> 20) MiB of models; give the "
-                    + "path of a model file below work.scene_roots")
+                "a request can carry at most \(Self.maxInlineModelBytes >> 20) MiB of models; give the path "
+                    + "of a model file in a folder listed in the setting work.scene_roots")
         }
         let named = Set((formulas.map(\.formula) + [condition ?? ""]).flatMap(FormulaNames.all))
         for (name, source) in models.sorted(by: { $0.key < $1.key }) {

@@ -59,7 +59,7 @@ public struct FunctionProbe: Codable, Hashable, Sendable {
         }
         guard imports.count <= 1000, (imports + [python, localModules]).allSatisfy({ $0.utf8.count <= 200 }),
             (0...1 << 42).contains(baseBytes), (0...1 << 30).contains(bytesPerPixel)
-        else { throw RequestError("`function_probe` is invalid; submit the job with arbutus submit") }
+        else { throw RequestError("`function_probe` is invalid; to generate it, run arbutus submit") }
     }
 }
 

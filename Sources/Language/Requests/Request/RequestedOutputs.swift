@@ -85,7 +85,8 @@ package struct RequestedOutputs {
     private func checkLets() throws {
         guard let lets = request.lets else { return }
         guard lets.count <= OutputLayer.maxLets else {
-            throw RequestError("`lets` can name at most \(OutputLayer.maxLets) values, not \(lets.count)")
+            throw RequestError(
+                "`lets` can define at most \(OutputLayer.maxLets) variables, not \(lets.count)")
         }
         var taken = Set(OutputLayer.builtInNames + request.outputNames + scope.layers)
         for name in lets.map(\.name) {

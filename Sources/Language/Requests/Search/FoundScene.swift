@@ -98,8 +98,8 @@ public struct FoundScene: Codable, Hashable, Sendable {
         for (name, band) in bands {
             guard ServerAddress.isAllowed(band.href) else {
                 throw RequestError(
-                    "the item \(RequestError.quoted(id)) has \(RequestError.quoted(band.href)) "
-                        + "as \(name), but items may only refer to files on servers (https://, s3://)")
+                    "the item \(RequestError.quoted(id)) has \(RequestError.quoted(band.href)) as its band "
+                        + "\(name), but items may only refer to files on servers (https://, s3://)")
             }
         }
     }

@@ -54,7 +54,7 @@ public struct ItemFilter: Sendable {
     /// The maximum length of a request's filter, in UTF-8 bytes.
     public static let maxLength = 16_384
     /// The hint that is shown when a filter matches no item.
-    public static let remedy = "text goes in single quotes, and arbutus inspect shows the properties"
+    public static let remedy = "put text values in single quotes; to list the properties, run arbutus inspect"
 
     /// The properties that are needed to evaluate the filter, sorted.
     public let names: [String]

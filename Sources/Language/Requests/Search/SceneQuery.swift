@@ -76,7 +76,8 @@ public struct SceneQuery: Codable, Hashable, Sendable {
         }
         guard Set(services).count == services.count, services.count <= 8 else {
             throw RequestError(
-                "the search names a service twice, or more than 8 services; name each once, and at most 8")
+                "the search names a service twice, or more than 8 services; list at most 8, without "
+                    + "duplicates")
         }
         for name in collections where name.isEmpty || name.utf8.count > 256 || !name.allSatisfy(\.isPrintable)
         {

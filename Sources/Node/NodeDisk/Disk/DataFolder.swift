@@ -28,15 +28,15 @@ package final class DataFolder: Sendable {
                 atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
             throw RuntimeError(
-                "cannot create the data folder \(path): \(error.localizedDescription); choose another with "
-                    + "node.data")
+                "cannot create the data folder \(path): \(error.localizedDescription); set node.data to "
+                    + "another folder")
         }
         wasOpen = Self.closeToOthers(path, say)
         lock = open(path + "/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0 else {
             throw RuntimeError(
-                "cannot write to the data folder \(path): \(String(cString: strerror(errno))); choose "
-                    + "another with node.data")
+                "cannot write to the data folder \(path): \(String(cString: strerror(errno))); set "
+                    + "node.data to another folder")
         }
         let end = ContinuousClock.now + timeout
         var isWaiting = false
@@ -49,8 +49,8 @@ package final class DataFolder: Sendable {
             guard .now < end else {
                 close(lock)
                 throw RuntimeError(
-                    "another node uses the data folder \(path); stop it, or choose another folder with "
-                        + "node.data"
+                    "another node uses the data folder \(path); stop that node, or set node.data to another "
+                        + "folder"
                 )
             }
             if !isWaiting {
@@ -66,7 +66,7 @@ package final class DataFolder: Sendable {
     /// Returns the error message for when a file system refuses every lock, as Lustre and NFS may.
     package static func lackOfLocks(_ path: String, _ code: Int32) -> String {
         "cannot lock the data folder \(path): \(String(cString: strerror(code))). Its file system has no "
-            + "locks, which the journal needs; choose a folder on a local disk with node.data"
+            + "locks, which the journal needs; set node.data to a folder on a local disk"
     }
 
     /// Revokes other users' access to the folder, unless it holds more than this node's files. Key files have
@@ -81,11 +81,11 @@ package final class DataFolder: Sendable {
         if other != nil || info.st_mode & S_ISVTX != 0 {
             say(
                 "other users can open the data folder \(path), which is shared with other programs"
-                    + (other.map { ": it holds \($0)" } ?? "") + "; give node.data a dedicated folder")
+                    + (other.map { ": it holds \($0)" } ?? "") + "; set node.data to a dedicated folder")
         } else if chmod(path, info.st_mode & 0o700) != 0 {
             say(
-                "other users can open the data folder \(path), and this user may not change that; "
-                    + "run as its owner or root: chmod 700 \(path)")
+                "other users can open the data folder \(path), and this user may not change its "
+                    + "permissions; as the folder's owner or root, run: chmod 700 \(path)")
         }
         return wasOpen
     }

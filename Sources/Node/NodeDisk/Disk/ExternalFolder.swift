@@ -22,8 +22,8 @@ package struct ExternalFolder: Sendable {
             return "\(point) is not mounted, though /etc/fstab lists it; run: mount \(point)"
         }
         guard let mark, access("\(path)/\(mark)", F_OK) != 0 else { return nil }
-        return "the mosaics that this node kept in \(path) are gone; mount its disk or share. If they were "
-            + "deleted on purpose, run: mkdir -p \(path)/\(mark)"
+        return "the mosaics that this node kept in \(path) are gone; mount that folder's disk or network "
+            + "share. If the mosaics were deleted on purpose, run: mkdir -p \(path)/\(mark)"
     }
 
     /// A notice that the folder is empty, so that the operator can spot a missing mount.

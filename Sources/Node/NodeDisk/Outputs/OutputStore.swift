@@ -28,8 +28,8 @@ package struct OutputStore {
             } catch {
                 let isReadOnly = (error as? CocoaError)?.code == .fileWriteVolumeReadOnly
                 throw RuntimeError(
-                    "cannot create the folder of mosaics \(folder): "
-                        + "\(error.localizedDescription); choose another with outputs.store"
+                    "cannot create the folder of mosaics \(folder): \(error.localizedDescription); set "
+                        + "outputs.store to another folder"
                         + (isReadOnly
                             ? ", or let the service write there: run systemctl edit arbutus "
                                 + "and add, under [Service], ReadWritePaths=\(folder)" : ""))

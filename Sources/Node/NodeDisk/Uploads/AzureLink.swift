@@ -12,8 +12,8 @@ extension StoreFolder {
         guard isAzure else { return link }
         guard let (account, text) = azureKey, let key = Data(base64Encoded: text) else {
             throw StoreFailure(
-                "signed download links need the Azure account key; set AZURE_STORAGE_CONNECTION_STRING with "
-                    + "AccountKey, or outputs.url")
+                "signed download links need the Azure account key; include AccountKey in "
+                    + "AZURE_STORAGE_CONNECTION_STRING, or set outputs.url to use unsigned links")
         }
         return AzureLink(account: account, key: Array(key)).signed(link, from: Date(), seconds: seconds)
     }

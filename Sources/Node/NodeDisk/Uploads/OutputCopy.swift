@@ -71,7 +71,7 @@ package struct OutputCopy {
         while isWanted: @escaping () -> Bool
     ) throws {
         guard let hash = ContentHash(hexadecimal: file.digest) else {
-            throw StoreFailure("output \(file.name) has no digest; resume the job")
+            throw StoreFailure("output \(file.name) has no checksum; resume the job")
         }
         try store.put(path ?? disk.path(of: hash), as: folder + [file.name], mark: mark, while: isWanted)
         guard isUploaded(file) else {

@@ -143,7 +143,7 @@ extension JobShell {
     /// Copies what is missing of an output file.
     func copy(_ file: WrittenFile, from node: NodeID, to path: String) throws {
         guard let hash = ContentHash(hexadecimal: file.digest) else {
-            throw RuntimeError("output \(file.name) has no digest")
+            throw RuntimeError("output \(file.name) has no checksum")
         }
         let part = try PartialFile(path, bypassingCache: true)
         if part.length < file.bytes {
@@ -154,7 +154,7 @@ extension JobShell {
         }
         guard try part.finish() == hash else {
             throw DamagedOutput(
-                description: "output \(file.name) from node \(node) does not match its digest")
+                description: "output \(file.name) from node \(node) does not match its checksum")
         }
     }
 

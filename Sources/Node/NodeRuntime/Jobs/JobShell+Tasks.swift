@@ -59,7 +59,7 @@ extension JobShell {
         let cacheBytes = cacheBytes(for: open.job)
         return { [self] progress, isStopped in
             guard let content = try contents.bytes(plan) else {
-                return .failed("the plan is not on this node")
+                return .failed("the job's plan is not on this node")
             }
             dependencies.logger.warning(
                 "task \(task) rendered in a separate process because it crashed earlier workers")

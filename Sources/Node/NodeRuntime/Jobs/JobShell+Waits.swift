@@ -43,7 +43,7 @@ extension JobShell {
     func report(_ death: ChildDeath, while work: String, as event: @escaping @Sendable (String) -> JobEvent) {
         let reason =
             "two nodes died while \(work), and a separate process then crashed too (\(death)); look for a "
-            + "damaged or very large input, and try the job with arbutus run"
+            + "damaged or very large input. To try the job without a cluster, use: arbutus run"
         DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [self] in
             if !isClosing.isSet { postEvent(event(reason)) }
         }

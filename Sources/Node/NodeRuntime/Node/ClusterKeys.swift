@@ -44,7 +44,7 @@ public struct ClusterKeys: Sendable {
     public static func name(of secret: [UInt8]) throws -> KeyID {
         guard SealingKeys.secretSizes.contains(secret.count) else {
             throw RuntimeError(
-                "a cluster key cannot have \(secret.count) bytes; create one with arbutus key new")
+                "a cluster key cannot have \(secret.count) bytes; to create a valid key, run arbutus key new")
         }
         return SealingKeys.name(of: secret)
     }

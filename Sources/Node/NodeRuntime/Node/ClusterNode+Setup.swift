@@ -24,7 +24,7 @@ extension ClusterNode.Setup {
     func check() throws {
         guard SealingKeys.secretSizes.contains(secret.count) else {
             throw RuntimeError(
-                "the cluster key has \(secret.count) bytes; create one with arbutus key new")
+                "the cluster key has \(secret.count) bytes; to create a valid key, run arbutus key new")
         }
         guard name.utf8.count <= WireRecord.nameByteLimit else {
             throw RuntimeError("a node's name may have at most \(WireRecord.nameByteLimit) bytes: \(name)")

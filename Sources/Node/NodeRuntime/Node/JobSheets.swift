@@ -50,7 +50,8 @@ public struct JobSheets: Sendable {
         guard sheets.count == cut.sheets.count || job.outputs == nil else {
             throw RuntimeError(
                 "node \(self.id) knows only \(sheets.count) of the \(cut.sheets.count) sheets of job \(id); "
-                    + "start the nodes that have the others, or make them again with arbutus resume \(id)")
+                    + "start the nodes that have the others, or compute those sheets again: arbutus resume "
+                    + "\(id)")
         }
         return sheets
     }

@@ -45,7 +45,7 @@ public struct NodeDrains: Sendable {
     private func order(_ order: DrainOrder, to node: NodeID) async throws {
         if node == id { return try await execute(order) }
         guard let member = await loop.members().first(where: { $0.id == node }) else {
-            throw RuntimeError("unknown node \(node); list the nodes with arbutus members")
+            throw RuntimeError("unknown node \(node); to list the nodes, run arbutus members")
         }
         guard member.status.isPresent else {
             throw RuntimeError("node \(node) is \(member.status), so there is nothing to drain")

@@ -71,8 +71,8 @@ extension ClusterNode.Setup {
             if access(data + "/journal.sqlite", F_OK) != 0 {
                 found.append(
                     PreflightFinding(
-                        "node.data: \(data) has a node key and no journal.sqlite; restore it from a "
-                            + "backup. Without it, the node lists the mosaics on its disk and learns the "
+                        "node.data: \(data) has a node key but no journal.sqlite; restore the journal from "
+                            + "a backup. Otherwise, the node lists the mosaics on its disk and learns the "
                             + "rest from other nodes"
                     ))
             }

@@ -54,7 +54,8 @@ public struct StorageCopies: Sendable {
         guard let names = uploader.settings.address.names(to: address), names.count == 3,
             JobID(names[0]) != nil, names[1].wholeMatch(of: /[0-9a-f]{16}/) != nil, !names[2].hasPrefix(".")
         else {
-            throw RuntimeError("this URL is not a file of a mosaic below \(uploader.settings.address)")
+            throw RuntimeError(
+                "this URL does not point to a mosaic's file under \(uploader.settings.address)")
         }
         if let url = uploader.settings.url { return ([url] + names).joined(separator: "/") }
         guard uploader.settings.address.folder == nil else {

@@ -179,8 +179,8 @@ final class JobContents: Sendable {
         )
         guard bytes.count <= limit else {
             throw RuntimeError(
-                "the plan of \(count) scenes has \(bytes.count >> 20) MiB, "
-                    + "and the limit is \(limit >> 20) MiB; "
+                "the job's plan for \(count) scenes takes \(bytes.count >> 20) MiB, and the limit is "
+                    + "\(limit >> 20) MiB; "
                     + (isCompactAllowed
                         ? "" : "upgrade or remove the nodes of release 0.5.0 and earlier, or ")
                     + "split the job by area or dates")

@@ -319,7 +319,9 @@ struct SceneAbsent: Error, CustomStringConvertible {
         let place = isOutside ? "it is outside the scene_roots of" : "it is not on"
         return "cannot read \(file): \(place) node \(localID), \(rest); check the path, or add its folder to "
             + "work.scene_roots of the node that has it"
-            + (dead.first.map { ". If that is node \($0), which is offline, start it and resume the job" }
+            + (dead.first.map {
+                ". Node \($0) is offline; if it has the file, start that node and resume the job"
+            }
                 ?? "")
     }
 }

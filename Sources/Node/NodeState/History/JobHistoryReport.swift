@@ -148,7 +148,10 @@ struct HistoryFormatter {
         case .input:
             return count == 1
                 ? ("Task \(task) waits for its input\(reason)", true)
-                : ("Tasks had to wait for their input\(repetitions), first task \(task)\(reason)", true)
+                : (
+                    "Tasks had to wait for their input\(repetitions), starting with task \(task)\(reason)",
+                    true
+                )
         case .failed:
             let others = count > 1 ? " and \(count - 1) more" : ""
             return ("Task \(task)\(others) failed permanently\(reason)", true)
@@ -172,7 +175,7 @@ struct HistoryFormatter {
             "assembling": "Assembling the mosaic", "waitingForRoom": "Waiting for disk space",
             "waitingForInput": "Waiting for a scene",
             "waitingForEngine": "Waiting for a node with a matching version",
-            "waitingForPlan": "Waiting for a node that has the plan",
+            "waitingForPlan": "Waiting for a node that has the job's plan",
         ]
         if let text = known[name] { return text }
         let text = name.reduce(into: "") { $0 += $1.isUppercase ? " " + $1.lowercased() : String($1) }

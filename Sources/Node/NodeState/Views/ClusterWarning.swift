@@ -46,8 +46,8 @@ extension ClusterWarning {
         self.init(
             kind: .certificate,
             text: "The TLS certificate of \(node) \(expiry > time(nil) ? "expires" : "expired") at \(date). "
-                + "Renew it, for example with arbutus certificates, and replace the files in web.tls; "
-                + "no restart is needed.")
+                + "Renew it and replace the files named in the setting web.tls; no restart is needed. "
+                + "To create a certificate, you can run: arbutus certificates")
     }
 
     /// Returns warnings about conflicting addresses, which usually come from a copied `cluster.advertise`.
@@ -62,7 +62,8 @@ extension ClusterWarning {
             let other = name(mistake.other)
             let place =
                 mistake.isAnswered
-                ? "where node \(other) answers" : "as is node \(other), but no node answers there"
+                ? "where node \(other) answers"
+                : "the same address as node \(other), but no node answers there"
             texts.append(
                 "This node is set to advertise \(mistake.address), \(place). "
                     + "\(way ?? "Others cannot reach this node there"). Correct cluster.advertise, and "

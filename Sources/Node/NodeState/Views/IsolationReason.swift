@@ -85,8 +85,8 @@ package final class MissedDials: Sendable {
     private static func explain(_ refusal: FailedDial, by nodes: String) -> String {
         refusal == .rejected
             ? "it was banned, or its cluster key is out of date (rejected by \(nodes)). Copy the key file "
-                + "from a node of that cluster to this machine. If the node was banned, also delete node.key "
-                + "in its data folder. Then restart it."
+                + "from a node of that cluster to this machine. If the node was banned, also delete "
+                + "node.key in its data folder. Then restart this node."
             : "its cluster key differs from that of \(nodes). Copy the key file from a node of that cluster "
                 + "to this machine, and restart this node."
     }

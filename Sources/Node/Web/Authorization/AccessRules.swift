@@ -50,8 +50,8 @@ public struct AccessRules: Sendable {
         guard isOwnUserOnly, !SocketOwner.isOwnOrRoot(user) else { return }
         throw Problem(
             .forbidden,
-            "this node answers only the user who started it, and root; to open it to all users of this "
-                + "machine, add to its settings: web: { users: all }, or give it a web.token_file")
+            "this node answers only the user who started it, and root; to allow other users of this "
+                + "machine, set web.token_file, or allow them all with the setting web: { users: all }")
     }
 
     // MARK: Hosts
@@ -91,7 +91,9 @@ public struct AccessRules: Sendable {
     func checkOrigin(_ request: HTTPRequest, for purpose: Purpose) throws {
         guard !isAllowedOrigin(request, for: purpose), isCrossOrigin(request) else { return }
         let site = request.headerFields[.origin].flatMap { PageOrigin($0) == nil ? nil : $0 }
-        let all = hasAllOrigins ? "; \"*\" allows writes only together with web.token_file" : ""
+        let all =
+            hasAllOrigins
+            ? ". The entry \"*\" in web.origins allows only reading unless web.token_file is set" : ""
         throw Problem(
             .forbidden,
             "pages of \(site ?? "other sites") may not control this node; to allow it, add the "
@@ -135,8 +137,8 @@ public struct AccessRules: Sendable {
         throw Problem(
             .unauthorized,
             isWrong
-                ? "wrong token; \(action) needs the node's token, which is in its web.token_file, or a token "
-                    + "from arbutus token new"
+                ? "wrong token; \(action) needs the node's token (see the setting web.token_file) or a "
+                    + "named token. To issue one, an admin can run: arbutus token new NAME"
                 : "\(action) needs the node's token: Authorization: Bearer …")
     }
 }

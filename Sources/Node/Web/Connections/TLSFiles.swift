@@ -52,8 +52,9 @@ package final class TLSFiles: Sendable {
         let names = hosts.isEmpty ? [ProcessInfo.processInfo.hostName] : hosts
         return texts
             + Set(names).filter { !pair.certificate.covers($0) }.sorted().map {
-                "the certificate \(paths[0]) is not valid for the host name \($0); create one with "
-                    + "arbutus certificates \($0), or put the name that clients use into web.advertise"
+                "the certificate \(paths[0]) is not valid for the host name \($0); put the name that "
+                    + "clients use in the setting web.advertise, or create a new certificate: arbutus "
+                    + "certificates \($0)"
             }
     }
 
@@ -112,10 +113,11 @@ package final class TLSFiles: Sendable {
         let bytes = contents.map { Array($0 ?? Data()) + [0x0A] }
         guard let chain = try? NIOSSLCertificate.fromPEMBytes(bytes[0]), let leaf = chain.first else {
             throw RuntimeError(
-                "\(names[0]) has no certificate in PEM; create one with arbutus certificates")
+                "\(names[0]) has no certificate in PEM format; to create one, run arbutus certificates")
         }
         guard let key = try? NIOSSLPrivateKey(bytes: bytes[1], format: .pem) else {
-            throw RuntimeError("\(names[1]) has no private key in PEM; save it without a passphrase")
+            throw RuntimeError(
+                "\(names[1]) has no private key in PEM format; save the key without a passphrase")
         }
         guard leaf.notValidAfter > time(nil) else {
             throw RuntimeError("\(names[0]) has expired; renew it")

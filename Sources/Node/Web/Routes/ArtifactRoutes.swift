@@ -62,7 +62,9 @@ extension WebServer {
         _ file: JobOutput, of job: JobView, _ side: String, _ request: Request
     ) async throws -> Response {
         guard let side = Int(side), (16...2048).contains(side) else {
-            throw Problem(.badRequest, "invalid value \(side.prefix(20)) for side; use 16 to 2048 pixels")
+            throw Problem(
+                .badRequest,
+                "invalid value \(side.prefix(20)) for the parameter \"side\"; use 16 to 2048 pixels")
         }
         guard file.name.hasSuffix(".png") else {
             throw Problem(.badRequest, "\(file.name) is not an image; `side` applies only to PNG files")

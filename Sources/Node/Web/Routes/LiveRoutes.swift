@@ -56,7 +56,8 @@ extension WebServer {
             else {
                 throw Problem(
                     .notFound,
-                    "this job has no fields: it makes mosaics instead of tables, or is not planned yet")
+                    "this job has no fields (polygons or points): it makes mosaics instead of tables, or is "
+                        + "not planned yet")
             }
             return Response(
                 status: .ok, headers: [.contentType: "application/geo+json"],
@@ -171,7 +172,7 @@ extension WebServer {
     private func tileJSON(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
         guard let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }) else {
-            throw Problem(.notFound, "job \(job.id) has no plan yet; try again when it is running")
+            throw Problem(.notFound, "job \(job.id) is not planned yet; try again when it is running")
         }
         guard !grid.indices.isEmpty else {
             throw Problem(.notFound, "job \(job.id) makes tables, which cannot be shown on a map")

@@ -57,7 +57,7 @@ extension WebServer {
     private static func key(_ context: some RequestContext) throws -> KeyID {
         let text = try context.parameters.require("key")
         guard let key = KeyID(text) else {
-            throw Problem(.notFound, "'\(text)' is not a key id; list the keys with arbutus key list")
+            throw Problem(.notFound, "'\(text)' is not a key id; to list the keys, run arbutus key list")
         }
         return key
     }

@@ -26,7 +26,8 @@ extension WebServer {
             guard
                 let summary = try await self.withGatewayErrors({ try await self.node.files.summary(of: job) })
             else {
-                throw Problem(.notFound, "job \(job.id) has no summary, because an earlier release made it")
+                throw Problem(
+                    .notFound, "job \(job.id) has no summary, because an earlier release ran the job")
             }
             return try Self.json(summary)
         }

@@ -226,7 +226,7 @@ struct ActiveRun: Sendable {
             return fail(JobReason(reason, code: .inputChanged, nodes: [node]), &record)
         case .conflict(let known):
             let reason =
-                "\(task) gave two different results, with the digests \(known) and \(result.digest), the "
+                "\(task) gave two different results, with the checksums \(known) and \(result.digest), the "
                 + "second on \(node)"
             return [.conflict(record.header.id, task, known, result.digest)]
                 + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
@@ -258,7 +258,7 @@ struct ActiveRun: Sendable {
         let (new, conflicts) = results.unite(logged)
         if let first = conflicts.first, let known = results.done[first.task] {
             let reason =
-                "\(first.task) gave two different results, with the digests \(known) and \(first.digest), "
+                "\(first.task) gave two different results, with the checksums \(known) and \(first.digest), "
                 + "in the log of \(node)"
                 + (plan.python == nil ? "" : "; the function probably uses random numbers")
             return [.conflict(record.header.id, first.task, known, first.digest)]

@@ -289,7 +289,7 @@ public struct Coordinator: Sendable {
         inherited.planMissing = since
         phase = .accepted(inherited)
         guard now - since < Self.planTimeout else {
-            return fail("no live node has the plan; start a node that stored it, then resume the job")
+            return fail("no live node has the job's plan; start a node that stored it, then resume the job")
         }
         let otherWaits: [JobPhase] = [.waitingForRoom, .waitingForEngine]
         guard now - since >= .seconds(3), !otherWaits.contains(header.termState.phase) else { return [] }

@@ -251,6 +251,6 @@ extension Failures {
             }
         }
         return waiting.tasks.allSatisfy { histories[$0]?.waiting != nil }
-            ? nil : "a task waits without an end"
+            ? nil : "a waiting task has no deadline"
     }
 }

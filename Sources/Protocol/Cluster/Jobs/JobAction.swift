@@ -101,7 +101,7 @@ public enum JobRefusal: Error, Hashable, Sendable, CustomStringConvertible {
             "job \(id) already exists with different options; submit your request with a new id"
         case .deleted(let id): "job \(id) was deleted; submit the request with a new id"
         case .unconfirmed(let id):
-            "job \(id) has not been confirmed yet, because nodes are busy; submit it again with its id"
+            "job \(id) has not been confirmed yet, because nodes are busy; submit it again with the same id"
         case .other(let reason): reason
         }
     }

@@ -32,10 +32,12 @@ public enum KeyRefusal: Error, Equatable, Sendable, CustomStringConvertible {
             "key \(key) is missing on \(nodes.map(\.description).joined(separator: ", ")); wait "
                 + "for these nodes, or force the change"
         case .tokenExists(let name): "\(name) already has a token; revoke it first, or choose another name"
-        case .unknownToken(let name): "no token has the name \(name.prefix(64)); see arbutus token list"
+        case .unknownToken(let name):
+            "no token has the name \(name.prefix(64)); to list the tokens, run arbutus token list"
         case .tooManyTokens: "the limit of \(NamedToken.maxCount) tokens is reached, revoked ones included"
         case .unknownHost(let host):
-            "\(host.prefix(300)) is not among the hosts that jobs have added; see arbutus credential-hosts"
+            "\(host.prefix(300)) is not among the hosts that jobs have added; to list them, run arbutus "
+                + "credential-hosts"
         case .ourselves: "a node cannot ban itself; use another node"
         }
     }

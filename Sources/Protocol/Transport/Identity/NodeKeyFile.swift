@@ -26,9 +26,9 @@ public struct NodeKeyFile: Sendable {
             case .kept: "read the node's key"
             case .made: "created a new node key"
             case .replaced(let old, let path):
-                "the key of node \(old) was created on another machine, so this machine got a "
-                    + "new one. The old key is now \(path); to use it here, move it back and remove "
-                    + "the file's `machine` line"
+                "the key of node \(old) was created on another machine, so this machine got a new key. The "
+                    + "old key is now \(path); to use it here, move it back and remove the file's `machine` "
+                    + "line"
             }
         }
     }
@@ -112,8 +112,9 @@ public struct NodeKeyFile: Sendable {
         let isSharedWithGroup = status.st_uid == geteuid() && status.st_mode & 0o077 == 0o060
         guard status.st_mode & 0o077 == 0 || isSharedWithGroup && fchmod(file, 0o600) == 0 else {
             throw Failure(
-                description: "other users can read the node key \(path); run chmod 600 on it. If others may "
-                    + "have copied it, remove it: the node then gets a new identity")
+                description:
+                    "other users can read the node key \(path); restrict access with chmod 600. If others "
+                    + "may have copied the key, remove the file: the node then gets a new identity")
         }
         var bytes = [UInt8](repeating: 0, count: 1024)
         let count = Glibc.read(file, &bytes, bytes.count)

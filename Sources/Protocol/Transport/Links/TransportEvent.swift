@@ -107,7 +107,7 @@ public enum FailedDial: Error, Equatable, Sendable, CustomStringConvertible {
         case .otherNode(let node): "the address belongs to node \(node)"
         case .cut: "the connection closed during the handshake"
         case .rejected:
-            "the node closed the connection after this node identified itself; this node may be banned, or "
+            "the peer closed the connection after this node identified itself; this node may be banned, or "
                 + "have an old cluster key"
         case .crossed: "another connection to the same node is being opened"
         case .unwelcome: "the node accepts no more connections"

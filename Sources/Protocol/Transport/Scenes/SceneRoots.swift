@@ -22,7 +22,8 @@ public enum SceneRefusal: Error, Equatable, Sendable, CustomStringConvertible {
 
     public var description: String {
         switch self {
-        case .outside(let path): "\(path) is not below any of this node's scene_roots; add its folder to them"
+        case .outside(let path):
+            "\(path) is not below any of this node's scene_roots; add its folder to that setting"
         case .detour(let path): "\(path) contains `..` or a symbolic link; use the file's real path"
         case .absent(let path): "there is no \(path); check the path"
         case .wrongKind(let path): "\(path) is not a regular file or folder"

@@ -10,8 +10,8 @@ enum ConnectionFailure {
         ),
         (
             ["Connection refused", "No such file or directory"],
-            "start the server, or check host and port in share.postgres; PostgreSQL accepts "
-                + "connections from other machines only with listen_addresses"
+            "start the server, or check host and port in share.postgres; PostgreSQL accepts connections "
+                + "from other machines only if its listen_addresses setting allows them"
         ),
         (
             ["timeout expired", "Connection timed out", "No route to host", "Network is unreachable"],

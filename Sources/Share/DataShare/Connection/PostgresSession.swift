@@ -204,7 +204,7 @@ final class PostgresSession {
         }
         let remedy =
             switch code {
-            case "42501": "; the role lacks permissions: arbutus share status lists them"
+            case "42501": "; the role lacks permissions; to list the missing ones, run: arbutus share status"
             case "25006": "; the server is read-only: connect to the primary server"
             default: ""
             }

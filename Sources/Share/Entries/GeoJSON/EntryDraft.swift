@@ -120,7 +120,7 @@ extension EntryDraft.Attachment {
         let digest = json["file"]?.string ?? place.flatMap { $0 < parts.count ? parts[$0] : nil }
         guard let digest, digest.utf8.count == 64,
             digest.utf8.allSatisfy({ (48...57).contains($0) || (97...102).contains($0) })
-        else { throw EntryError("“\(member)” has no “file” with the digest returned by the upload") }
+        else { throw EntryError("“\(member)” has no “file” with the checksum returned by the upload") }
         self.init(
             digest: digest, name: json["name"]?.string.map { String($0.tidyLine.prefix(Entry.nameLimit)) })
     }

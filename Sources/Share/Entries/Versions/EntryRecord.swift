@@ -70,7 +70,7 @@ extension Entry.File {
     fileprivate init(_ json: Json) throws {
         guard let digest = json["file"]?.string, let size = json["size"]?.number,
             let type = json["type"]?.string
-        else { throw EntryError("a file has no digest, size or type") }
+        else { throw EntryError("a file has no checksum, size or type") }
         self.init(digest: digest, size: Int(nearest: size), type: type, name: json["name"]?.string ?? "")
     }
 }
