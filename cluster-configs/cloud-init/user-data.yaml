@@ -1,10 +1,10 @@
 #cloud-config
 # Turns a new Debian 12 machine into a guest of a cluster, as for spot machines. Without the line ARBUTUS_NODE_GUEST it
-# becomes a node that keeps jobs and mosaics. Change the seeds, the key, and the address of the package that
+# becomes a node that keeps jobs and mosaics. Change the seeds, the key, and the URL of the package that
 # scripts/package makes. Open TCP and UDP 7480 between the machines.
 #
 # Every process on the machine can read user data. Where that matters, leave the key out, and fetch it in runcmd from
-# your cloud's store of secrets.
+# your cloud's secret manager.
 write_files:
   - path: /etc/arbutus/environment
     permissions: "0600"

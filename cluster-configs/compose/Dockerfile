@@ -1,4 +1,4 @@
-# Arbutus in a container, of the Debian package that scripts/package makes. It must be made on the same release.
+# Installs the Debian package from scripts/package. Build that package on the same Debian release as this image.
 FROM debian:12-slim
 COPY dist/arbutus_*.deb /tmp/
 RUN apt-get update && apt-get install -y --no-install-recommends /tmp/arbutus_*.deb \

@@ -3,15 +3,15 @@
 #   umask 077; .build-package/release/arbutus key new > cluster.key; .build-package/release/arbutus key new > web.token
 # Then, with a password of your own for the database:
 #   DATABASE_PASSWORD=… docker compose -f cluster-configs/compose/compose.yaml up
-# The pages: http://127.0.0.1:8481 to 8483. Scenes lie in ./scenes beside this file, which only vm1 has: the others read
-# them there. Programs reach the database at 127.0.0.1:5432, as the user arbutus.
+# The web UI is at http://127.0.0.1:8481 to 8483. Put scenes in ./scenes next to this file; vm2 and vm3 read
+# them through vm1. Programs reach the database at 127.0.0.1:5432, as the user arbutus.
 x-node: &node
   image: arbutus
   build: { context: ../.., dockerfile: cluster-configs/compose/Dockerfile }
   restart: on-failure
   stop_grace_period: 60s
   secrets: [cluster.key, web.token]
-  # Secrets arrive as the files that they are: yours, and closed to others. Root can read them, and gets no other right.
+  # Secret files keep their owner and mode, so the container runs as root, with only the capability to read them.
   user: root
   cap_drop: [ALL]
   cap_add: [DAC_OVERRIDE]

@@ -3,9 +3,9 @@
 #   umask 077; arbutus key new > cluster.key; arbutus key new > web.token
 #   kubectl create secret generic arbutus --from-file=cluster.key --from-file=web.token
 #   kubectl apply -f arbutus.yaml
-#   kubectl port-forward service/arbutus 8480            # the pages: http://localhost:8480/
+#   kubectl port-forward service/arbutus 8480            # the web UI: http://localhost:8480/
 #   kubectl scale deployment arbutus-guests --replicas 20
-# Before you scale the StatefulSet down, run arbutus drain for the pods that go.
+# Before you scale the StatefulSet down, run arbutus drain for each pod that will be removed.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: arbutus }
@@ -18,7 +18,7 @@ data:
   # For scenes on a volume, mount it in the pods of the StatefulSet; the guests read them from there.
   # ARBUTUS_WORK_SCENE_ROOTS: /data/scenes
 ---
-# One name for the addresses of all nodes, and one for each of them.
+# This service provides one DNS name for all nodes, and one for each node.
 apiVersion: v1
 kind: Service
 metadata: { name: arbutus-nodes }
@@ -30,7 +30,7 @@ spec:
     - { name: cluster, port: 7480 }
     - { name: cluster-udp, port: 7480, protocol: UDP }
 ---
-# The HTTP API and the pages.
+# The HTTP API and the web UI.
 apiVersion: v1
 kind: Service
 metadata: { name: arbutus }
@@ -39,7 +39,7 @@ spec:
   ports:
     - { name: web, port: 8480 }
 ---
-# A mosaic is on two nodes.
+# Each mosaic has two replicas, so only one node may be down at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: arbutus }
@@ -58,7 +58,7 @@ spec:
   template:
     metadata: { labels: { app: arbutus, role: node } }
     spec:
-      enableServiceLinks: false        # or the service's name becomes variables ARBUTUS_…
+      enableServiceLinks: false        # otherwise Kubernetes sets ARBUTUS_… variables for the service
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60
       securityContext:
@@ -80,7 +80,7 @@ spec:
           env:
             - { name: ARBUTUS_NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: ARBUTUS_CLUSTER_ADVERTISE, value: "$(ARBUTUS_NODE_NAME).arbutus-nodes:7480" }
-            # Below the volume's root, which stays open to the pod's group.
+            # The data is in a subfolder, because the pod's group can access the volume's root.
             - { name: ARBUTUS_NODE_DATA, value: /var/lib/arbutus/node }
           resources: { requests: { cpu: 2, memory: 4Gi }, limits: { cpu: 2, memory: 4Gi } }
           startupProbe: { httpGet: { path: /healthz, port: 8480 }, periodSeconds: 5, failureThreshold: 120 }

@@ -1,30 +1,30 @@
-# One node on each VM of a LAN. Copy this file to /etc/arbutus/node.yaml on each VM and change what says "this VM";
+# One node on each VM of a LAN. Copy this file to /etc/arbutus/node.yaml on each VM and edit the lines marked "this VM";
 # the cluster key is the same file everywhere:
 #   umask 077; arbutus key new > /etc/arbutus/cluster.key      # once, then scp it to the others
-#   arbutus node --config /etc/arbutus/node.yaml --check       # says all that is wrong; without --check it starts
+#   arbutus node --config /etc/arbutus/node.yaml --check       # checks the settings without starting the node
 # Open TCP and UDP 7480 between the VMs. With UDP blocked the cluster works too, over TCP.
 node:
-  name: vm1                       # this VM; for people: logs and pages show it
-  data: /var/lib/arbutus          # a local disk with room for the tasks of the jobs that run
+  name: vm1                       # this VM's name in logs and in the web UI
+  data: /var/lib/arbutus          # a local disk with free space for the results of running jobs
 cluster:
   listen: "0.0.0.0:7480"
-  advertise: "vm1:7480"           # this VM, as the others reach it: a name that DNS knows, or an address
-  seeds: ["vm1:7480", "vm2:7480"] # the same list everywhere; two or three that are usually up
+  advertise: "vm1:7480"           # the host name or IP address at which other nodes reach this VM
+  seeds: ["vm1:7480", "vm2:7480"] # the same list everywhere; two or three nodes that are usually up
   key_file: /etc/arbutus/cluster.key
 web:
   listen: "127.0.0.1:8480"        # for other machines: a reverse proxy with TLS (../reverse-proxy), or
                                   # "0.0.0.0:8480" together with token_file
-  users: all                      # without a token: all users of this machine, a proxy among them
-  # advertise: "https://vm1.example.org"    # this VM, as browsers reach its pages; other nodes' pages link it
-  # token_file: /etc/arbutus/web.token       # arbutus key new makes one; starting and stopping jobs needs it
+  users: all                      # without a token, all local users may connect, including a proxy
+  # advertise: "https://vm1.example.org"    # the URL of this VM's web UI, for links from other nodes
+  # token_file: /etc/arbutus/web.token       # required to control jobs; create it with: arbutus key new
   # private: true                           # reading needs the token, too; /healthz and /readyz stay open
   # names: ["arbutus.example.org"]          # the node's names besides localhost; requests for others are refused.
-                                            # Without a token a proxy's name has to stand here
-  # origins: ["https://maps.example.org"]   # other sites whose pages may ask this node; none by default
+                                            # Without a token you must list the proxy's host name here
+  # origins: ["https://maps.example.org"]   # other sites that may call this node's API; none by default
 work:
-  slots: auto                     # one task a core
+  slots: auto                     # one task per core
   memory: 60%
-  # Folders whose scenes jobs may read, also on other nodes through the sealed link; nothing outside is ever read.
+  # Jobs may read local scenes only from these folders. Other nodes read them over an encrypted connection.
   scene_roots: ["/data/sentinel"]
 # Catalogues that jobs may search besides earth-search, planetary-computer, cdse and earthdaily, whose credentials are
 # variables of the node's environment (see Settings.md of the manual).

@@ -11,5 +11,5 @@ cluster:
 web:
   listen: "127.0.0.1:18481"
 work:
-  slots: 1                        # tasks at a time; "auto" would be one a core, three times over
+  slots: 1                        # tasks at a time; "auto" would be one per core on each of the three nodes
   memory: 1GB

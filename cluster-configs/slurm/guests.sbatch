@@ -1,5 +1,5 @@
 #!/bin/bash
-# Lends tasks of Slurm to a cluster that runs elsewhere, until it has had no work for five minutes:
+# Adds Slurm tasks as guests to an existing cluster. A guest leaves after five idle minutes:
 #   sbatch --array=1-8 guests.sbatch --seed vm1:7480 --key-file ~/cluster.key
 # The machines must reach each other by TCP. Each guest takes a free port.
 #SBATCH --cpus-per-task=1
