@@ -75,7 +75,7 @@ import Testing
             errorMessage { $0.title = "a\nb" } == "the title \"a?b\" contains control characters; remove them"
         )
         #expect(errorMessage { $0.title = String(repeating: "x", count: 201) }.contains("at most 200"))
-        #expect(errorMessage { $0.bands = ["a b": 1] }.hasPrefix("`bands` has "))
+        #expect(errorMessage { $0.bands = ["a b": 1] }.hasPrefix("`bands` name \"a b\" cannot be used"))
         #expect(errorMessage { $0.bands = ["red": 0] }.hasPrefix("`bands` red=0 is invalid"))
         #expect(errorMessage { $0.mask = .classes([38]) }.hasPrefix("mask class 38 does not exist"))
         #expect(errorMessage { $0.indices = ["f/o"] }.hasPrefix("unknown index \"f/o\""))
