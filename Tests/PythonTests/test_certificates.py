@@ -22,6 +22,9 @@ MANUAL = Path(__file__).parents[2] / "docs/how-to/RunningACluster.md"
 @pytest.fixture(autouse=True)
 def authority(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    # `node --check` would report the options of the tests, such as ARBUTUS_KILL_NODES, as unknown settings.
+    for name in [name for name in os.environ if name.startswith("ARBUTUS_")]:
+        monkeypatch.delenv(name)
     assert "created a new authority" in attempt("certificates", "vm0").stderr
     assert "the existing authority" in attempt("certificates", "vm1", "vm2").stderr
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "tls/ca.pem"))
