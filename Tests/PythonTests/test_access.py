@@ -113,6 +113,11 @@ class Encrypted(Case):
                 ssl.get_server_certificate(("127.0.0.1", nodes.web[0])), Path("tls/vm1.pem").read_text()
             )
             self.assertEqual(job.status["owner"], "soil")
+            # The wheel sets this variable to the system's certificates. The advice must work there too.
+            os.environ["SSL_CERT_FILE"] = "/etc/ssl/certs/ca-certificates.crt"
+            self.assertIn("CURL_CA_BUNDLE=FILE", call("jobs", f"--node={nodes.address(0)}"))
+            with mock.patch.dict(os.environ, CURL_CA_BUNDLE=str(WORK / "tls/ca.pem")):
+                self.assertIn(job.id, call("jobs", f"--node={nodes.address(0)}"))
             del os.environ["SSL_CERT_FILE"]
             self.assertIn("CURL_CA_BUNDLE", call("jobs", f"--node={nodes.address(0)}"))
             self.assertRaisesRegex(ab.ArbutusError, "SSL_CERT_FILE", ab.Client, nodes.address(0))

@@ -41,10 +41,11 @@ package struct ReadRemedy {
     /// The advice that ends the error message, or nil if there is no specific one.
     package var text: String? {
         if mentions("certificate") {
-            let names = ["CURL_CA_BUNDLE", "SSL_CERT_FILE"]
-            let set = names.first { ProcessInfo.processInfo.environment[$0]?.isEmpty == false }
-            return set.map { "add the server's CA certificate to the file named by \($0)" }
-                ?? "give the server's CA certificate with CURL_CA_BUNDLE=FILE, or install ca-certificates"
+            // The advice does not name SSL_CERT_FILE, because the wheel sets that variable itself.
+            let isSet = ProcessInfo.processInfo.environment["CURL_CA_BUNDLE"]?.isEmpty == false
+            return isSet
+                ? "add the server's CA certificate to the file named by CURL_CA_BUNDLE"
+                : "give the server's CA certificate with CURL_CA_BUNDLE=FILE, or install ca-certificates"
         }
         let isBucket = Location(path).uncached.store == .s3
         if Self.indicatesMissingTLS(message) {

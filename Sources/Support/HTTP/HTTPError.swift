@@ -81,10 +81,11 @@ public struct HTTPError: Error, Equatable, Sendable, CustomStringConvertible {
 
     /// Advice on how to trust a certificate authority, including a private one.
     private static var trustAdvice: String {
-        let names = ["CURL_CA_BUNDLE", "SSL_CERT_FILE"]
-        let set = names.first { ProcessInfo.processInfo.environment[$0]?.isEmpty == false }
-        return set.map { "add its CA certificate to the file named by \($0)" }
-            ?? "give its CA certificate with CURL_CA_BUNDLE=FILE, or install ca-certificates"
+        // The advice does not name SSL_CERT_FILE, because the wheel sets that variable itself.
+        let isSet = ProcessInfo.processInfo.environment["CURL_CA_BUNDLE"]?.isEmpty == false
+        return isSet
+            ? "add its CA certificate to the file named by CURL_CA_BUNDLE"
+            : "give its CA certificate with CURL_CA_BUNDLE=FILE, or install ca-certificates"
     }
 
     /// Whether the error is transient, so that a retry may succeed.
