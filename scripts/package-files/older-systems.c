@@ -21,4 +21,5 @@ float hypotf(float x, float y) {
 __asm__(".symver older_wait, " TEXT(WAIT) "@GLIBCXX_3.4.11");
 extern void older_wait(void *condition, void *lock);
 
-void WAIT(void *condition, void *lock) { older_wait(condition, lock); }
+/* If the program exported this function, the dynamic linker would make it call itself for ever. */
+__attribute__((visibility("hidden"))) void WAIT(void *condition, void *lock) { older_wait(condition, lock); }

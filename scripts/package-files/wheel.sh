@@ -63,6 +63,9 @@ platform=manylinux_${glibc#GLIBC_}
 platform=${platform/./_}_$(uname -m)
 # Each function that the program calls must be in these libraries, which are newer than the headers.
 LD_BIND_NOW=1 "$stage/bin/arbutus" version
+# Writing several JPEG 2000 tiles uses GDAL's thread pool, which depends on the C++ library.
+timeout -s KILL 600 "$stage/bin/arbutus" sample --format safe --size 1100 --granules 1 --out "$work/sample" \
+    || fail "the program cannot write JPEG 2000 with the bundled libraries"
 
 mkdir -p dist
 rm -f dist/arbutus_eo-"$version"-*.whl
