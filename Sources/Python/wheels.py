@@ -109,7 +109,9 @@ def _build_program(stage: Path) -> None:
 def _write(target: Path, tag: str, files: dict[str, bytes], modes: dict[str, int], entries: str) -> str:
     program = (HERE.parent / "Support/Basics/Version.swift").read_text(encoding="utf-8")
     version = re.findall(r'let string = "(.+)"', program)[0]
-    info = f"{MODULE}-{version}.dist-info"
+    # A hyphen separates the parts of a wheel's name, so the version there is in its normal form (PEP 440).
+    stem = f"{MODULE}-{version.replace('-dev', '.dev0')}"
+    info = f"{stem}.dist-info"
     pure = str(tag.endswith("any")).lower()
     texts = {
         "METADATA": METADATA.format(version=version, readme=(HERE / "README.md").read_text(encoding="utf-8")),
@@ -120,7 +122,7 @@ def _write(target: Path, tag: str, files: dict[str, bytes], modes: dict[str, int
     files = files | {f"{info}/{name}": text.encode() for name, text in texts.items() if text}
     record = "".join(f"{name},sha256={_digest(data)},{len(data)}\n" for name, data in files.items())
     files[f"{info}/RECORD"] = (record + f"{info}/RECORD,,\n").encode()
-    wheel = f"{MODULE}-{version}-{tag}.whl"
+    wheel = f"{stem}-{tag}.whl"
     with zipfile.ZipFile(target / wheel, "w", zipfile.ZIP_DEFLATED) as archive:
         for name, data in files.items():
             # A fixed time: equal files give equal wheels.

@@ -68,7 +68,7 @@ timeout -s KILL 600 "$stage/bin/arbutus" sample --format safe --size 1100 --gran
     || fail "the program cannot write JPEG 2000 with the bundled libraries"
 
 mkdir -p dist
-rm -f dist/arbutus_eo-"$version"-*.whl
+rm -f dist/arbutus_eo-"${version/-dev/.dev0}"-*.whl
 (
     cd Sources/Python
     python3 -B - "$OLDPWD/dist" "$stage" "$platform" <<'END'
@@ -85,4 +85,4 @@ folder=dist/arbutus-$version-$platform
 rm -rf "$folder"
 mv "$stage" "$folder"
 archive "$folder"
-du -h dist/arbutus_eo-"$version"-*.whl
+du -h dist/arbutus_eo-"${version/-dev/.dev0}"-*.whl
