@@ -159,7 +159,7 @@ import Testing
         let last = client([try left.url])
         try await eventually("the mosaic counts as lost") { try await last.job(id).job.lacksReplicas }
         var revival = OutputRecovery(last, job: id)
-        revival.timeout = 2
+        (revival.timeout, revival.restartTimeout) = (2, 2)
         let job = try await revival.run { _ in }
         #expect(job.ending == .done && job.run == 2)
         #expect(job.holders == ["\(left.node.id)"])

@@ -101,7 +101,8 @@ import Testing
         #expect(await leaver.departure() == .drained)
         await cluster.all[0].stopServing()
         await leaver.shutDown(.left)
-        try await api.waitForDeparture(of: "\(leaver.id)")
+        var watch = DrainWatch(api, node: "\(leaver.id)")
+        #expect(try await watch.run() == 0)
         let last = try await JobWatch(api, job: id).run { _ in }
         #expect(last.ending == .done)
         #expect(

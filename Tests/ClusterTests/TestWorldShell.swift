@@ -26,10 +26,20 @@ extension TestWorld {
         case .assemble(let job, let run, let assembly):
             assemble(job, run, assembly.plan, assembly.missing, id)
         case .assemblePartition: violations.append("the plans of this world have no partitions")
-        case .replicateOutputs(let job, let outputs, let from):
-            guard disks[from]?.outputs.contains(outputs) == true, alive.contains(from) else { return }
+        case .replicateOutputs(let job, let outputs, let sources, let asker):
+            guard
+                sources.contains(where: { disks[$0]?.outputs.contains(outputs) == true && alive.contains($0) }
+                )
+            else {
+                return shell(id, 0.1) { machine, _ in
+                    machine.outputsNotStored(job, outputs: outputs, asker: asker)
+                }
+            }
             shell(id, 0.1) { $0.outputsStored(job, outputs: outputs, now: $1) }
             disks[id]?.outputs.insert(outputs)
+        case .checkOutputs(let job, let question):
+            shell(id, 0.01) { $0.outputsChecked(job, question, now: $1) }
+        case .removeOutputs: violations.append("the nodes of this world announce no disks, and cannot trim")
         case .keepContents(let header, _):
             guard let files = header.files else { return }
             shell(id, 0.01) { $0.contentsKept(header.id, files, missing: [], now: $1) }

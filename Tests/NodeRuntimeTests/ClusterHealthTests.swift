@@ -11,26 +11,34 @@ import Testing
     private let three = NodeID(short: 3)
     private let engine = Digest(1, 2, 3, 4)
 
-    private var members: [FailureRisk.Member] {
-        [one, two, three].map { FailureRisk.Member(id: $0, name: "vm\($0.short)", engine: engine) }
+    private var members: [Peer] {
+        [one, two, three].map { id in
+            var peer = Peer(id: id, start: 1, fingerprint: engine)
+            peer.disks = DiskStates(folderID: id.short)
+            return peer
+        }
     }
 
-    private func job(on node: NodeID, standby: [NodeID] = []) -> JobHeader {
+    private func job(
+        on node: NodeID, standby: [NodeID] = [], needs: JobRequirements? = JobRequirements(memory: 0)
+    ) -> JobHeader {
         var header = JobHeader(
             id: JobID(high: 1, low: 1), title: "Alps", request: engine,
             term: Term(counter: 1, node: node, start: 1))
         (header.termState.recordReplicas, header.termState.fingerprint) = (standby, engine)
+        header.termState.requirements = needs
         return header
     }
 
     private func answer(
         _ running: [JobHeader] = [], results: [[NodeID]: Int] = [:],
-        change: (inout [FailureRisk.Member]) -> Void = { _ in }
+        change: (inout [Peer]) -> Void = { _ in }
     ) -> String {
         var members = members
         change(&members)
-        let answer = FailureRisk(JobPlacement(running: running, results: results), members: members)
-            .resilience
+        let risk = FailureRisk(
+            running: running, results: results, view: PeerView(me: members[0].id, peers: members))
+        let answer = Resilience(risk, names: [one: "vm1", two: "vm2", three: "vm3"])
         #expect(answer.canLoseNode == answer.text.hasPrefix("Yes."))
         return answer.text
     }
@@ -38,28 +46,65 @@ import Testing
     @Test func aReplicatedClusterCanLoseAnyNode() {
         let running = [job(on: one, standby: [two])]
         #expect(answer(running, results: [[one, two]: 3]).hasPrefix("Yes."))
-        let risk = FailureRisk(JobPlacement(running: running, results: [[one, two]: 3]), members: members)
-        #expect(risk.responsibilities(of: one).jobs.map(\.title) == ["Alps"])
-        #expect([one, two, three].map { risk.responsibilities(of: $0).recordReplicas } == [0, 1, 0])
-        #expect([one, two, three].map { risk.responsibilities(of: $0).resultReplicas } == [3, 3, 0])
+        let risk = FailureRisk(
+            running: running, results: [[one, two]: 3], view: PeerView(me: one, peers: members))
+        #expect(Responsibilities(risk[one]).jobs.map(\.title) == ["Alps"])
+        #expect([one, two, three].map { Responsibilities(risk[$0]).recordReplicas } == [0, 1, 0])
+        #expect([one, two, three].map { Responsibilities(risk[$0]).resultReplicas } == [3, 3, 0])
     }
 
     @Test func aReplicaOnAFailedNodeDoesNotCount() {
         #expect(
-            answer([job(on: one, standby: [two])], results: [[one, two]: 3]) { $0[0].isAlive = false }
+            answer([job(on: one, standby: [two])], results: [[one, two]: 3]) { $0[0].status = .dead }
                 == "No. vm2 is the only node that can continue 1 running job and has the only replica of 3 "
                 + "finished results. Any other node may fail.")
         #expect(
-            answer(results: [[one]: 1]) { $0[0].isAlive = false }
+            answer(results: [[one]: 1]) { $0[0].status = .dead }
                 .hasSuffix("available result is stored twice. All replicas of 1 finished result are offline.")
         )
     }
 
     @Test func aJobNeedsTheLastNodeWithItsEngine() {
         let text = answer([job(on: one, standby: [two])]) { members in
-            (members[0].engine, members[1].engine) = (Digest(5, 5, 5, 5), Digest(5, 5, 5, 5))
+            (members[0].fingerprint, members[1].fingerprint) = (Digest(5, 5, 5, 5), Digest(5, 5, 5, 5))
         }
         #expect(text.hasPrefix("No. vm3 is the only node that can continue 1 running job."))
+    }
+
+    @Test(arguments: [DiskState.failing, .hung, .missing]) func aReplicaOnABadDiskDoesNotCount(
+        state: DiskState
+    ) {
+        let faulty = answer(results: [[one, two]: 1]) { $0[0].disks?.mosaics = state }
+        let full = answer(results: [[one, two]: 1]) { $0[0].disks?.mosaics = .full }
+        #expect(
+            faulty.hasPrefix("No. vm2 has the only replica of 1 finished result.") && full.hasPrefix("Yes."))
+    }
+
+    @Test func aSharedFolderIsNotCalledTwoReplicas() {
+        let text = answer(results: [[one, two]: 1]) { $0[0].disks?.folderID = 2 }
+        #expect(text.contains("in a folder that these nodes share") && !text.contains("stored twice"))
+    }
+
+    @Test func aJobNeedsTheLastNodeWithItsMemoryPythonOrScenes() {
+        let onlyThird = "No. vm3 is the only node that can continue 1 running job."
+        for needs in [
+            JobRequirements(memory: 100), JobRequirements(memory: 0, python: 7),
+            JobRequirements(memory: 0, readers: [[three]]),
+        ] {
+            let text = answer([job(on: one, standby: [two], needs: needs)]) { members in
+                (members[0].memory, members[1].memory, members[2].python) = (99, 99, 7)
+            }
+            #expect(text.hasPrefix(onlyThird), "\(needs)")
+        }
+        #expect(answer([job(on: one, standby: [two], needs: nil)]).hasPrefix("No. It is not known yet"))
+    }
+
+    @Test func theClockThatIsFarOffIsNamed() {
+        #expect(ClusterWarning.clocks([("a", 0), ("b", 50), ("c", -5)]) == [])
+        let warnings = ClusterWarning.clocks([("a", 0), ("b", 10_800), ("c", 10_801)])
+        #expect(
+            warnings.count == 1
+                && warnings[0].hasPrefix("The clock of node a is 3 h behind the other clocks."))
     }
 
     @Test func guestsDoNotReplaceTheLastRegularNode() {

@@ -4,7 +4,6 @@ import Foundation
 import GRDB
 import Logging
 import Requests
-import Synchronization
 import TestSupport
 import Testing
 
@@ -18,41 +17,6 @@ import Testing
 /// need (Jobs.md, No room).
 @Suite(.tags(.sockets)) struct FullDiskTests {
     private let folder = NSTemporaryDirectory() + "arbutus-room-" + UUID().uuidString
-
-    private func blob(_ byte: UInt8, in store: BlobStore) throws -> ContentHash {
-        let key = ContentHash(of: [byte])
-        _ = try [UInt8](repeating: byte, count: 1000).withUnsafeBytes { try store.put(key, $0) }
-        return key
-    }
-
-    @Test(.timeLimit(.minutes(1))) func aFullDiskAndItsRecoveryAreEachReportedOnce() throws {
-        defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let store = try BlobStore(folder: folder, limit: 1 << 20)
-        let (needed, old) = (try blob(1, in: store), try blob(2, in: store))
-        store.unpin(old)
-        let hasEnoughSpace = Mutex(false)
-        let reports = Mutex<[Bool]>([])
-        let log = CapturedNodeLog()
-        let monitor = DiskSpaceMonitor(
-            store: store, pause: .milliseconds(20), logger: log.logger("room"),
-            isEnough: { hasEnoughSpace.withLock { $0 } },
-            report: { hasFreeSpace in reports.withLock { $0.append(hasFreeSpace) } })
-        monitor.noteNoSpace("cannot write blob 3: no space left on device")
-        monitor.noteNoSpace("cannot write blob 4: no space left on device")
-        #expect(reports.withLock { $0 } == [false])
-        #expect(store.find(needed) != nil)
-        #expect(store.find(old) == nil)
-        hasEnoughSpace.withLock { $0 = true }
-        let end = ContinuousClock.now + .seconds(20)
-        while log.count("room", "free space again") == 0, ContinuousClock.now < end {
-            Thread.sleep(forTimeInterval: 0.01)
-        }
-        #expect(reports.withLock { $0 } == [false, true])
-        #expect(log.count("room", "Failed writes: 2") == 1)
-        monitor.noteNoSpace("again")
-        #expect(reports.withLock { $0 } == [false, true, false])
-        monitor.shutDown()
-    }
 
     /// A coordinator receives hundreds of results, and its journal can store none of them.
     @Test(.timeLimit(.minutes(1))) func aFullJournalIsLoggedOnce() throws {
@@ -84,6 +48,32 @@ import Testing
         }
         #expect(log.count("node", "disk full: cannot write the journal") == 1)
         #expect(log.count("node", "cannot write") == 1)
+    }
+
+    /// The job waits for the disk, or goes to another node meanwhile.
+    @Test(.timeLimit(.minutes(1))) func aJournalThatCannotBeWrittenDoesNotFailThePlanning() throws {
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
+        let bench = try JobShellHarness(34, in: folder, peers: JobShellHarness.Peers())
+        defer { bench.shell.shutDown() }
+        var request = MosaicRequest()
+        request.scenes = [try TestScene.write(folder + "/scene", columns: 300, rows: 200)]
+        request.indices = ["ndvi"]
+        let database = bench.items.journal.database
+        try bench.beginPlan(request, as: JobID(high: 1, low: 34)) {
+            _ = try bench.wait { if case .persisted = $0 { true } else { nil } }
+            try database.writeWithoutTransaction { try $0.execute(sql: "PRAGMA query_only = 1") }
+        }
+        let isWaiting = try bench.wait { event -> Bool? in
+            switch event {
+            case .planWaits: true
+            case .planned, .planFailed: false
+            default: nil
+            }
+        }
+        #expect(isWaiting && bench.shell.dependencies.disks.disks.journal == .failing)
+        try database.writeWithoutTransaction { try $0.execute(sql: "PRAGMA query_only = 0") }
+        _ = try bench.wait { if case .planned = $0 { true } else { nil } }
     }
 
     /// The node refuses the job, so that the client tries the next node.

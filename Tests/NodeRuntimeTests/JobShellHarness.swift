@@ -60,8 +60,13 @@ final class JobShellHarness: @unchecked Sendable {
             })
         let files = PeerScenes(localID: id, roots: roots, peers: peers)
         let relay = Relay()
-        let diskMonitor = DiskSpaceMonitor(
-            store: store, logger: logger, isEnough: { false }, report: { _ in })
+        let diskMonitor = DiskMonitor(
+            probes: [
+                .cache: .cache(store), .mosaics: .mosaics(outputs),
+                .journal: .journal(journal, in: self.folder),
+            ],
+            store: store, first: DiskMonitor.Report(disks: DiskStates(folderID: number), freeBytes: 0),
+            logger: logger, report: { _ in }, replaced: { _ in })
         shell = JobShell(
             JobShell.Dependencies(
                 localID: id, journal: journal, store: store, outputs: outputs, peers: peers,
@@ -75,7 +80,7 @@ final class JobShellHarness: @unchecked Sendable {
                     }, files: files,
                     source: PeerFileSystem.begin(files), services: services),
                 isolation: TaskIsolation(command: child, store: store, files: files),
-                crashLog: try TaskCrashLog(folder: self.folder), diskSpace: diskMonitor,
+                crashLog: try TaskCrashLog(folder: self.folder), disks: diskMonitor,
                 encode: { Array($0.title.utf8) },
                 logger: logger)
         ) { relay.send($0) }
@@ -101,12 +106,13 @@ final class JobShellHarness: @unchecked Sendable {
         }
     }
 
-    /// Persists a request as the protocol would, and starts planning it.
-    func beginPlan(_ request: MosaicRequest, as job: JobID) throws {
+    /// Persists a request as the protocol would, calls `meanwhile`, and starts planning.
+    func beginPlan(_ request: MosaicRequest, as job: JobID, meanwhile: () throws -> Void = {}) throws {
         let digest = try shell.contents.keep(Array(try JSONEncoder().encode(request)), of: job)
         let header = JobHeader(
             id: job, title: "trial", request: digest, term: Term(counter: 1, node: id, start: 1))
         shell.perform(.persist(header, contentFrom: nil))
+        try meanwhile()
         shell.perform(.plan(job, .first, fingerprint: Digest(of: Array("engine under test".utf8))))
     }
 

@@ -95,7 +95,7 @@ import Wire
         _ b: JobShellHarness, from a: JobShellHarness, _ plan: JobPlan, _ results: [TaskResult],
         _ outputs: Digest
     ) throws {
-        b.shell.perform(.replicateOutputs(job, outputs, from: a.id))
+        b.shell.perform(.replicateOutputs(job, outputs, from: [a.id], asker: a.id))
         #expect(try b.wait { if case .outputsStored(_, let stored) = $0 { stored } else { nil } } == outputs)
         let manifest = try #require(b.items.outputs.manifest(outputs.hash))
         #expect(manifest.files.map(\.name).contains("ndvi.tif"))

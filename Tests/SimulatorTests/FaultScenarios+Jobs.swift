@@ -98,6 +98,43 @@ extension FaultScenarios {
             var options = job(fault, nodes: 3, tasks: 13, [event])
             (options.jobs[0].sheets, options.jobSpan) = (4, .seconds(30))
             return [options]
+        default: return resultRuns(for: fault)
+        }
+    }
+
+    /// Returns the runs for faults that hide finished results, or miscount their replicas.
+    private static func resultRuns(for fault: DeliberateFault) -> [Simulation.Options]? {
+        switch fault {
+        case .badDisksCount:
+            return [job(fault, nodes: 2, tasks: 6, [(15, .diskFault(1, .mosaics, .missing))])]
+        case .requirementsIgnored:
+            var options = job(fault, nodes: 3, tasks: 200)
+            (options.jobs[0].python, options.pythons) = (7, [0: 7])
+            return [options]
+        case .trimmedUnconfirmed:
+            // A replica node loses its files while it is cut off, and the others still list it when it is
+            // back.
+            return (1...6).map { seed in
+                let events: [(Double, Fault)] = [
+                    (15, .partition([1, 0, 0])), (16, .damage(job: 0, 0)),
+                    (55, .messageFault(.bookHeaders, .dropped)), (60, .partition([])),
+                ]
+                var options = job(fault, nodes: 3, tasks: 6, events)
+                (options.seed, options.faultSpan) = (UInt64(seed), .seconds(120))
+                return options
+            }
+        case .resultsNeverReturn:
+            let poison = (0..<6).map { (15.0, Fault.taskFault(job: 0, task: $0, .isPoison)) }
+            let resumes = (0..<3).map { (25.0, Fault.ask(job: 0, $0, .resume)) }
+            var options = job(
+                fault, nodes: 3, tasks: 6,
+                [(15, .hideResult(job: 0, pick: 0, back: .seconds(40)))] + poison + resumes)
+            options.jobSpan = .seconds(120)
+            return [options]
+        case .surplusCopiesStay:
+            var options = job(fault, nodes: 3, tasks: 6, [(15, .crash(0)), (50, .start(0))])
+            options.jobSpan = .seconds(120)
+            return [options]
         default: return nil
         }
     }

@@ -36,7 +36,7 @@ import Transport
         #expect(answer(dead).why == "shut down")
         #expect(answer(member(1, "vm1", .left)).why == "removed from the cluster")
         #expect(answer(member(1, "vm1", .left), isDenied: true).why == "banned from the cluster")
-        #expect([119, 150, 8000, 200_000].map(MemberReport.duration) == ["119 s", "2 min", "2 h", "2 days"])
+        #expect([119, 150, 8000, 200_000].map(DurationText.of) == ["119 s", "2 min", "2 h", "2 days"])
     }
 
     @Test func deadMembersReportNoCapacity() {

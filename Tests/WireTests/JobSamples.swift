@@ -23,6 +23,13 @@ extension Samples {
         reign.reason = reason()
         reign.deaths = PhaseDeaths([reign.revision % 3, 0, reign.revision % 2])
         reign.sheets = maybe { SheetTally(ended: $0.number(300), count: 300 + $0.number(65_000)) }
+        reign.requirements = maybe {
+            JobRequirements(
+                memory: $0.number(1 << 40), python: $0.maybe { $0.word() },
+                readers: $0.some(JobRequirements.maxGroups) {
+                    $0.some(JobRequirements.maxReaders) { $0.node() }
+                })
+        }
         let sheet = maybe {
             SheetOrigin(
                 whole: JobID(high: 77, low: 78), number: 1 + $0.number(65_534), key: $0.maybe { $0.digest() },
@@ -162,6 +169,9 @@ extension Samples {
                 .takeSheet(job(), PlannedSheet(number: 1 + number(65_534), key: digest()), plan: digest())),
             .peer(.leaving(digest(), missing: some(2) { $0.digest() }, drain: word())),
             .peer(.staying(digest(), drain: word())),
+            .peer(.outputsNotKept(digest())),
+            .peer(.confirmReplica(digest(), round: word())),
+            .peer(.replicaConfirmed(digest(), round: word())),
             .peer(.request(.cancel, number: counter(1000))),
             .peer(.request(.resume, number: counter(1000))),
             .peer(.answer(answer(), number: counter(1000))),

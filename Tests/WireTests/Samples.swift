@@ -93,6 +93,14 @@ struct Samples {
         engine?.isLegacy = isLegacy
         engine?.isDraining = isDraining
         engine?.sceneRoots = roots
+        let disks = maybe { samples in
+            var disks = DiskStates(folderID: samples.word())
+            for folder in DiskFolder.allCases {
+                disks[folder] = DiskState.allCases[samples.number(DiskState.allCases.count)]
+            }
+            return disks
+        }
+        engine?.disks = disks
         let claim = AliveClaim(
             id: node(), start: StartID(bits: word()), version: version(), address: Address(address),
             keys: keys.sorted(), engine: engine,

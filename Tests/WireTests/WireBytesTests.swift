@@ -73,6 +73,15 @@ import Wire
             id: claim.id, start: claim.start, version: claim.version, address: claim.address,
             keys: claim.keys, engine: engine, name: "vm1")
         #expect(withPartitions.signedBytes == named.signedBytes + bytes("50  00 00 00 00 00 00 00 0e"))
+        engine.disks = DiskStates(folderID: 15)
+        engine.disks?.mosaics = .missing
+        engine.disks?.journal = .full
+        let withDisks = AliveClaim(
+            id: claim.id, start: claim.start, version: claim.version, address: claim.address,
+            keys: claim.keys, engine: engine, name: "vm1")
+        #expect(
+            withDisks.signedBytes == withPartitions.signedBytes
+                + bytes("44  00 04 01  00 00 00 00 00 00 00 0f"))
         let key = [UInt8](repeating: 1, count: 32)
         let signature = [UInt8](repeating: 2, count: 64)
         let record = WireRecord.make(claim, publicKey: key, signature: signature)

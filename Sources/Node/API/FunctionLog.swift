@@ -10,6 +10,10 @@ public struct FunctionLog: Codable, Equatable, Sendable {
     }
 
     public let nodes: [Part]
+    /// The names of the live nodes that did not answer, and may have more text.
+    public let unanswered: [String]?
 
-    package init(nodes: [Part]) { self.nodes = nodes }
+    package init(nodes: [Part], unanswered: [String]? = nil) {
+        (self.nodes, self.unanswered) = (nodes, unanswered)
+    }
 }

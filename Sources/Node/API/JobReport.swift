@@ -24,6 +24,9 @@ public struct JobReport: Codable, Equatable, Sendable {
     public var keepers: [String]
     /// The nodes that store a replica of the job's outputs.
     public var holders: [String]
+    /// Where the files are, including those of sheets and partitions; nil without outputs, and from releases
+    /// up to 0.6.0.
+    public var storage: StorageReport?
     /// The state of the outputs' copy in object storage; nil without one.
     public var copy: CopyReport?
     /// The total size of the outputs in bytes; nil while there are none.

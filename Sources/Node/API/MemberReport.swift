@@ -20,8 +20,16 @@ public struct MemberReport: Codable, Equatable, Sendable {
     public var roundTrip: Double?
     /// How many tasks the member can run at a time; nil when it is gone.
     public var slots: Int?
-    /// Whether the member has enough free disk space to accept work; nil when it is gone.
+    /// Whether the member accepts work: its folders are ok, and it is not being drained; nil when it is gone.
     public var hasRoom: Bool?
+    /// The states of the folders `cache`, `mosaics` and `journal`: `ok`, `full`, `failing`, `hung` or
+    /// `missing`. It is nil when the member is gone, and for releases up to 0.6.0.
+    public var disks: [String: String]?
+    /// True if the responding node is being drained, and other nodes have confirmed that they have all its
+    /// data; otherwise nil.
+    public var isHandedOver: Bool?
+    /// The seconds by which the member's clock is ahead of that of the responding node; nil while unknown.
+    public var clockOffset: Double?
     /// True while the member is being drained; otherwise nil, as for a node of an older version.
     public var isDraining: Bool?
     /// True if the member is a guest node; otherwise nil, as for a node of an older version.

@@ -79,6 +79,8 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     public let hungReads: [HungRead]?
     /// When its TLS certificate expires, in seconds since 1970; nil without HTTPS.
     public let certificateExpiry: Int?
+    /// The node's clock when it answered, in seconds since 1970; nil from releases up to 0.6.0.
+    public var time: Double?
 
     package init(
         node: String, name: String? = nil, version: String, load: Double, cores: Int, memory: Int,
@@ -86,12 +88,13 @@ public struct NodeFacts: Codable, Equatable, Sendable {
         web: String? = nil, pages: String? = nil, share: Bool? = nil, shareState: ShareState? = nil,
         room: NodeDiskUsage? = nil, drain: String? = nil, activity: Activity? = nil,
         hungReads: [HungRead]? = nil,
-        certificateExpiry: Int? = nil,
+        certificateExpiry: Int? = nil, time: Double? = nil,
         steals: [Steals]
     ) {
         self.activity = activity
         self.hungReads = hungReads
         self.certificateExpiry = certificateExpiry
+        self.time = time
         self.node = node
         self.name = name
         self.version = version

@@ -30,6 +30,9 @@ public struct Responsibilities: Codable, Equatable, Sendable {
     public var jobsAtRisk = 0
     /// The number of finished results that no other live node stores.
     public var resultsAtRisk = 0
+    /// The number of finished results of the member that no live node can serve; nil from releases up to
+    /// 0.6.0.
+    public var resultsOffline: Int?
 
     package init() {}
 }

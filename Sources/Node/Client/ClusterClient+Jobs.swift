@@ -4,9 +4,15 @@ public import Foundation
 // The client's calls for jobs: submitting, listing, cancelling, resuming and deleting them.
 
 extension ClusterClient {
-    /// Returns a job's warnings. Older nodes have none, so a failure does not stop the caller.
+    /// Returns a job's warnings. Older nodes have none, and a failure does not stop the caller.
     public func warnings(of job: String) async -> [WarningReport] {
-        (try? await value(WarningsReport.self, Call("/jobs/\(job)/warnings")))?.warnings ?? []
+        do { return try await value(WarningsReport.self, .anywhere("/jobs/\(job)/warnings")).warnings } catch
+        {
+            if (error as? ClientError)?.isNotFound != true, !(error is CancellationError) {
+                warn("cannot get the warnings of job \(job): \(error)")
+            }
+            return []
+        }
     }
 
     /// Submits a job, and retries under the same id as long as busy nodes do not confirm it.
@@ -98,7 +104,9 @@ extension ClusterClient {
 
     /// Returns a mosaic's sheets. The list is empty for a single file, and from nodes of older versions.
     public func sheets(of id: String) async throws -> SheetsReport {
-        do { return try await value(SheetsReport.self, .anywhere("/jobs/\(id)/sheets")) } catch let error
+        var call = Call.anywhere("/jobs/\(id)/sheets")
+        call.needsEveryAnswer = true
+        do { return try await value(SheetsReport.self, call) } catch let error
             as ClientError
         {
             guard case .refused(404, _) = error else { throw error }

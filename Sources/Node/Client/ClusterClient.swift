@@ -40,6 +40,9 @@ public final class ClusterClient: Sendable {
         public var isSlow = false
         /// Whether to try the other nodes after an error response, because they may have the job or file.
         public var triesAllNodes = false
+        /// Whether status 404 counts only if every node returns it, because the caller takes it for an
+        /// answer.
+        public var needsEveryAnswer = false
         /// Whether to try the other nodes after status 400, which a node of an older version may return.
         public var mayNeedNewerNode = false
         /// The maximum size in bytes of a response that is read into memory.
@@ -81,8 +84,8 @@ public final class ClusterClient: Sendable {
     let version: String?
     /// The index of the node that responded last.
     private let current = Mutex(0)
-    /// Receives a warning for each node that has not confirmed a change.
-    private let warn: @Sendable (String) -> Void
+    /// Receives a warning for each node that has not confirmed a change, and for each missing answer.
+    let warn: @Sendable (String) -> Void
 
     /// The default size limit, in bytes, of a body that is read into memory.
     public static let bodyLimit = 64 << 20
@@ -107,9 +110,14 @@ public final class ClusterClient: Sendable {
         current.withLock { if nodes[$0] == node { $0 = ($0 + 1) % nodes.count } }
     }
 
-    /// Returns a client with the same token that asks only one node.
-    func client(of node: NodeURL) -> ClusterClient {
-        ClusterClient([node], token: token, timeouts: timeouts, version: version)
+    /// Returns a client with the same token that asks only one member, or nil if its URL is not known.
+    func client(of member: MemberReport) -> ClusterClient? {
+        // A client that uses HTTPS must not send its token to other nodes over plain HTTP.
+        let scheme = node.text.lowercased().hasPrefix("https:") ? "https:" : "http"
+        guard let page = member.facts?.pages, page.hasPrefix(scheme), let url = try? NodeURL(page) else {
+            return nil
+        }
+        return ClusterClient([url], token: token, timeouts: timeouts, version: version)
     }
 
     // MARK: Asking
@@ -146,6 +154,10 @@ public final class ClusterClient: Sendable {
                 // One node's 404 is less informative than the error of another node that may have the data.
                 let first = refusals.first { !$0.isNotFound } ?? refusals.first
                 guard let first else { throw ClientError.noNode(reasons) }
+                // A node that has not answered may have what the others lack.
+                if first.isNotFound, call.needsEveryAnswer, refusals.count < reasons.count {
+                    throw ClientError.noNode(reasons)
+                }
                 let isUnanimous = !first.isNotFound && refusals.count { $0 == first } == reasons.count
                 throw isUnanimous ? first : first.joined(with: reasons)
             }

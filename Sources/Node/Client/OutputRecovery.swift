@@ -1,13 +1,15 @@
 public import API
 import Foundation
 
-/// Ensures that a finished job's mosaic is on a live node before it is fetched. If all replica nodes are
-/// gone, the job is resumed; task results that other nodes still have are reused.
+/// Ensures that a finished job's mosaic is on a live node before it is fetched. It waits for a replica node
+/// first, and then resumes the job with its plan. If that run fails, the files return with their nodes.
 public struct OutputRecovery: Sendable {
     private let client: ClusterClient
     private let job: String
     /// The seconds to wait for a replica node, since a node that has just started must first find its peers.
     var timeout = 10.0
+    /// The seconds to wait for a replica node that was shut down or has a bad disk, and may soon be back.
+    var restartTimeout = 30.0
     /// The cluster notices the death of a node within this many seconds.
     var detectionTimeout = 30.0
     /// The polling interval in seconds.
@@ -20,11 +22,11 @@ public struct OutputRecovery: Sendable {
     /// - Returns: the job's latest status.
     /// - Throws: `ClientError`; `CancellationError`.
     public func run(notifying notify: @Sendable (String) -> Void) async throws -> JobReport {
-        let deadline = ContinuousClock.now + .seconds(timeout)
         var report = try await poll()
-        if report.lacksReplicas {
-            notify("arbutus: no reachable node has the mosaic of job \(job); waiting for one")
-        }
+        guard report.lacksReplicas else { return report }
+        notify("arbutus: no reachable node has the mosaic of job \(job); waiting for one")
+        let deadline =
+            ContinuousClock.now + .seconds(await isReplicaExpected(report) ? restartTimeout : timeout)
         while report.lacksReplicas, ContinuousClock.now < deadline {
             try await Task.sleep(for: .seconds(period))
             report = try await poll()
@@ -44,8 +46,26 @@ public struct OutputRecovery: Sendable {
             )
         }
         notify("arbutus: computing the lost files of job \(job) again")
-        _ = try await client.resume(job)
-        return try await JobWatch(client, job: job).run { _ in }
+        do { _ = try await client.resume(job) } catch ClientError.refused(409, let detail) {
+            // A replica node may have come back at the last moment, or somebody else has resumed the job.
+            guard try await !poll().lacksReplicas else {
+                throw ClientError.refused(status: 409, detail: detail)
+            }
+        }
+        report = try await JobWatch(client, job: job).run { _ in }
+        guard report.ending == .failed else { return report }
+        throw ClientError.refused(
+            status: 409,
+            detail:
+                "no reachable node has the files of job \(job), and computing them again has failed: \(report.message ?? report.state)"
+        )
+    }
+
+    private func isReplicaExpected(_ report: JobReport) async -> Bool {
+        let nodes = Set(report.storage?.offline.flatMap(\.nodes) ?? [])
+        // Without the list of members, the shorter wait applies.
+        guard !nodes.isEmpty, let members = try? await client.members().members.members else { return false }
+        return members.contains { nodes.contains($0.node) && ($0.hasShutDown == true || $0.state == "alive") }
     }
 
     /// Runs a download, and repeats it if its files had to be computed again. That happens when their replica

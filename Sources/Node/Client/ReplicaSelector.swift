@@ -14,14 +14,13 @@ public final class ReplicaSelector: Sendable {
     /// Requests the member list. If that fails, all files are downloaded through the client's own nodes.
     public init(using client: ClusterClient) async {
         let report = try? await client.value(MembersReport.self, ClusterClient.Call("/members"))
-        // A client that uses HTTPS must not send its token to other nodes over plain HTTP.
-        let scheme = client.node.text.lowercased().hasPrefix("https:") ? "https:" : "http"
+
         var found: [String: ReplicaNode] = [:]
         for member in report?.members ?? [] {
             if member.node == report?.node {
                 found[member.node] = ReplicaNode(client: client)
-            } else if let page = member.facts?.pages, page.hasPrefix(scheme), let url = try? NodeURL(page) {
-                found[member.node] = ReplicaNode(client: client.client(of: url))
+            } else if let direct = client.client(of: member) {
+                found[member.node] = ReplicaNode(client: direct)
             }
         }
         replicas = Mutex(found)

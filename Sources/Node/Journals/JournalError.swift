@@ -5,6 +5,8 @@ public struct JournalError: Error, Equatable, Sendable, CustomStringConvertible 
     public let description: String
     /// Whether the disk is full. The node then keeps running, but accepts no new role (Jobs.md, No room).
     public let isFull: Bool
+    /// Whether the disk has reported an error, or cannot be written.
+    public let isDiskError: Bool
 
     /// SQLite reports an exceeded quota, and a full disk when it opens the file, as I/O errors.
     static func mayLackSpace(_ error: any Error) -> Bool {
@@ -14,6 +16,7 @@ public struct JournalError: Error, Equatable, Sendable, CustomStringConvertible 
     init(_ what: String, _ error: any Error) {
         let failure = error as? DatabaseError
         isFull = failure?.resultCode == .SQLITE_FULL
+        isDiskError = [.SQLITE_IOERR, .SQLITE_READONLY, .SQLITE_CANTOPEN].contains(failure?.resultCode)
         let reason = failure?.message ?? "\(error)"
         let remedy =
             switch failure?.resultCode {

@@ -34,12 +34,12 @@ package final class ClusterScenes: Sendable {
     private let localID: NodeID
     package let disk: DiskScenes
     private let peers: any PeerFiles
-    /// The other members that are alive.
-    private let members: @Sendable () -> [NodeID]
+    /// The other members that are alive, or nil if this node is too busy to list them.
+    private let members: @Sendable () -> [NodeID]?
     private let state = Mutex(State())
 
     package init(
-        localID: NodeID, disk: DiskScenes, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID]
+        localID: NodeID, disk: DiskScenes, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID]?
     ) {
         (self.localID, self.disk, self.peers, self.members) = (localID, disk, peers, members)
     }
@@ -53,7 +53,12 @@ package final class ClusterScenes: Sendable {
 
     /// Returns the scenes of all reachable nodes. It may wait for the network.
     package func all(now: ContinuousClock.Instant = .now) -> NodesScenes {
-        let others = members().filter { $0 != localID }.sorted()
+        guard let others = members()?.filter({ $0 != localID }).sorted() else {
+            var own = NodesScenes()
+            (own.isWhole, own.pending) = (false, ["\(localID)"])
+            own.notes = ["node \(localID) is too busy to list the scenes of the cluster; try again"]
+            return own
+        }
         refresh(others, now: now)
         let cachedLists = state.withLock { state in
             state.cachedLists = state.cachedLists.filter { others.contains($0.key) }

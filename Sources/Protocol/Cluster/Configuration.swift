@@ -90,6 +90,9 @@ public struct Configuration: Equatable, Sendable {
     /// The maximum number of probes that this node relays for others at one time.
     public var maxRelayed = 256
 
+    /// A node confirms no replica for this long after its folder of mosaics has recovered from a fault.
+    public var diskProbation = Span.seconds(600)
+
     /// The assumed latency and bandwidth of a link until it is measured.
     public var link = LinkMeasure(roundTrip: .milliseconds(2), bytesPerSecond: 100e6)
 

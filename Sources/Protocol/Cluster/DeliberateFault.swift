@@ -71,6 +71,11 @@
     /// | `oldJobsForgotten` | a start passes over jobs and deletions of long ago | S10 |
     /// | `damagedCopiesCount` | a node with a damaged copy stays a replica node | S10 |
     /// | `completeWithoutReplica` | a job is complete while its files are on one node | S17 |
+    /// | `badDisksCount` | a replica in a missing folder counts for "can I lose a node now?" | S18 |
+    /// | `requirementsIgnored` | that answer ignores the memory, Python and scenes that jobs need | S18 |
+    /// | `trimmedUnconfirmed` | a surplus replica is deleted before others confirm theirs | S19 |
+    /// | `resultsNeverReturn` | a failed run hides the outputs of an earlier one for good | L12 |
+    /// | `surplusCopiesStay` | surplus replicas are never deleted | L13 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
         case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -87,6 +92,7 @@
         case pullsUnbounded, speculationUncapped, tooManyCopies, idleNeverAsks
         case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
         case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount, completeWithoutReplica
+        case badDisksCount, requirementsIgnored, trimmedUnconfirmed, resultsNeverReturn, surplusCopiesStay
     }
 #else
     /// A type without values: no fault can be switched on.

@@ -58,7 +58,7 @@ extension Node {
             let engine = membership.engine
             jobLayer.jobs = NodeJobs(
                 view: membership.view, slots: engine?.slots ?? 1, memory: engine?.memory ?? .max,
-                fault: membership.configuration.fault)
+                diskProbation: membership.configuration.diskProbation, fault: membership.configuration.fault)
             jobLayer.seenChanges = membership.changes
             jobLayer.nextComparison = now + JobLayer.compareEvery
         }
@@ -150,7 +150,8 @@ extension Node {
             let age = jobLayer.jobs?.jobTable.age(ofEnded: header.id, now: now) ?? .zero
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble,
-            .assemblePartition, .replicateOutputs, .keepContents, .prepareSheet, .drained, .pin,
+            .assemblePartition, .replicateOutputs, .checkOutputs, .removeOutputs, .keepContents,
+            .prepareSheet, .drained, .pin,
             .acknowledged, .refused, .answered, .changed, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))
         }

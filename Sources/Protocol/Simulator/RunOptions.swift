@@ -56,6 +56,8 @@ public struct RunOptions: Sendable {
     var effectiveConfiguration: Configuration {
         var configuration = configuration
         configuration.fault = fault
+        // Every virtual minute of a large cluster costs seconds, and only the length of this wait differs.
+        configuration.diskProbation = min(configuration.diskProbation, .seconds(60))
         return configuration
     }
 

@@ -110,6 +110,7 @@ public struct Simulation {
         world.messageFaults = [:]
         for machine in world.machines {
             world.setFull(machine, false)
+            for folder in DiskFolder.allCases { world.setDiskFault(nil, in: folder, of: machine) }
             machine.killAfterEffects = nil
             machine.turn.slowdown = 1
             world.wakeUp(machine)

@@ -120,6 +120,7 @@ extension ProtoReign {
         sheetCount = UInt32(clamping: state.sheets?.count ?? 0)
         sheetsEnded = UInt32(clamping: state.sheets?.ended ?? 0)
         if !state.deaths.isEmpty { deaths = state.deaths.counts }
+        if let known = state.requirements { requirements = ProtoRequirements(known) }
     }
 }
 
@@ -133,11 +134,33 @@ extension TermState {
         reason = try JobReason(proto.reason, proto.cause, "reign.cause")
         try Field.checkCount(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
         deaths = PhaseDeaths(proto.deaths)
+        if proto.hasRequirements { requirements = try JobRequirements(proto.requirements) }
         if proto.sheetCount > 0 {
             sheets = SheetTally(ended: Int(proto.sheetsEnded), count: Int(proto.sheetCount))
         }
         plan = try Field.digest(proto.hasPlan, proto.plan, "reign.plan")
         fingerprint = try Field.digest(proto.hasFingerprint, proto.fingerprint, "reign.fingerprint")
+    }
+}
+
+extension ProtoRequirements {
+    init(_ requirements: JobRequirements) {
+        self.init()
+        memory = UInt64(clamping: requirements.memory)
+        if let fingerprint = requirements.python { python = fingerprint }
+        readers = requirements.readers.map { nodes in .with { $0.nodes = nodes.map(\.short) } }
+    }
+}
+
+extension JobRequirements {
+    init(_ proto: ProtoRequirements) throws(WireError) {
+        try Field.checkCount(proto.readers.count, most: Self.maxGroups, "requirements.readers")
+        for group in proto.readers {
+            try Field.checkCount(group.nodes.count, most: Self.maxReaders, "requirements.readers.nodes")
+        }
+        self.init(
+            memory: Int(clamping: proto.memory), python: proto.hasPython ? proto.python : nil,
+            readers: proto.readers.map { $0.nodes.map(NodeID.init(short:)) })
     }
 }
 

@@ -73,6 +73,13 @@ extension JobMessage.Body {
         case .leaving(let promise): self = try Self.leaving(promise)
         case .staying(let promise):
             self = .peer(.staying(try Field.digest(promise.files, "staying.files"), drain: promise.drain))
+        case .outputsNotKept(let files):
+            self = .peer(.outputsNotKept(try Field.digest(files, "outputsNotKept")))
+        case .confirmReplica(let ask):
+            self = .peer(.confirmReplica(try Field.digest(ask.files, "confirm.files"), round: ask.round))
+        case .replicaConfirmed(let answer):
+            self = .peer(
+                .replicaConfirmed(try Field.digest(answer.files, "confirmed.files"), round: answer.round))
         }
     }
 

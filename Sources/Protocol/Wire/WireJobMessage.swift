@@ -62,7 +62,20 @@ extension ProtoJobMessage.OneOf_Body {
         case .peer(.leaving(let files, let missing, let drain)):
             self = .leaving(ProtoPromise(files, drain, missing))
         case .peer(.staying(let files, let drain)): self = .staying(ProtoPromise(files, drain, []))
+        case .peer(.outputsNotKept(let files)): self = .outputsNotKept(Data(files))
+        case .peer(.confirmReplica(let files, let round)):
+            self = .confirmReplica(ProtoReplicaRound(files, round))
+        case .peer(.replicaConfirmed(let files, let round)):
+            self = .replicaConfirmed(ProtoReplicaRound(files, round))
         }
+    }
+}
+
+extension ProtoReplicaRound {
+    init(_ files: Digest, _ round: UInt64) {
+        self.init()
+        self.files = Data(files)
+        self.round = round
     }
 }
 

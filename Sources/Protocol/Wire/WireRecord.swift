@@ -7,9 +7,10 @@ public import Cluster
 // - record: public key 32, signature 64, claim
 // - claim: format 1, id 8, start 8, epoch 4, incarnation 4, length 1, address, count 1, key ids 4 each, flags
 //   1; with an engine: fingerprint 32, slots 4, memory 8; if it has a name: length 1, name; if it names scene
-//   roots, partitions or Python, the name's length is always there; with roots: count 1, hashes 4 each;
-//   with partitions: the letter P, free bytes 8; with Python: the letter Y, fingerprint 8; then what later
-//   versions add
+//   roots, partitions, Python or disk states, the name's length is always there; with roots: count 1, hashes
+//   4 each; with partitions: the letter P, free bytes 8; with Python: the letter Y, fingerprint 8; with disk
+//   states: the letter D, one byte each for cache, mosaics and journal, folder id 8; then what later versions
+//   add
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
 // is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are, 128 it keeps old
@@ -45,7 +46,10 @@ extension AliveClaim {
         }
         bytes.append(number: UInt32(clamping: engine.slots))
         bytes.append(number: UInt64(clamping: engine.memory))
-        guard engine.sceneRoots != nil || engine.supportsPartitions || engine.python != nil else {
+        guard
+            engine.sceneRoots != nil || engine.supportsPartitions || engine.python != nil
+                || engine.disks != nil
+        else {
             return bytes + signedName
         }
         bytes += name.isEmpty ? [0] : signedName
@@ -61,6 +65,11 @@ extension AliveClaim {
         if let python = engine.python {
             bytes.append(WireRecord.pythonTag)
             bytes.append(number: python)
+        }
+        if let disks = engine.disks {
+            bytes.append(WireRecord.disksTag)
+            bytes += DiskFolder.allCases.map { UInt8(DiskState.allCases.firstIndex(of: disks[$0]) ?? 0) }
+            bytes.append(number: disks.folderID)
         }
         return bytes
     }
@@ -86,6 +95,7 @@ public enum WireRecord {
     static let partitionsTag = UInt8(ascii: "P")
     /// Precedes the fingerprint of the node's Python environment.
     static let pythonTag = UInt8(ascii: "Y")
+    static let disksTag = UInt8(ascii: "D")
     static let keyByteCount = 32
     static let signatureByteCount = 64
     /// The maximum size of a record in bytes, so that one always fits into a datagram.
@@ -177,6 +187,7 @@ private struct ClaimReader {
         engine?.supportsPartitions = supportsPartitions
         if supportsPartitions { engine?.freeBytes = Int(clamping: try number(UInt64.self)) }
         if take(tag: WireRecord.pythonTag) { engine?.python = try number(UInt64.self) }
+        if take(tag: WireRecord.disksTag) { engine?.disks = try disks() }
         return AliveClaim(
             id: id, start: start, version: version, address: Address(address), keys: keys, engine: engine,
             name: name)
@@ -190,7 +201,17 @@ private struct ClaimReader {
         return roots
     }
 
-    /// Skips a tag if it comes next, with a number of eight bytes behind it.
+    /// A state that a later release adds counts as failing.
+    private mutating func disks() throws(WireError) -> DiskStates {
+        let codes = try bytes(DiskFolder.allCases.count)
+        var disks = DiskStates(folderID: try number(UInt64.self))
+        for (folder, code) in zip(DiskFolder.allCases, codes) {
+            disks[folder] = DiskState.allCases.dropFirst(Int(code)).first ?? .failing
+        }
+        return disks
+    }
+
+    /// Skips a tag if it comes next, with at least eight bytes behind it.
     private mutating func take(tag: UInt8) -> Bool {
         guard rest.first == tag, rest.count > 8 else { return false }
         rest = rest.dropFirst()

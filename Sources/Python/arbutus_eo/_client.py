@@ -114,7 +114,7 @@ class Client:
                         raise ArbutusError(reasons[node]) from None
                     if error.code < 500 and not refusal:
                         refusal = reasons[node] + (self._other_versions() if error.code == 400 else "")
-                except OSError as error:
+                except (OSError, http.client.HTTPException) as error:
                     reasons[node] = f"{node} does not answer: {getattr(error, 'reason', error)}"
                     if isinstance(getattr(error, "reason", None), ssl.SSLCertVerificationError):
                         remedy = "set SSL_CERT_FILE to the CA certificate of the cluster (ca.pem)"
@@ -238,8 +238,10 @@ class Job:
 
     def log(self) -> str:
         """Returns the text that the job's Python function has printed on the nodes, including tracebacks."""
-        nodes = self.client.ask(f"/jobs/{self.id}/log")["nodes"]
-        return "".join(f"{node['name']}:\n{node['text']}" for node in nodes)
+        log = self.client.ask(f"/jobs/{self.id}/log")
+        for name in log.get("unanswered", []):
+            warnings.warn(f"node {name} did not answer; its log is missing", stacklevel=2)
+        return "".join(f"{node['name']}:\n{node['text']}" for node in log["nodes"])
 
     def wait(self, progress: bool = True) -> Mosaic:
         """Waits until the job has finished, and returns its result as a `Mosaic`.
@@ -261,9 +263,12 @@ class Job:
             with suppress(ArbutusError):  # only a job with a function has a log, and only for its owner
                 reason += f"\n{self.log()}".rstrip()
             raise ArbutusError(f"job {self.id} is {status['state']}: {reason}")
-        with suppress(ArbutusError):  # older nodes tell none
-            for warning in self.client.ask(f"/jobs/{self.id}/warnings")["warnings"]:
-                warnings.warn(warning["text"], stacklevel=2)
+        try:
+            texts = [warning["text"] for warning in self.client.ask(f"/jobs/{self.id}/warnings")["warnings"]]
+        except ArbutusError as error:
+            texts = [f"cannot read the warnings of job {self.id}: {error}"]
+        for text in texts:
+            warnings.warn(text, stacklevel=2)
         if status["state"] == "partial":
             warnings.warn(f"job {self.id} has gaps: {status.get('message')}", stacklevel=2)
         mosaic = _JobMosaic(self)
@@ -298,6 +303,8 @@ class Job:
         import pandas
 
         answer = self.client.ask(f"/jobs/{self.id}/pixel?lon={lon}&lat={lat}")
+        if answer.get("doubt"):
+            warnings.warn(answer["doubt"], stacklevel=2)
         scenes = [value | scene for scene in answer["scenes"] for value in scene["values"]]
         for value in answer["mosaics"]:  # ndvi_2024-07, which has no scene there if there is a gap
             value["index"] = value["index"].removesuffix(f"_{value.get('period')}")

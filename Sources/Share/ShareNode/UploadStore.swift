@@ -50,7 +50,7 @@ public final class UploadStore: Sendable {
         let usedBytes =
             (received.all() + attached.all()).reduce(0) { $0 + $1.size }
             + uploads().reduce(0) { $0 + $1.upload.length }
-        guard usedBytes + length <= limits.all, DiskSpaceMonitor.isEnough(folder) else {
+        guard usedBytes + length <= limits.all, DiskSpace.isEnough(folder) else {
             throw EntryRefusal(
                 "this node has no free space for another \(Self.sizeText(length)); free some space, or raise "
                     + "entries.room in its settings",

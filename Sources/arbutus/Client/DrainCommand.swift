@@ -12,7 +12,7 @@ struct DrainCommand: ParsableCommand {
             The node stops accepting work, hands its jobs and mosaics over to other nodes, finishes its \
             tasks, leaves the cluster and exits. You can drain several nodes at once; the last node that \
             stores a mosaic waits and reports why. The command fails if no other node can take over the \
-            node's jobs and mosaics. A dead node is removed immediately. To stop a node temporarily, press \
+            node's jobs and mosaics, or if no other node confirms the handover. A dead node is removed immediately. To stop a node temporarily, press \
             Ctrl-C or send SIGTERM instead.
             """)
 
@@ -40,13 +40,28 @@ struct DrainCommand: ParsableCommand {
                 return "node \(id) stays in the cluster"
             }
             if try await client.drain(id, forced: forced) {
+                let member = try await client.members().members.members.first { $0.node == id }
+                Self.warn(ofOfflineResults: member?.responsibilities?.resultsOffline ?? 0, on: id)
                 return "node \(id) was dead and has been removed"
             }
             Terminal.say("arbutus: node \(id) is moving its work to other nodes")
-            try await client.waitForDeparture(of: id) { Terminal.say("arbutus: \(Terminal.printable($0))") }
+            var watch = DrainWatch(client, node: id)
+            let offline = try await watch.run { Terminal.say("arbutus: \(Terminal.printable($0))") }
+            Self.warn(ofOfflineResults: offline, on: id)
+            guard offline == 0 || forced else {
+                throw ClientError.refused(
+                    status: 409, detail: "node \(id) has left without handing everything over")
+            }
             return "node \(id) has left"
         }
         Terminal.say("arbutus: \(message)")
+    }
+
+    private static func warn(ofOfflineResults count: Int, on node: String) {
+        guard count > 0 else { return }
+        Terminal.say(
+            "arbutus: warning: no live node has \(count) of the finished results that node \(node) stored. Keep its disk; arbutus jobs shows the offline files"
+        )
     }
 }
 
@@ -76,44 +91,4 @@ extension ClusterClient {
         return only
     }
 
-    /// Waits until the members report that a node has left, or until its own HTTP API is gone.
-    ///
-    /// - Parameter tell: receives what the node waits for when that changes, at most every five seconds.
-    func waitForDeparture(of id: String, tell: (String) -> Void = { _ in }) async throws {
-        var lastReported: (message: String?, at: ContinuousClock.Instant) = (nil, .now)
-        var seenDraining: ContinuousClock.Instant?
-        while true {
-            do {
-                let report = try await members().members
-                let member = report.members.first { $0.node == id }
-                let state = member?.state
-                if member?.isDraining == true { seenDraining = .now }
-                // Another node that is asked may not have heard of the drain yet.
-                if state == "alive", let seenDraining, .now - seenDraining > .seconds(3) {
-                    throw ClientError.refused(
-                        status: 409, detail: "node \(id) stays: its drain was cancelled, or it was restarted"
-                    )
-                }
-                if let waitReason = member?.facts?.drain, waitReason != lastReported.message,
-                    .now - lastReported.at > .seconds(5)
-                {
-                    lastReported = (waitReason, .now)
-                    tell(waitReason)
-                }
-                // A leaving node cannot report its own departure, so ask another one.
-                if report.node == id { skip(node) }
-                if report.node != id, state == nil || state == "left" { return }
-                if report.node != id, state == "dead" {
-                    throw ClientError.refused(
-                        status: 409,
-                        detail:
-                            "node \(id) died before it had moved all its work; other nodes take over the rest"
-                    )
-                }
-            } catch ClientError.noNode where nodes.count == 1 {
-                return
-            }
-            try await Task.sleep(for: .milliseconds(300))
-        }
-    }
 }

@@ -14,8 +14,8 @@ struct FetchCommand: ParsableCommand {
         usage: "arbutus fetch <id> --out <dir> [<options>]",
         discussion: """
             Files appear under their final names only when complete and verified. Run the same command again \
-            to resume after an interruption. If no reachable node has some of the files, they are \
-            computed again first. Prints the paths of the files. Exit codes: 0 success, 1 failure, 3 the \
+            to resume after an interruption. If no reachable node has some of the files, the command \
+            waits for one, and then has them computed again. Prints the paths of the files. Exit codes: 0 success, 1 failure, 3 the \
             mosaic is partial.
             """)
 
@@ -86,16 +86,14 @@ struct FetchCommand: ParsableCommand {
                 "arbutus: no file written, because no pixel is valid: " + emptyMosaics.joined(separator: ", ")
             )
         }
-        for sheet in incompleteSheets.prefix(json ? 0 : 10) {
+        for sheet in incompleteSheets.prefix(10) {
             let what = sheet.hasFiles ? "has gaps" : "is missing"
             Terminal.say(
                 "arbutus: sheet \(sheet.column)-\(sheet.row) \(what): "
                     + Terminal.printable(sheet.message ?? sheet.state))
         }
         if job.state == "partial" || !incompleteSheets.isEmpty {
-            if !json {
-                Terminal.say("arbutus: the mosaic is partial; pixels of failed tasks are marked")
-            }
+            Terminal.say("arbutus: the mosaic is partial; pixels of failed tasks are marked")
             throw ExitCode(ExitStatus.partial)
         }
     }

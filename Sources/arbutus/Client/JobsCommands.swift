@@ -139,15 +139,18 @@ extension JSONText {
 enum JobListing {
     /// Returns a table with one row per job.
     static func text(_ jobs: [JobReport], _ names: NodeNames = NodeNames()) -> String {
-        var table = Table([.left, .left, .left, .right, .left, .left, .right, .left, .left, .left, .left])
+        var table = Table([
+            .left, .left, .left, .right, .left, .left, .right, .left, .left, .left, .left, .left,
+        ])
         let owner = jobs.contains { $0.owner != nil } ? "owner" : ""
         table.add(
-            "job", "state", "now", "run", "coordinator", "tasks", "size", "submitted", "title", "why", owner)
+            "job", "state", "now", "run", "coordinator", "tasks", "size", "submitted", "title", "why", owner,
+            "files on")
         for job in jobs {
             table.add(
                 job.jobID, job.state, phaseText(job), "\(job.run)", names[job.coordinator], tasks(job),
                 size(job), time(job.created) ?? "–", job.title, job.message.map(OptionMarkup.withFlags) ?? "",
-                job.owner ?? "")
+                job.owner ?? "", storageText(job, names))
         }
         return table.text
     }
@@ -171,15 +174,45 @@ enum JobListing {
         if let bottleneck { table.add("speed", Terminal.printable(bottleneck.text)) }
         table.add("coordinator", names[job.coordinator])
         table.add("job state on", job.keepers.isEmpty ? "none yet" : names.list(job.keepers))
-        let noReplicaText =
-            job.lacksReplicas
-            ? "no reachable node; to assemble the files again, run arbutus fetch" : "none yet"
-        table.add("outputs on", job.holders.isEmpty ? noReplicaText : names.list(job.holders))
+        let nodes = job.storage?.nodes ?? job.holders
+        table.add(
+            "outputs on",
+            nodes.isEmpty ? job.lacksReplicas ? "no reachable node" : "none yet" : names.list(nodes))
+        for (number, line) in offlineLines(job, names).enumerated() {
+            table.add(number == 0 ? "offline" : "", line)
+        }
         if let copy = job.copy {
             table.add("copy", copy.state == "copied" ? copy.address : "\(copy.state), to \(copy.address)")
             if let reason = copy.reason { table.add("copy waits", reason) }
         }
         return table.text
+    }
+
+    /// Summarises where a job's files are, such as `vm1, vm2; 1 of 5 parts offline`.
+    private static func storageText(_ job: JobReport, _ names: NodeNames) -> String {
+        let nodes = job.storage?.nodes ?? job.holders
+        guard !nodes.isEmpty else { return job.lacksReplicas ? "offline" : "–" }
+        let text = nodes.count > 4 ? "\(nodes.count) nodes" : names.list(nodes)
+        guard let storage = job.storage, storage.partsOffline > 0 else { return text }
+        return "\(text); \(storage.partsOffline) of \(storage.parts) parts offline"
+    }
+
+    /// Lists the parts of a job that no live node can serve, and says how to get them back.
+    private static func offlineLines(_ job: JobReport, _ names: NodeNames) -> [String] {
+        let (listed, count) = (job.storage?.offline ?? [], job.storage?.partsOffline ?? 0)
+        guard count > 0 || job.lacksReplicas else { return [] }
+        var lines = listed.map {
+            $0.name
+                + ($0.nodes.isEmpty ? ", which no node has any more" : ", stored on \(names.list($0.nodes))")
+        }
+        if count > listed.count {
+            lines.append(
+                "\(count - listed.count) \(listed.isEmpty ? "" : "more ")of \(job.storage?.parts ?? count) parts"
+            )
+        }
+        return lines + [
+            "the files return with these nodes; to compute them again instead, run: arbutus resume \(job.jobID)"
+        ]
     }
 
     /// Formats the progress, such as `12 of 48, 25 %`.

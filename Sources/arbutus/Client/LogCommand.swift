@@ -16,9 +16,14 @@ struct LogCommand: ParsableCommand {
 
     mutating func run() throws {
         let log = try cluster.run { [text = job.id] in try await $0.log(of: $0.jobID(from: text)) }
+        for name in log.unanswered ?? [] {
+            Terminal.say(
+                "arbutus: warning: node \(Terminal.printable(name)) did not answer; its log is missing")
+        }
         if json { return try Terminal.print(JSONText.of(log)) }
         guard !log.nodes.isEmpty else {
-            return Terminal.say("arbutus: no node has any log output for this job")
+            let asked = log.unanswered == nil ? "node" : "other node"
+            return Terminal.say("arbutus: no \(asked) has any log output for this job")
         }
         try Terminal.print(log.text)
     }

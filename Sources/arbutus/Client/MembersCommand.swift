@@ -27,8 +27,8 @@ enum MemberListing {
     /// Returns whether a node may fail, then one row per member, sorted by name. The node that answered is
     /// marked.
     static func text(_ report: MembersReport) -> String {
-        var table = Table([.left, .left, .left, .left, .right, .right, .left, .left, .left])
-        table.add("name", "node", "state", "address", "epoch", "slots", "room", "version", "why")
+        var table = Table([.left, .left, .left, .left, .right, .right, .left, .left, .left, .left])
+        table.add("name", "node", "state", "address", "epoch", "slots", "room", "version", "disks", "why")
         let members = report.members.sorted {
             NodeOrder(name: $0.displayName, id: $0.node) < NodeOrder(name: $1.displayName, id: $1.node)
         }
@@ -41,13 +41,21 @@ enum MemberListing {
             table.add(
                 member.displayName ?? "–", node, member.state, member.address, "\(member.epoch)",
                 slots ?? "–",
-                hasFreeSpace ?? "–", isGone ? "–" : member.facts?.version ?? "–", member.why ?? "–")
+                hasFreeSpace ?? "–", isGone ? "–" : member.facts?.version ?? "–", diskText(member),
+                member.why ?? "–")
         }
         if !report.members.contains(where: { $0.node == report.node }) {
-            table.add("–", report.node + " (answers)", "alive", "–", "–", "–", "–", "–", "this node")
+            table.add("–", report.node + " (answers)", "alive", "–", "–", "–", "–", "–", "–", "this node")
         }
         let answer = report.resilience.map { "Can I lose a node now? \(Terminal.printable($0.text))\n\n" }
         return (answer ?? "") + table.text
+    }
+
+    /// Returns `ok`, or the states of the folders that are not.
+    private static func diskText(_ member: MemberReport) -> String {
+        guard let disks = member.disks else { return "–" }
+        let faults = disks.filter { $0.value != "ok" }.sorted(by: <).map { "\($0.key) \($0.value)" }
+        return faults.isEmpty ? "ok" : Terminal.printable(faults.joined(separator: ", "))
     }
 }
 

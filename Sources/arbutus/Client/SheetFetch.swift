@@ -53,9 +53,11 @@ struct SheetFetch {
     private func fetchItem(
         _ report: @escaping @Sendable (JobFetch.Progress) -> Void
     ) async throws -> [JobFetch.File] {
+        var call = ClusterClient.Call.anywhere("/artifacts/\(job)/sheets.json")
+        call.needsEveryAnswer = true
         let item: Data
         do {
-            item = try await client.data(.anywhere("/artifacts/\(job)/sheets.json")).0
+            item = try await client.data(call).0
         } catch let error as ClientError where error.isNotFound || sheets.bounds == nil {
             previousOutputs.remove("mosaic.json")
             return []

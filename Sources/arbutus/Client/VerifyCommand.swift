@@ -14,7 +14,7 @@ struct VerifyCommand: ParsableCommand {
             Each node that stores a replica reads all of it and replaces damaged files. Each sampled task \
             is recomputed without cached results, on a node that did not compute it before. Exit codes: 0 \
             all results are equal, 1 a result differs or a replica is still damaged, 3 some tasks could not \
-            be recomputed.
+            be recomputed, or some replicas could not be checked.
             """)
 
     @OptionGroup var job: JobArgument
@@ -29,17 +29,22 @@ struct VerifyCommand: ParsableCommand {
 
     mutating func run() throws {
         let (text, fraction, isQuiet) = (job.id, try Self.share(share), json)
-        let report = try cluster.run { client in
+        let (report, lacksCopies) = try cluster.run { client in
             let id = try await client.jobID(from: text)
             let names = await NodeNames(using: client)
             let sheets = try await client.sheets(of: id).sheets
             var report = VerificationReport()
+            var lacksCopies = false
             let sheetJobs = sheets.filter(\.hasFiles).map(\.jobID)
             for job in [id] + sheetJobs {
                 guard let copies = try await client.checkCopies(of: job) else {
                     Terminal.say(
                         "copies: not checked, because the node's version does not support this check")
                     break
+                }
+                if copies.isEmpty {
+                    lacksCopies = true
+                    Terminal.say("arbutus: no reachable node has a replica of job \(job)")
                 }
                 report.copies += copies
                 for copy in copies where !isQuiet {
@@ -51,13 +56,17 @@ struct VerifyCommand: ParsableCommand {
                     if !isQuiet { Terminal.say(Terminal.userMessage(Self.line(task, names))) }
                 }
             }
-            return report
+            return (report, lacksCopies)
         }
         try Terminal.print(json ? try JSONText.of(report) : Self.summary(report))
         if !report.differing.isEmpty || report.copies.contains(where: { $0.state == .damaged }) {
             throw ExitCode(ExitStatus.failed)
         }
-        if !report.unchecked.isEmpty { throw ExitCode(ExitStatus.partial) }
+        if !report.unchecked.isEmpty || report.copies.contains(where: { $0.state == .unchecked })
+            || lacksCopies
+        {
+            throw ExitCode(ExitStatus.partial)
+        }
     }
 
     /// Parses `1%`, `0.01` or `all` as a fraction above 0 and at most 1.

@@ -38,7 +38,7 @@ extension ClientOptions {
         _ request: MosaicRequest, in area: Area, bands: Set<String>?, readsHere: Bool
     ) throws -> MosaicRequest {
         let listing = try scenes(in: area)
-        for note in listing.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
+        for note in listing.notes { Terminal.say("arbutus: warning: " + Terminal.printable(note)) }
         guard !listing.scenes.isEmpty else {
             // List all scenes, so that the error can distinguish a wrong area from nodes without scenes.
             return try ListedSearch(scenes(in: nil).scenes).find(request, in: area, bands: bands).request

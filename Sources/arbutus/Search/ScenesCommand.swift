@@ -37,7 +37,7 @@ struct ScenesCommand: ParsableCommand {
         var listing = try cluster.scenes(in: request.area)
         listing.scenes = try ListedSearch(listing.scenes).list(query, in: request.area)
         if json { return try Terminal.print(Self.geoJSON(listing)) }
-        for note in listing.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
+        for note in listing.notes { Terminal.say("arbutus: warning: " + Terminal.printable(note)) }
         if !listing.problems.isEmpty {
             let count = listing.problems.count
             let first = listing.problems[0]

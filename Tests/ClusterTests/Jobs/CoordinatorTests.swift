@@ -229,6 +229,25 @@ import Testing
                 == [.send(message(.peer(.header(higher)), term: higher.term), to: node(3))])
     }
 
+    @Test func aSuccessorWithoutThePlanBelievesTheLogsOfOthers() throws {
+        var (machine, generator) = (NodeJobs(view: threeNodes, slots: 1), TestGenerator(1))
+        let header = try #require(running().jobTable[job(1)])
+        _ = machine.restore(
+            header, plan: nil, done: [], blobs: [], hasOutputs: false, finishedFor: .zero, now: at(0))
+        for tick in 1...100 where machine.coordinators[job(1)] == nil {
+            _ = machine.advance(now: at(Double(tick) / 2), using: &generator)
+        }
+        let ours = try #require(machine.coordinators[job(1)]?.header)
+        _ = machine.persisted(ours, plan: nil, now: at(60))
+        let log = JobMessage.Body.report(
+            .kept(
+                ours.term, revision: ours.termState.revision, plan: plan.digest, done: set(0..<8), checksum: 0
+            ))
+        let actions = machine.received(message(log, term: ours.term), from: node(2), now: at(60.1))
+        #expect(machine.coordinators[job(1)]?.isStored == true && machine.coordinators[job(1)]?.plan == nil)
+        #expect(!actions.contains { if case .drop = $0 { true } else { false } })
+    }
+
     @Test func impossibleMessagesDropThePeerAndChangeNothing() {
         var machine = running()
         let bad: [JobMessage.Body] = [

@@ -162,19 +162,35 @@ import Testing
     }
 
     /// Runs one exchange that `a` starts, and returns the number of headers sent.
-    private func exchange(_ a: inout JobTable, _ b: inout JobTable, bForgets: Bool = false) -> Int {
-        var pending = a.compare(with: node(2), forgets: bForgets, now: at(1)).map { (node(1), $0) }[...]
+    private func exchange(_ a: inout JobTable, _ b: inout JobTable, in dialect: JobTable.Dialect = .current)
+        -> Int
+    {
+        var pending = a.compare(with: node(2), in: dialect, now: at(1)).map { (node(1), $0) }[...]
         var count = 0
         while let (from, action) = pending.popFirst() {
             guard case .send(let message, let to) = action else { continue }
             if case .headers(let headers) = message { count += headers.count }
             let answers =
                 to == node(2)
-                ? b.received(message, from: from, forgets: bForgets, now: at(1))
-                : a.received(message, from: from, forgets: bForgets, now: at(1))
+                ? b.received(message, from: from, in: dialect, now: at(1))
+                : a.received(message, from: from, in: dialect, now: at(1))
             pending += answers.map { (to, $0) }
         }
         return count
+    }
+
+    @Test func replicaListsOfEqualLengthAreMerged() {
+        var (a, b) = (JobTable(), JobTable())
+        var ended = header(1, .cancelled)
+        ended.outputReplicas = [node(1), node(2)]
+        _ = a.update(ended, now: at(0))
+        ended.outputReplicas = [node(1), node(3)]
+        _ = b.update(ended, now: at(0))
+        // Older releases cannot see the difference, and must not be sent the header in every exchange.
+        #expect(exchange(&a, &b, in: .formerHash) == 0)
+        #expect(exchange(&a, &b) > 0)
+        #expect(a[job(1)]?.outputReplicas == [node(1), node(2), node(3)] && a[job(1)] == b[job(1)])
+        #expect(exchange(&a, &b) == 0)
     }
 
     @Test func largeTablesExchangeOnlyTheirDifferences() {
@@ -197,8 +213,8 @@ import Testing
         for n in 0..<200 {
             _ = a.update(header(UInt64(n), .cancelled), finishedFor: .seconds(n * 86_400), now: at(0))
         }
-        #expect(exchange(&a, &b, bForgets: true) == 90)
-        #expect(exchange(&a, &b, bForgets: true) == 0)
+        #expect(exchange(&a, &b, in: .forgetful) == 90)
+        #expect(exchange(&a, &b, in: .forgetful) == 0)
     }
 
     @Test func mergingDatesIsOrderIndependent() {

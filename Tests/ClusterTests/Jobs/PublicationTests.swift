@@ -27,9 +27,7 @@ import Testing
 
     @Test mutating func theManifestWaitsForAReplicaHoweverLongItTakes() {
         assemble()
-        #expect(advance(at(1), among: peers) == [.replicate(digest(1), to: peers[1].id)])
-        #expect(advance(at(20), among: peers) == [.replicate(digest(1), to: peers[1].id)])
-        #expect(advance(at(31), among: peers) == [.replicate(digest(1), to: peers[2].id)])
+        #expect(advance(at(1), among: peers) == [])
         publication.replicated(digest(2), by: peers[2])
         #expect(advance(at(31), among: peers) == [])
         publication.replicated(digest(1), by: peers[1])

@@ -48,18 +48,11 @@ package final class DiskSurvey: Sendable {
         let usage = store.usage()
         let journals = ["journal.sqlite", "journal.sqlite-wal", "journal.sqlite-shm"]
         return NodeDiskUsage(
-            free: Self.free(outputs.folder), mosaics: Self.bytes(below: outputs.folder + "/files"),
+            free: DiskSpace.free(outputs.folder), mosaics: Self.bytes(below: outputs.folder + "/files"),
             largest: largest.filter { $0.value > 0 }.map {
                 NodeDiskUsage.Job(job: "\($0.key)", title: "", bytes: $0.value)
             }, tasks: usage.bytes, tasksLimit: usage.limit, entries: Self.bytes(below: data + "/entries"),
             journal: journals.reduce(0) { $0 + Self.bytes(of: "\(data)/\($1)") })
-    }
-
-    /// Returns the free bytes on a folder's disk.
-    @Sendable package static func free(_ folder: String) -> Int {
-        var info = statvfs()
-        guard statvfs(folder, &info) == 0 else { return 0 }
-        return Int(clamping: UInt64(info.f_bavail) * UInt64(info.f_frsize))
     }
 
     private static func bytes(of file: String) -> Int {
@@ -67,7 +60,8 @@ package final class DiskSurvey: Sendable {
         return lstat(file, &info) == 0 && info.st_mode & S_IFMT == S_IFREG ? Int(info.st_size) : 0
     }
 
-    private static func bytes(below folder: String) -> Int {
+    /// Returns the total size of the files in a folder and its subfolders.
+    package static func bytes(below folder: String) -> Int {
         guard let names = try? FileManager.default.subpathsOfDirectory(atPath: folder) else { return 0 }
         return names.reduce(0) { $0 + bytes(of: "\(folder)/\($1)") }
     }

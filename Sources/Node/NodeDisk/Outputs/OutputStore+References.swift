@@ -57,18 +57,33 @@ extension OutputStore {
     package func remove(_ jobs: Set<JobID>) throws {
         try withFolderLock {
             for job in jobs { try records.remove(job) }
-            let all = references()
-            let removed = all.filter { jobs.contains($0.key) }
-            guard !removed.isEmpty else { return }
-            let stillReferenced = Set(all.filter { !jobs.contains($0.key) }.values.flatMap(\.self))
-            let unreferenced = Set(removed.values.flatMap(\.self)).subtracting(stillReferenced)
-            for file in try unshared(Set(unreferenced.flatMap { files(of: $0) }), besides: unreferenced) {
-                try remove(path(of: file))
-                try remove(quarantinePath(of: file))
-            }
-            for outputs in unreferenced { try remove("\(folder)/manifests/\(outputs).json") }
-            for (job, outputs) in removed { for digest in outputs { try remove(referencePath(job, digest)) } }
+            try removeReferences { job, _ in jobs.contains(job) }
         }
+    }
+
+    /// Removes a surplus replica of one run's outputs, apart from files that other outputs have, too.
+    ///
+    /// - Throws: an error if a file operation fails.
+    package func remove(_ outputs: ContentHash, of job: JobID) throws {
+        try checkIsThere()
+        try withFolderLock {
+            if records.header(of: job)?.files?.outputs?.hash == outputs { try records.remove(job) }
+            try removeReferences { $0 == job && $1 == outputs }
+        }
+    }
+
+    private func removeReferences(where isRemoved: (JobID, ContentHash) -> Bool) throws {
+        let all = references().flatMap { job, digests in digests.map { (job: job, outputs: $0) } }
+        let removed = all.filter { isRemoved($0.job, $0.outputs) }
+        guard !removed.isEmpty else { return }
+        let stillReferenced = all.filter { !isRemoved($0.job, $0.outputs) }.map(\.outputs)
+        let unreferenced = Set(removed.map(\.outputs)).subtracting(stillReferenced)
+        for file in try unshared(Set(unreferenced.flatMap { files(of: $0) }), besides: unreferenced) {
+            try remove(path(of: file))
+            try remove(quarantinePath(of: file))
+        }
+        for outputs in unreferenced { try remove("\(folder)/manifests/\(outputs).json") }
+        for reference in removed { try remove(referencePath(reference.job, reference.outputs)) }
     }
 
     /// Returns the files that no other manifest lists, counting unreferenced manifests of older releases.

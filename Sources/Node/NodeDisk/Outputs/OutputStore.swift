@@ -9,7 +9,7 @@ package import NodeState
 package struct OutputStore {
     package let folder: String
     /// This node's folder for temporary files.
-    private let work: String
+    let work: String
 
     /// Creates the folders, and removes the temporary files that this node left when it was killed.
     ///
@@ -37,14 +37,43 @@ package struct OutputStore {
         }
     }
 
-    /// Returns whether the folder exists. A network share may disappear while the node runs.
-    package static func isThere(_ folder: String) -> Bool { access("\(folder)/manifests", F_OK) == 0 }
-
-    /// - Throws: `RuntimeError` if the folder has disappeared, since writes would then fill another disk.
+    /// - Throws: `RuntimeError` if the folder has disappeared, since writes would then fill another disk. A
+    ///   network share may disappear while the node runs.
     package func checkIsThere() throws {
-        guard !Self.isThere(folder) else { return }
+        guard access("\(folder)/manifests", F_OK) != 0 else { return }
         throw RuntimeError("the folder of mosaics \(folder) is gone; mount its disk or share")
     }
+
+    /// Creates the subfolders that an operator or a cleaner of old files may have removed.
+    func makeSubfolders() throws {
+        for path in ["\(folder)/files", "\(folder)/work", work] where access(path, F_OK) != 0 {
+            guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw failure(path) }
+            if path == "\(folder)/files" { ExternalFolder.inheritReadAccess(path, as: folder) }
+        }
+    }
+
+    /// Returns the random number in the file `id`, by which nodes that share the folder recognise it. The
+    /// file is written if it is missing. If that fails the id is 0, so such folders all count as one.
+    package func folderID() -> UInt64 {
+        let path = "\(folder)/id"
+        func stored() -> UInt64? {
+            FileManager.default.contents(atPath: path).flatMap {
+                UInt64(String(decoding: $0.prefix(16), as: UTF8.self), radix: 16)
+            }
+        }
+        if let id = stored() { return id }
+        let file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
+        guard file >= 0 else { return 0 }
+        let text = Array("\(ContentHash.random().description.prefix(16))\n".utf8)
+        _ = write(file, text, text.count)
+        close(file)
+        ExternalFolder.inheritReadAccess(path, as: folder)
+        // Another node may have written the file at the same time.
+        return stored() ?? 0
+    }
+
+    /// Makes the folder differ from the one that it was cloned from.
+    package func forgetFolderID() { unlink("\(folder)/id") }
 
     /// The headers, requests and plans of the jobs whose outputs are stored here.
     package var records: RecordStore { RecordStore(folder: folder) }
@@ -125,7 +154,7 @@ package struct OutputStore {
         guard rename(source, target) == 0 else { throw failure(target) }
     }
 
-    private func sync(_ path: String) throws {
+    func sync(_ path: String) throws {
         let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw failure(path) }
         defer { close(descriptor) }

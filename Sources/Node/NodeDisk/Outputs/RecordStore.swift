@@ -27,7 +27,8 @@ package struct RecordStore {
             .flatMap { Digest(of: $0) == digest ? $0 : nil }
     }
 
-    /// Writes a job's missing files, the header last, and removes the files of an earlier run.
+    /// Writes a job's missing files, the header last, and removes the files of an earlier run. The header and
+    /// the plan of a complete run stay until another one is complete.
     ///
     /// - Parameter content: returns the request or plan with a digest, or nil if it is unavailable.
     /// - Throws: an error if a file operation fails.
@@ -41,6 +42,11 @@ package struct RecordStore {
         }
         let former = self.header(of: job)
         guard former?.files != header.files || former?.sheet != header.sheet else { return }
+        if let former, former.isComplete, former.files != header.files {
+            let hasRivalPlan =
+                former.files?.outputs == header.files?.outputs && header.term != header.state.author
+            guard header.isComplete, !hasRivalPlan else { return }
+        }
         try write(WireHeader.encode(header), to: path(job, "header"))
         for old in former?.files?.contents ?? [] where !digests.contains(old) {
             unlink(path(job, "\(old.hash)"))

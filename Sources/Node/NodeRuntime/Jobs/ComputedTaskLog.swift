@@ -21,13 +21,13 @@ final class ComputedTaskLog: Sendable {
     }
 
     private let journal: Journal
-    private let diskSpace: DiskSpaceMonitor
+    private let disks: DiskMonitor
     private let logger: Logger
     private let queue = DispatchQueue(label: "arbutus made")
     private let state = Mutex(State())
 
-    init(journal: Journal, room: DiskSpaceMonitor, logger: Logger) {
-        (self.journal, self.diskSpace, self.logger) = (journal, room, logger)
+    init(journal: Journal, disks: DiskMonitor, logger: Logger) {
+        (self.journal, self.disks, self.logger) = (journal, disks, logger)
     }
 
     /// Records a finished task, and ignores all other events.
@@ -86,7 +86,7 @@ final class ComputedTaskLog: Sendable {
                 do {
                     try journal.setValue(Self.name(job), computed.plan.bytes + computed.tasks.encoded)
                 } catch {
-                    if !diskSpace.noteIfDiskFull(error) {
+                    if !disks.noteJournalFailure(error) {
                         logger.warning("cannot record which nodes computed the tasks of job \(job): \(error)")
                     }
                 }

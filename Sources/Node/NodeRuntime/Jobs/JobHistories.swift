@@ -36,7 +36,7 @@ final class JobHistories: @unchecked Sendable {
 
     private let localID: NodeID
     private let journal: Journal
-    private let diskSpace: DiskSpaceMonitor
+    private let disks: DiskMonitor
     private let peers: any PeerFiles
     private let contents: JobContents
     private let log: @Sendable (String) -> Void
@@ -54,8 +54,8 @@ final class JobHistories: @unchecked Sendable {
     private var isClosed = false
 
     init(_ dependencies: JobShell.Dependencies, contents: JobContents, name: String) {
-        (localID, journal, diskSpace, peers) = (
-            dependencies.localID, dependencies.journal, dependencies.diskSpace, dependencies.peers
+        (localID, journal, disks, peers) = (
+            dependencies.localID, dependencies.journal, dependencies.disks, dependencies.peers
         )
         self.contents = contents
         log = { [logger = dependencies.logger] in logger.warning("\($0)") }
@@ -269,7 +269,7 @@ final class JobHistories: @unchecked Sendable {
             try journal.setValue(Self.name(job), bytes)
             return bytes
         } catch {
-            if !diskSpace.noteIfDiskFull(error) { log("cannot write the history of job \(job): \(error)") }
+            if !disks.noteJournalFailure(error) { log("cannot write the history of job \(job): \(error)") }
             return nil
         }
     }

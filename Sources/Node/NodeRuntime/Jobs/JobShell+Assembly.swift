@@ -48,8 +48,8 @@ extension JobShell {
         } catch _ where signal.isSet {
             dependencies.logger.info("assembly of job \(job) was cancelled")
         } catch {
-            // If the disk is full, the job waits for free space on any node instead of failing.
-            checkDiskSpace(after: error)
+            // If the disk is at fault, another node takes the job over.
+            dependencies.disks.noteFailure(error, in: .mosaics)
             postEvent(.assemblyFailed(job, run, reason: "\(error)"))
         }
     }
@@ -89,7 +89,7 @@ extension JobShell {
             if !signal.isSet {
                 dependencies.logger.warning(
                     "cannot assemble partition \(order.number) of job \(origin.whole): \(error)")
-                checkDiskSpace(after: error)
+                dependencies.disks.noteFailure(error, in: .mosaics)
             }
             postEvent(.partitionFailed(origin, PartitionFailure(reason: "\(error)")))
         }

@@ -17,7 +17,7 @@ extension JobShell {
                 try fetch(digest, of: header.id, from: nodes)
                 return false
             } catch {
-                if !(error is ContentAbsent), !dependencies.diskSpace.noteIfDiskFull(error) {
+                if !(error is ContentAbsent), !dependencies.disks.noteJournalFailure(error) {
                     log("\(error)")
                 }
                 return true

@@ -54,7 +54,7 @@ extension JobShell {
                 continue
             } catch {
                 // The next coordinator downloads the result instead.
-                dependencies.diskSpace.noteNoSpace("\(error)")
+                dependencies.disks.noteCacheFailure("\(error)")
                 return reportUnreachable(result, job, plan, nodes)
             }
         }
@@ -66,45 +66,45 @@ extension JobShell {
         postEvent(.pulled(job, plan: plan, result, from: first, .unreachable))
     }
 
-    /// Checks whether a write of outputs failed because their disk is full or missing.
-    func checkDiskSpace(after error: any Error) {
-        let isThere = OutputStore.isThere(dependencies.outputs.folder)
-        if !isThere || !DiskSpaceMonitor.isEnough(dependencies.outputs.folder) {
-            dependencies.diskSpace.noteNoSpace("\(error)", isFull: isThere)
-        }
-    }
-
-    /// Copies outputs and their manifest from the node that assembled them, and tells the protocol.
-    func copyOutputs(_ digest: Digest, _ job: JobID, from node: NodeID) {
-        // A failure needs no report: the coordinator repeats its request, or asks another node.
-        storeOutputs(digest, job, from: node) { [self] in
-            guard $0 else { return }
-            histories.withLock { $0 }?.gather(job, from: [node], isNew: true)
-            postEvent(.outputsStored(job, outputs: digest))
-        }
-    }
-
-    /// - Parameter done: told whether the outputs are on this node's disk now.
-    private func storeOutputs(
-        _ digest: Digest, _ job: JobID, from node: NodeID, done: @escaping @Sendable (Bool) -> Void
-    ) {
-        guard !isDeleted(job) else { return done(false) }
-        if (try? dependencies.outputs.addReferenceIfStored(digest.hash, for: job)) == true {
-            return done(true)
-        }
+    /// Copies outputs and their manifest from the first node that can send them, and tells the protocol.
+    func copyOutputs(_ digest: Digest, _ job: JobID, from nodes: [NodeID], for asker: NodeID) {
+        guard !isDeleted(job) else { return }
         let isOnlyDownload = copies.begin(digest.hash) { [self] in
-            transfers.add { self.storeOutputs(digest, job, from: node, done: done) }
+            transfers.add { self.copyOutputs(digest, job, from: nodes, for: asker) }
         }
         guard isOnlyDownload else { return }
         defer { copies.end(digest.hash) }
+        var isResumable = false
+        for node in nodes {
+            do {
+                if try !dependencies.outputs.addReferenceIfStored(digest.hash, for: job) {
+                    try storeOutputs(digest, job, from: node, isResumable: &isResumable)
+                }
+                histories.withLock { $0 }?.gather(job, from: [node], isNew: true)
+                return postEvent(.outputsStored(job, outputs: digest))
+            } catch {
+                dependencies.logger.warning(
+                    "cannot copy the outputs of job \(job) from node \(node): \(error)")
+                if error is DamagedOutput { requestReplicaCheck.withLock { $0 }(job) }
+                if !(error is BulkFailure), dependencies.disks.noteFailure(error, in: .mosaics) { break }
+            }
+        }
+        // A transfer that broke after some progress continues when the request is repeated.
+        if !isResumable { postEvent(.outputsNotStored(job, outputs: digest, asker: asker)) }
+    }
+
+    private func storeOutputs(_ digest: Digest, _ job: JobID, from node: NodeID, isResumable: inout Bool)
+        throws
+    {
         let workFolder = copies.takeInterrupted(digest.hash) ?? dependencies.outputs.workFolder()
+        let bytesBefore = DiskSurvey.bytes(below: workFolder)
         do {
             let text = try dependencies.peers.bytes(.manifest(digest), from: node, limit: 16 << 20)
             let manifest = try JSONDecoder().decode(OutputManifest.self, from: Data(text))
             guard manifest.isValid, manifest.digest == digest.hash else {
                 throw RuntimeError("node \(node) sent a different manifest from the one requested")
             }
-            try self.dependencies.outputs.checkIsThere()
+            try dependencies.outputs.checkIsThere()
             try FileManager.default.createDirectory(atPath: workFolder, withIntermediateDirectories: true)
             TaskHold.wait(in: "replica")
             // The temporary names include digests, because provenance.json differs between assemblies.
@@ -115,20 +115,17 @@ extension JobShell {
             for (file, path) in zip(manifest.storedFiles, partialPaths) {
                 try FileManager.default.moveItem(atPath: path, toPath: "\(workFolder)/\(file.name)")
             }
-            _ = try self.dependencies.outputs.publish(manifest, of: job, from: workFolder)
+            try dependencies.outputs.publish(manifest, of: job, from: workFolder)
             if isDeleted(job) { removeOutputs(of: job) }
             remove(workFolder)
-            done(true)
+        } catch let failure as BulkFailure {
+            isResumable = isResumable || DiskSurvey.bytes(below: workFolder) > bytesBefore
+            keepInterrupted(workFolder, of: digest.hash)
+            throw failure
         } catch {
-            dependencies.logger.warning("cannot copy the outputs of job \(job) from node \(node): \(error)")
-            checkDiskSpace(after: error)
-            if error is DamagedOutput { requestReplicaCheck.withLock { $0 }(job) }
-            if error is BulkFailure {
-                keepInterrupted(workFolder, of: digest.hash)
-            } else {
-                remove(workFolder)
-            }
-            done(false)
+            isResumable = false
+            remove(workFolder)
+            throw error
         }
     }
 

@@ -85,7 +85,7 @@ extension JobShell {
                 heirs: heirs.map { (content: $0.key.bytes, job: $0.value.bytes) },
                 values: [JobHistories.name(job), ComputedTaskLog.name(job), JobStartTimes.name(job)])
         } catch {
-            if !dependencies.diskSpace.noteIfDiskFull(error) {
+            if !dependencies.disks.noteJournalFailure(error) {
                 log("cannot delete the record of job \(job): \(error)")
             }
             // The header alone needs little space, and keeps the job from returning at the next start. If
@@ -115,6 +115,21 @@ extension JobShell {
         }
     }
 
+    /// Deletes a surplus replica. Files that cannot be deleted now are found again at the next start.
+    func trim(_ outputs: Digest, of job: JobID) {
+        removals.async { [self] in
+            do {
+                try dependencies.outputs.remove(outputs.hash, of: job)
+                dependencies.logger.info("removed a surplus replica", metadata: ["job": "\(job)"])
+            } catch {
+                if !dependencies.disks.noteFailure(error, in: .mosaics) {
+                    log("cannot remove a surplus replica of job \(job): \(error)")
+                }
+            }
+            postEvent(.outputsRemoved(job))
+        }
+    }
+
     /// Waits until the deletions requested so far are complete.
     func waitForDeletions(of job: JobID) async {
         await withCheckedContinuation { continuation in
@@ -127,7 +142,7 @@ extension JobShell {
 
     private func purge() {
         do { try dependencies.journal.purge() } catch {
-            if !dependencies.diskSpace.noteIfDiskFull(error) {
+            if !dependencies.disks.noteJournalFailure(error) {
                 dependencies.logger.warning("\(error); trying again in a minute")
             }
             removals.asyncAfter(deadline: .now() + 60) { [weak self] in

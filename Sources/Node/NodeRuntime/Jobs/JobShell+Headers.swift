@@ -18,7 +18,7 @@ extension JobShell {
             let isTakeover =
                 header.term.node == dependencies.localID && stored.map { $0.term != header.term } == true
             guard isCancellation || isTakeover else { throw error }
-            dependencies.diskSpace.noteIfDiskFull(error)
+            dependencies.disks.noteJournalFailure(error)
             try dependencies.journal.setJob(row, isEssential: true)
         }
     }

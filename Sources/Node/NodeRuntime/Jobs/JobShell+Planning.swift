@@ -1,7 +1,9 @@
+import Blobs
 import Cluster
 import Engine
 import Foundation
 import Logging
+import NodeDisk
 import NodeState
 import Plans
 import Platform
@@ -70,8 +72,12 @@ extension JobShell {
         } catch {
             guard isWanted() else { return }
             var waits = waits
+            // While the disk is at fault, the job goes to another node or waits for this one.
+            let isDiskFault =
+                dependencies.disks.noteJournalFailure(error)
+                || error is StoreError && dependencies.disks.noteFailure(error, in: .cache)
             guard
-                error is MemoryShortage || error is ChildDeath
+                isDiskFault || error is MemoryShortage || error is ChildDeath
                     || dependencies.scenes.isTransient(error, asking: providers, since: began),
                 let reason = waits.wait(after: error, reached: reports.count)
             else { return postEvent(.planFailed(job, run, reason: "\(error)")) }

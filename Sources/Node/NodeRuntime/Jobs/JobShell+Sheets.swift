@@ -56,7 +56,7 @@ extension JobShell {
             let digest = try contents.keep(try request.jobContent(), of: job)
             postEvent(.sheetPrepared(job, sheet, title: request.jobTitle, request: digest))
         } catch {
-            guard !dependencies.diskSpace.noteIfDiskFull(error) else { return }
+            guard !dependencies.disks.noteJournalFailure(error) else { return }
             dependencies.logger.warning(
                 "cannot prepare sheet \(sheet.number) of job \(sheet.whole): \(error)")
         }

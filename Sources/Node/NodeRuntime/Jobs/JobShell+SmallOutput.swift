@@ -29,17 +29,19 @@ extension JobShell {
 
     /// Reads a small output here, or from a replica node.
     ///
-    /// - Parameter damaged: is called if the local file is damaged.
+    /// - Parameters:
+    ///   - outputs: the local store, or nil if it is not to be read.
+    ///   - damaged: is called if the local file is damaged.
     func smallOutput(
-        _ name: String, _ digest: Digest, _ outputs: OutputStore, _ replicas: [NodeID],
+        _ name: String, _ digest: Digest, _ outputs: OutputStore?, _ replicas: [NodeID],
         damaged: () -> Void = {}
     ) throws -> [UInt8]? {
-        let localManifest = outputs.uncheckedManifest(digest.hash)
+        let localManifest = outputs?.uncheckedManifest(digest.hash)
         guard let manifest = try localManifest ?? manifest(digest, from: replicas),
             let file = manifest.files.first(where: { $0.name == name }),
             let hash = ContentHash(hexadecimal: file.digest)
         else { return nil }
-        if localManifest != nil {
+        if let outputs, localManifest != nil {
             let bytes = FileManager.default.contents(atPath: outputs.path(of: hash)).map { Array($0) }
             if let bytes, ContentHash(of: bytes) == hash { return bytes }
             damaged()

@@ -104,7 +104,7 @@ extension JobShell {
             }
             postEvent(.failed(job, plan: plan, task, .error(reason: JobReason("\(failure)"))))
         case .diskFull(let reason):
-            dependencies.diskSpace.noteNoSpace(reason)
+            dependencies.disks.noteCacheFailure(reason)
             postEvent(.foundNoRoom(job, task))
         case .stopped: break
         }

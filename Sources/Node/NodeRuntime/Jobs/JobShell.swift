@@ -30,7 +30,7 @@ final class JobShell: Sendable {
         let isolation: TaskIsolation
         /// Records the running tasks on disk, to attribute crashes to them.
         let crashLog: TaskCrashLog
-        let diskSpace: DiskSpaceMonitor
+        let disks: DiskMonitor
         /// Encodes a job header for the journal.
         let encode: @Sendable (JobHeader) -> [UInt8]
         let logger: Logger
@@ -154,8 +154,9 @@ final class JobShell: Sendable {
             // Get the signal now, because a job that is cancelled while queued is forgotten.
             let signal = stopSignal(of: job)
             assembling.async { self.assemble(job, run, assembly, signal) }
-        case .replicateOutputs(let job, let digest, let node):
-            transfers.add { self.copyOutputs(digest, job, from: node) }
+        case .replicateOutputs(let job, let digest, let nodes, let asker):
+            transfers.add { self.copyOutputs(digest, job, from: nodes, for: asker) }
+        case .removeOutputs(let job, let digest): trim(digest, of: job)
         case .keepContents(let header, let nodes):
             contentTransfers.add { self.keepContents(of: header, from: nodes) }
         case .prepareSheet(let job, let sheet, let plan, let node):
@@ -165,7 +166,9 @@ final class JobShell: Sendable {
             note(header)
             disk(of: header.id).async { self.erase(header.id, header: header) }
         case .changed(let header): note(header)
-        case .send, .exchange, .rumour, .acknowledged, .refused, .answered, .drained, .conflict, .drop: break
+        case .send, .exchange, .rumour, .acknowledged, .refused, .answered, .drained, .conflict, .drop,
+            .checkOutputs:
+            break
         }
     }
 
@@ -173,7 +176,7 @@ final class JobShell: Sendable {
     func shutDown() {
         isClosing.set()
         for work in state.withLock({ Array($0.values) }) { work.stop.set() }
-        dependencies.diskSpace.shutDown()
+        dependencies.disks.shutDown()
         pool.shutDown()
         transfers.shutDown()
         resultTransfers.shutDown()
@@ -192,13 +195,17 @@ final class JobShell: Sendable {
 
     /// Stores the request of a job that was submitted to this node, and returns its digest.
     func keep(_ request: [UInt8], of job: JobID) async throws -> Digest {
-        try await withCheckedThrowingContinuation { continuation in
+        if case let state = dependencies.disks.disks.journal, state == .hung || state == .missing {
+            throw JobRefusal.other(
+                "the journal of this node is \(state); check its disk, or use another node")
+        }
+        return try await withCheckedThrowingContinuation { continuation in
             disk(of: job).async { [self] in
                 let stored = Result {
                     try dependencies.journal.checkSpaceForJob()
                     return try contents.keep(request, of: job)
                 }
-                if case .failure(let error) = stored { dependencies.diskSpace.noteIfDiskFull(error) }
+                if case .failure(let error) = stored { dependencies.disks.noteJournalFailure(error) }
                 continuation.resume(with: stored)
             }
         }
@@ -223,7 +230,7 @@ final class JobShell: Sendable {
             try store(header, finished: finished)
             post(.persisted(header, plan: plan))
         } catch {
-            dependencies.diskSpace.noteIfDiskFull(error)
+            dependencies.disks.noteJournalFailure(error)
             post(.persistFailed(header, reason: "\(error)"))
         }
     }
@@ -236,7 +243,7 @@ final class JobShell: Sendable {
                     plan: plan.bytes, of: job.bytes)
             }
         } catch {
-            if !dependencies.diskSpace.noteIfDiskFull(error) {
+            if !dependencies.disks.noteJournalFailure(error) {
                 log("cannot store results of job \(job): \(error)")
             }
         }

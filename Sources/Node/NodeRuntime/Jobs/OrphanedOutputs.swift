@@ -45,10 +45,16 @@ struct OrphanedOutputs {
         var rows: [(job: Journal.Job, contents: [(digest: [UInt8], bytes: [UInt8])])] = []
         var count = 0
         for (job, digests) in found.sorted(by: { $0.key < $1.key }) {
+            // A later run may have left worse outputs than those whose header is stored.
+            let recorded = outputs.records.header(of: job)?.files?.outputs?.hash
             let latest = digests.compactMap { digest in
                 outputs.publicationTime(digest).map { (digest: digest, time: $0) }
             }
-            .max { ($0.time, "\($0.digest)") < ($1.time, "\($1.digest)") }
+            .max {
+                ($0.digest == recorded ? 1 : 0, $0.time, "\($0.digest)") < (
+                    $1.digest == recorded ? 1 : 0, $1.time, "\($1.digest)"
+                )
+            }
             guard let (digest, time) = latest else { continue }
             do {
                 var (header, contents) = try record(of: job, digest)

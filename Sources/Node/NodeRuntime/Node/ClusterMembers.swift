@@ -1,5 +1,5 @@
 public import API
-import Cluster
+public import Cluster
 public import NodeState
 import Synchronization
 
@@ -14,11 +14,13 @@ public struct ClusterMembers: Sendable {
     /// The joins, failures, drains and takeovers that this node has seen since it started.
     public var timeline: ClusterTimeline { log.timeline.withLock { $0 } }
 
-    /// Returns which nodes coordinate the running jobs and store the finished results.
-    public func placement() async -> JobPlacement {
-        await loop.readState {
-            JobPlacement(running: $0.jobs?.runningJobs ?? [], in: $0.jobs?.jobTable ?? JobTable())
-        }
+    /// Returns what the cluster would lose with each node.
+    public func failureRisk() async -> FailureRisk { await loop.readState(\.failureRisk) }
+
+    /// Returns whether this node is being drained, and other nodes have confirmed that they have all its
+    /// data.
+    public func isHandedOver() async -> Bool {
+        await loop.readState { $0.isDraining && $0.jobs?.duties(now: MonotonicClock().now).isEmpty == true }
     }
 
     /// Returns the members and the cluster-wide warnings.
@@ -54,6 +56,7 @@ public struct ClusterMembers: Sendable {
         }
         let partition = membership.suspectedPartition.map { ClusterWarning($0) }
         return [alone, partition].compactMap(\.self) + ClusterWarning.addresses(membership)
+            + ClusterWarning.disks(membership)
     }
 
     private static func isolationReason(of membership: Membership, _ missed: MissedDials) -> IsolationReason?

@@ -6,7 +6,8 @@ import NodeDisk
 import NodeState
 import Synchronization
 
-/// Restores jobs at startup. It reads one journal row per job, and checks the files of only some jobs.
+/// Tells the protocol what is on the disk. At startup it reads one journal row per job, and checks the files
+/// of only some jobs.
 extension ClusterNode {
     /// The number of mosaics whose files are checked at startup. `Scrubber` checks the rest later.
     private static let checkedAtStart = 1000
@@ -29,6 +30,28 @@ extension ClusterNode {
             else { continue }
             shell.needs.withLock { _ = $0.erased.insert(header.id) }
         }
-        return events
+        return events.flatMap { event -> [JobEvent] in
+            guard case .restore(let header, _, _, _, _, _) = event, let referenced = owned[header.id],
+                referenced != Set([header.files?.outputs?.hash].compactMap(\.self))
+            else { return [event] }
+            return [event] + [outputs.outputsFound(of: header, among: referenced)].compactMap(\.self)
+        }
+    }
+
+    /// Tells the protocol what a folder holds now, after it was missing or has been replaced. Blocks.
+    func takeInventory(of folder: DiskFolder) {
+        if folder == .cache { post(.cacheLost) }
+        guard folder == .mosaics, let jobs = loop.readStateBlocking(within: .seconds(30), \.jobs) ?? nil
+        else { return }
+        let owned = outputs.references()
+        for header in jobs.jobTable.headers {
+            if header.isDeleted, owned[header.id] != nil { shell.removeOutputs(of: header.id) }
+            for digest in jobs.storedOutputs(of: header.id) where outputs.manifest(digest.hash) == nil {
+                post(.outputsLost(header.id, outputs: digest))
+            }
+            if let found = owned[header.id].flatMap({ outputs.outputsFound(of: header, among: $0) }) {
+                post(found)
+            }
+        }
     }
 }

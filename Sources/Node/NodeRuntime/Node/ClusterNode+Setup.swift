@@ -67,7 +67,7 @@ extension ClusterNode.Setup {
     ) throws -> (ClusterScenes, ClusterServices) {
         let scanner = try SceneScanner(roots: sceneRoots, data: data, passingOver: [data, outputs])
         let disk = DiskScenes(scanner, name: name.isEmpty ? nil : name, logger: logger)
-        let scenes = ClusterScenes(localID: localID, disk: disk, peers: peers, members: loop.liveMembers)
+        let scenes = ClusterScenes(localID: localID, disk: disk, peers: peers, members: loop.knownLiveMembers)
         let services = ClusterServices(
             localID: localID, peers: peers, members: loop.liveMembers, search: scenes.searching(search),
             signer: signer,
@@ -82,42 +82,44 @@ extension ClusterNode.Setup {
     }
 
     /// Returns the resources and capabilities that the node advertises at startup.
-    func engine(_ fingerprint: String, _ roots: SceneRoots) -> EngineState {
+    func engine(_ storage: NodeStorage, _ roots: SceneRoots) -> EngineState {
         var engine = EngineState(
-            fingerprint: Digest(of: Array(fingerprint.utf8)), slots: limits.threads,
+            fingerprint: Digest(of: Array(storage.fingerprint.utf8)), slots: limits.threads,
             memory: MemoryNeed.forWorkers(within: limits))
         (engine.isGuest, engine.python) = (isGuest, python?.environment?.fingerprint)
         // Cooperating `arbutus run` processes write one output folder, so they use no partitions.
         engine.supportsPartitions = delegate == nil
-        if delegate == nil { engine.freeBytes = DiskSpaceMonitor.freeBytes(in: [data, outputs]) }
+        if delegate == nil {
+            engine.freeBytes = min(DiskSpace.free(data), DiskSpace.free(outputs))
+            engine.disks = DiskStates(folderID: storage.outputs.folderID())
+        }
         if roots.roots.count <= EngineState.maxSceneRoots {
             engine.sceneRoots = roots.roots.map(OfflineProviders.hash)
         }
         return engine
     }
 
-    /// Creates the monitor that reports the node's free disk space to the protocol.
-    func room(_ store: BlobStore, _ engine: EngineState, _ loop: NodeLoop) -> DiskSpaceMonitor {
-        let offered = Monitor(engine)
-        let offer = { @Sendable (change: (inout EngineState) -> Void) in
-            offered.withLock {
-                change(&$0)
-                loop.post(.job(.engineChanged($0)))
-            }
-        }
-        let monitor = DiskSpaceMonitor(
-            store: store, logger: logger,
-            isEnough: { [data, outputs] in
-                DiskSpaceMonitor.isEnough(data) && DiskSpaceMonitor.isEnough(outputs)
-                    && OutputStore.isThere(outputs)
-            },
-            report: { hasRoom in offer { $0.hasRoom = hasRoom } })
-        if delegate == nil {
-            monitor.followFreeBytes(in: [data, outputs], from: engine.freeBytes) { bytes in
-                offer { $0.freeBytes = bytes }
-            }
-        }
-        return monitor
+    /// Creates the monitor that reports the states of the node's folders to the protocol.
+    func diskMonitor(
+        _ storage: NodeStorage, _ engine: EngineState, _ loop: NodeLoop,
+        replaced: @escaping @Sendable (DiskFolder) -> Void
+    ) -> DiskMonitor {
+        DiskMonitor(
+            probes: [
+                .cache: .cache(storage.store), .mosaics: .mosaics(storage.outputs),
+                .journal: .journal(storage.journal.journal, in: data),
+            ], store: storage.store,
+            first: DiskMonitor.Report(
+                disks: engine.disks ?? DiskStates(folderID: 0), freeBytes: engine.freeBytes), logger: logger,
+            report: { report in
+                var new = engine
+                new.hasRoom = report.disks.faulty.isEmpty
+                if engine.disks != nil {
+                    new.disks = report.disks
+                    new.freeBytes = report.freeBytes
+                }
+                loop.post(.job(.engineChanged(new)))
+            }, replaced: replaced)
     }
 
     /// Creates the handler for queries about the node and its jobs.
@@ -176,6 +178,7 @@ extension ClusterNode.Setup {
                 drain: work.duties?.sentence(on: localID), activity: log.activity,
                 hungReads: NodeFacts.hungSources,
                 certificateExpiry: endpoints.certificateExpiry.withLock { $0 },
+                time: Date().timeIntervalSince1970,
                 steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
                     thieves.sorted { $0.key < $1.key }.map {
                         NodeFacts.Steals(victim: "\(victim)", thief: "\($0.key)", count: $0.value)
@@ -222,6 +225,8 @@ final class NodeStorage: Sendable {
         store = try BlobStore(folder: setup.blobs ?? folder.path("store"), limit: setup.storeLimit)
         Downloads.cache(in: store.folder)
         outputs = try Self.outputs(setup, node: identity.id, opened)
+        // A data folder with a new key may be a clone, whose mosaics are not in the folder of the original.
+        if origin != .kept, setup.namedOutputs == nil { outputs.forgetFolderID() }
         let found = try OrphanedOutputs(
             outputs: outputs, journal: opened, localID: identity.id, logger: logger, content: setup.found
         ).restore()

@@ -80,7 +80,7 @@ public final class ClusterNode: Sendable {
         /// Whether mosaics are verified in the background. Tests that damage them on purpose turn this off.
         package var scrubs = true
         /// Returns the free bytes on a folder's disk. Tests replace it to simulate a small disk.
-        var free: @Sendable (String) -> Int = DiskSurvey.free
+        var free: @Sendable (String) -> Int = DiskSpace.free
         /// Returns the engine fingerprint. Tests replace it to simulate different engines.
         var fingerprint: @Sendable () throws -> String = { try EngineFingerprint().text }
 
@@ -179,9 +179,9 @@ public final class ClusterNode: Sendable {
             localID: localID, roots: roots, sees: setup.sees, peers: bulk, members: loop.liveMembers,
             missing: loop.missingMembers, files: files, source: source, services: services,
             lists: { scenes.all() }, cluster: loop.outline(localName: setup.name))
-        engine = setup.engine(storage.fingerprint, roots)
-        let diskSpace = setup.room(storage.store, engine, loop)
-        let computedTasks = ComputedTaskLog(journal: storage.journal.journal, room: diskSpace, logger: logger)
+        engine = setup.engine(storage, roots)
+        let disks = setup.diskMonitor(storage, engine, loop) { weakNode.node?.takeInventory(of: $0) }
+        let computedTasks = ComputedTaskLog(journal: storage.journal.journal, disks: disks, logger: logger)
         startTimes = JobStartTimes(localID: localID, loop: loop)
         let shellDependencies = JobShell.Dependencies(
             localID: localID, journal: storage.journal.journal, store: storage.store, outputs: outputs,
@@ -189,7 +189,7 @@ public final class ClusterNode: Sendable {
             limits: setup.limits, fingerprint: storage.fingerprint, scenes: locator,
             isolation: TaskIsolation(
                 command: setup.childCommand, store: storage.store, files: files, python: setup.python),
-            crashLog: try TaskCrashLog(folder: setup.data), diskSpace: diskSpace,
+            crashLog: try TaskCrashLog(folder: setup.data), disks: disks,
             encode: { WireHeader.encode($0) }, logger: logger, delegate: setup.delegate,
             serving: ServingPriority { tally.counts.sent["scene"]?.bytes ?? 0 },
             functions: setup.functions(localID: localID, bulk, loop))
@@ -250,6 +250,7 @@ public final class ClusterNode: Sendable {
         queryHandler.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
         if let keyAtStart { loop.post(.keys(keyAtStart)) }
         if setup.delegate == nil, setup.scrubs { scrubber.start() }
+        shell.dependencies.disks.start(probesWhenOK: setup.delegate == nil)
         shell.purgeJournal()
         if let seconds = setup.keepJobs { loop.post(.job(.keepEnded(.seconds(seconds)))) }
         for crashes in shell.dependencies.crashLog.count() {
@@ -453,6 +454,7 @@ public final class ClusterNode: Sendable {
             guard shell.needs.withLock({ $0.erased.remove(header.id) == nil }) else { return }
             computedTasks.forget(header.id)
             shell.perform(action)
+        case .checkOutputs(let job, let question): scrubber.check(question, about: job)
         default: shell.perform(action)
         }
     }
@@ -466,21 +468,6 @@ extension ClusterNode.Setup {
         Node(
             Membership.Identity(id: id, start: start, address: address, engine: engine, name: name),
             persisted: persisted, seeds: seeds, generator: SeededGenerator(seed: RandomBytes.number()))
-    }
-}
-
-extension Address {
-    /// Returns the address with the bound port, or nil for a wildcard address, in which case peers have to
-    /// report the address that they see.
-    func specific(port: Int) -> Address? {
-        guard let colon = text.lastIndex(of: ":") else { return nil }
-        let host = text[..<colon]
-        return ["0.0.0.0", "[::]", "::", "*", ""].contains(host) ? nil : Address("\(host):\(port)")
-    }
-
-    func with(port: Int) -> Address {
-        guard let colon = text.lastIndex(of: ":") else { return self }
-        return Address("\(text[..<colon]):\(port)")
     }
 }
 

@@ -1,3 +1,4 @@
+public import API
 public import Cluster
 import Foundation
 public import NodeState
@@ -40,6 +41,17 @@ public struct JobFacts: Sendable {
                 guard let history = try? await monitor.history(of: job, fromAll: false) else { continue }
                 startTimes.learned(job, from: history)
             }
+        }
+    }
+
+    /// Returns where the files of each finished job are stored, and which of them are offline.
+    public func storage(of jobs: [JobView]) async -> [JobID: StorageReport] {
+        let finished = jobs.filter { $0.outputs != nil }
+        guard !finished.isEmpty,
+            let (table, view) = await loop.readState({ $0.jobs.map { ($0.jobTable, $0.view) } })
+        else { return [:] }
+        return finished.reduce(into: [:]) {
+            $0[$1.id] = table[$1.id].flatMap { StorageReport($0, table, view) }
         }
     }
 

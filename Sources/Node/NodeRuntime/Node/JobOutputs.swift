@@ -22,10 +22,14 @@ public struct JobOutputs: Sendable {
         let manifest = try await manifest(of: job)
         let partitions = manifest.partitions == nil ? [:] : await knownPartitions(of: job)
         return manifest.publicFiles.map { file in
-            var output = located(file)
-            output.replicas =
+            let replicas =
                 manifest.partitions?[file.name].map { partitions[$0]?.outputReplicas ?? [] }
                 ?? job.outputReplicas
+            var output =
+                readsHere(replicas)
+                ? located(file)
+                : JobOutput(name: file.name, bytes: file.bytes, digest: file.digest, path: nil)
+            output.replicas = replicas
             return output
         }
     }
@@ -64,23 +68,37 @@ public struct JobOutputs: Sendable {
         return list.map { known[$0] }
     }
 
-    /// Returns the partitions in the job table by the digest of their outputs.
+    /// Returns the partitions in the job table by the digest of their outputs. Partitions with equal keys
+    /// have the same public files, so the one with the most replicas serves for all.
     private func knownPartitions(of job: JobView) async -> [String: JobView] {
         await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
             let views = jobs.jobTable.partitions(of: job.id).map { JobView($0.seen(in: jobs.view)) }
-            return Dictionary(views.compactMap { view in view.outputs.map { ("\($0.hash)", view) } }) {
-                $0.outputReplicas.count < $1.outputReplicas.count ? $1 : $0
+            func better(_ one: JobView, _ other: JobView) -> JobView {
+                one.outputReplicas.count < other.outputReplicas.count ? other : one
             }
+            let best = Dictionary(views.map { ($0.header.sheet?.key, $0) }, uniquingKeysWith: better)
+            return Dictionary(
+                views.compactMap { view in
+                    view.outputs.map { ("\($0.hash)", better(view, best[view.header.sheet?.key] ?? view)) }
+                },
+                uniquingKeysWith: better)
         }
+    }
+
+    /// Returns whether to look for a job's files on this node. A bad disk is read only if no other has them.
+    private func readsHere(_ replicas: [NodeID]) -> Bool {
+        shell.dependencies.disks.disks.mosaics.keepsData || replicas.contains(id)
     }
 
     private func manifest(of job: JobView) async throws -> OutputManifest {
         guard let digest = job.outputs else { throw RuntimeError(job.lackOfOutputs) }
-        if let whole = outputs.manifest(digest.hash) { return whole }
-        if job.outputReplicas.contains(id) { _ = scrubber.status(of: job.id) }
-        // The intact files of a damaged replica are still served, even if there is no other replica.
-        if let listed = outputs.uncheckedManifest(digest.hash) { return listed }
+        if readsHere(job.outputReplicas) {
+            if let whole = outputs.manifest(digest.hash) { return whole }
+            if job.outputReplicas.contains(id) { _ = scrubber.status(of: job.id) }
+            // The intact files of a damaged replica are still served, even if there is no other replica.
+            if let listed = outputs.uncheckedManifest(digest.hash) { return listed }
+        }
         let replicas = job.outputReplicas.filter { $0 != id }
         let manifest = try await peerQueries.blocking { [shell] in try shell.manifest(digest, from: replicas)
         }
@@ -126,8 +144,9 @@ public struct JobOutputs: Sendable {
     func small(_ name: String, of job: JobView) async throws -> [UInt8]? {
         guard let digest = job.outputs else { return nil }
         let replicas = job.outputReplicas.filter { $0 != id }
-        return try await peerQueries.blocking { [shell, outputs, scrubber] in
-            try shell.smallOutput(name, digest, outputs, replicas) { _ = scrubber.status(of: job.id) }
+        let local = readsHere(job.outputReplicas) ? outputs : nil
+        return try await peerQueries.blocking { [shell, scrubber] in
+            try shell.smallOutput(name, digest, local, replicas) { _ = scrubber.status(of: job.id) }
         }
     }
 }

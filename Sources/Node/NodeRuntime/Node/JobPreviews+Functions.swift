@@ -41,12 +41,16 @@ extension JobPreviews {
         let (locator, functions) = (node.shell.dependencies.scenes, node.shell.dependencies.functions)
         return try await node.peerQueries.blocking {
             let names = locator.cluster()?.names ?? [:]
-            return FunctionLog(
-                nodes: ([locator.localID] + locator.members()).sorted().compactMap { member in
-                    functions?.ask(.log(job: "\(job.id)"), of: member)?.log.map {
-                        FunctionLog.Part(name: names[member] ?? "\(member)", text: $0)
-                    }
-                })
+            var (parts, unanswered): ([FunctionLog.Part], [String]) = ([], [])
+            for member in Set([locator.localID] + locator.members()).sorted() {
+                let name = names[member] ?? "\(member)"
+                guard let answer = functions?.ask(.log(job: "\(job.id)"), of: member) else {
+                    if functions != nil { unanswered.append(name) }
+                    continue
+                }
+                if let text = answer.log { parts.append(FunctionLog.Part(name: name, text: text)) }
+            }
+            return FunctionLog(nodes: parts, unanswered: unanswered.isEmpty ? nil : unanswered)
         }
     }
 }

@@ -15,9 +15,13 @@ import Threads
 public struct JobPreviews: Sendable {
     let node: ClusterNode
 
-    /// The scenes below the scene roots of all nodes.
+    /// The scenes below the scene roots of all nodes, with a note for each offline node that has such roots.
     public func scenes() async throws -> NodesScenes {
-        try await node.peerQueries.blocking { [queryHandler = node.queryHandler] in queryHandler.scenes.all()
+        try await node.peerQueries.blocking { [queryHandler = node.queryHandler, loop = node.loop] in
+            var all = queryHandler.scenes.all()
+            let offline = loop.missingMembers()?.absentees.filter { $0.engine?.sceneRoots?.isEmpty == false }
+            all.notes += (offline ?? []).map { "node \($0.id) is offline, so its scenes are not listed" }
+            return all
         }
     }
 

@@ -75,12 +75,14 @@ public struct JobSheets: Sendable {
         }
     }
 
-    /// Returns the jobs of the sheets of each parent job, including sheets that are about to be replaced.
+    /// Returns the jobs of the sheets of each parent job, without the superseded ones.
     func jobs(of parents: Set<JobID>) async -> [JobID: [JobView]] {
         await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
             return parents.reduce(into: [:]) { sheets, parent in
-                let found = jobs.jobTable.sheets(of: parent).map { JobView($0.seen(in: jobs.view)) }
+                let found = jobs.jobTable.sheets(of: parent).filter {
+                    !jobs.jobTable.isSuperseded($0, in: jobs.view)
+                }.map { JobView($0.seen(in: jobs.view)) }
                 if !found.isEmpty { sheets[parent] = found }
             }
         }
@@ -92,8 +94,7 @@ extension SheetView {
 
     /// Creates the view of a sheet of release 0.3.0, whose title ends with its column and row.
     fileprivate init?(legacy job: JobView) {
-        let numbers = job.title.split { $0 == " " || $0 == "," }.suffix(2).compactMap { Int($0) }
-        guard numbers.count == 2 else { return nil }
-        self.init(job: job, column: numbers[0], row: numbers[1])
+        guard let position = job.header.sheetPosition else { return nil }
+        self.init(job: job, column: position.column, row: position.row)
     }
 }

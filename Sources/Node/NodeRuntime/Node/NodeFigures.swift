@@ -27,13 +27,14 @@ public struct NodeFigures: Sendable {
     public let certificateExpiry: Int?
     /// The usage of the disks with the node's data and mosaics.
     public let disks: [DiskFigures]
+    public let diskStates: DiskStates
     /// The number of members by state. This node counts as alive.
     public let members: [String: Int]
     /// Jobs by state.
     public let jobs: [String: Int]
     /// Running jobs by what they wait for.
     public let waiting: [String: Int]
-    /// The numbers of mosaics with zero, one, and several replicas on nodes that may be reachable.
+    /// The numbers of mosaics with zero, one, and several replicas on sound disks of live nodes.
     public let mosaics: [Int]
     /// The bytes read to verify replicas, and the number of damaged replicas by repair outcome.
     public let checkedBytes: Int
@@ -67,7 +68,8 @@ public struct NodeFigures: Sendable {
     public let inputsDropped: Int
     /// Whether data for two or more peers waits for the network, so that no queued tasks can be stolen.
     public let isUplinkFull: Bool
-    public let store: BlobStore.Usage
+    /// The size of the cache, or nil while its disk hangs.
+    public let store: BlobStore.Usage?
 }
 
 /// The size and the free space of a disk that a node uses.

@@ -39,9 +39,9 @@ public struct NodeMeter: Sendable {
                 "running": counts.running, "complete": counts.complete, "partial": counts.partial,
                 "failed": counts.failed, "cancelled": counts.cancelled,
             ]
-            (waiting, mosaics, recordReplicas) = (
-                counts.waiting, counts.mosaicsByReplicaCount(in: known.view), known.replicatedRecordCount
-            )
+            waiting = counts.waiting
+            mosaics = node.failureRisk.resultsByReplicaCount
+            recordReplicas = known.replicatedRecordCount
             coordinates = known.coordinators.values.count { !$0.isOver }
         }
     }
@@ -51,6 +51,7 @@ public struct NodeMeter: Sendable {
         let snapshot = await node.loop.readState { Snapshot($0) }
         let network = await node.transport.counts()
         let (counts, checks) = (node.tally.counts, node.scrubber.findings)
+        let states = node.shell.dependencies.disks.disks
         let isolation = await node.cluster.isolationReason()
         let warnings = await node.loop.readState { [missed = node.links.missed] in
             ClusterMembers.warnings(of: $0.membership, missed)
@@ -66,9 +67,11 @@ public struct NodeMeter: Sendable {
             isReady: node.isReady && isolation?.isShutOut != true, isLeaving: node.isLeaving.withLock { $0 },
             isolationReason: isolation, warnings: warnings + [expiring].compactMap(\.self),
             certificateExpiry: node.certificateExpiry,
-            disks: [DiskFigures("data", node.dataFolder), DiskFigures("mosaics", node.outputs.folder)]
-                .compactMap(
-                    \.self),
+            // Measuring a hung disk would block this request too.
+            disks: [
+                states.journal == .hung ? nil : DiskFigures("data", node.dataFolder),
+                states.mosaics == .hung ? nil : DiskFigures("mosaics", node.outputs.folder),
+            ].compactMap(\.self), diskStates: states,
             members: snapshot.members, jobs: snapshot.jobs, waiting: snapshot.waiting,
             mosaics: snapshot.mosaics,
             checkedBytes: checks.bytes,
@@ -94,8 +97,9 @@ public struct NodeMeter: Sendable {
             store: await storeUsage())
     }
 
-    private func storeUsage() async -> BlobStore.Usage {
-        await withCheckedContinuation { continuation in
+    private func storeUsage() async -> BlobStore.Usage? {
+        guard node.shell.dependencies.disks.disks.cache != .hung else { return nil }
+        return await withCheckedContinuation { continuation in
             node.operations.async(flags: .barrier) { [self] in
                 let known = node.cachedStoreUsage.withLock { $0 }
                 if let known, ContinuousClock.now - known.at < .seconds(15) {

@@ -28,15 +28,25 @@ public struct ReplicaChecker: Sendable {
         let (peers, listedReplicas) = await node.readState { node in
             (node.jobs?.view.peers ?? [], node.jobs?.jobTable[job.id]?.outputReplicas ?? [])
         }
-        let hasCopy = job.outputs.map { node.outputs.hasReference(job.id, $0.hash) } ?? false
+        let hasCopy =
+            node.shell.dependencies.disks.disks.mosaics.keepsData
+            && job.outputs.map { node.outputs.hasReference(job.id, $0.hash) } ?? false
         // A node is not reported as missing if it has left, or its replica has been replaced.
         let offline =
             job.outputReplicas.count >= 2
-            ? [] : peers.filter { listedReplicas.contains($0.id) && $0.status == .dead }
+            ? []
+            : peers.filter {
+                listedReplicas.contains($0.id) && !job.outputReplicas.contains($0.id) && $0.status != .left
+            }
         let asked = peers.filter { job.outputReplicas.contains($0.id) || hasCopy && $0.id == node.id }
         return await withTaskGroup(of: CheckedCopy.self) { group in
             for peer in asked { group.addTask { await check(job.id, on: peer) } }
-            var copies = offline.map { CheckedCopy(node: "\($0.id)", .unchecked, reason: "it is offline") }
+            var copies = offline.map { peer in
+                let reason =
+                    peer.status == .dead
+                    ? "it is offline" : "its folder of mosaics is \(peer.state(of: .mosaics))"
+                return CheckedCopy(node: "\(peer.id)", .unchecked, reason: reason)
+            }
             for await copy in group { copies.append(copy) }
             return copies.sorted { $0.node < $1.node }
         }

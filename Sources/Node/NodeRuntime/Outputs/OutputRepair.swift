@@ -34,6 +34,12 @@ struct OutputRepair {
             store.hasReference(header.id, outputs.hash),
             !shell.isDeleted(header.id)
         else { return CheckedCopy(node: node, .unchecked, reason: "it was replaced or deleted meanwhile") }
+        // A disk that fails every read has not lost its files, and may recover.
+        guard shell.dependencies.disks.disks.mosaics.keepsData else {
+            return CheckedCopy(
+                node: node, .unchecked,
+                reason: "its folder of mosaics is \(shell.dependencies.disks.disks.mosaics)")
+        }
         store.quarantine(damaged)
         let names = damaged.map(\.name) + (localManifest == nil ? ["manifest"] : [])
         let metadata: Logger.Metadata = ["job": "\(header.id)", "files": "\(names.joined(separator: ","))"]

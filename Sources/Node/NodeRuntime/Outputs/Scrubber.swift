@@ -25,6 +25,10 @@ final class Scrubber: Sendable {
         /// Jobs whose check somebody has asked for, and that have no result yet.
         var requested: Set<JobID> = []
         var results: [JobID: (copy: CheckedCopy, at: ContinuousClock.Instant)] = [:]
+        /// The questions of other nodes that are being answered, by job and asker.
+        var questions: [JobID: [NodeID: ReplicaQuestion]] = [:]
+        /// When each replica was last read for such a question, and found intact.
+        var verified: [Digest: ContinuousClock.Instant] = [:]
         var findings = Findings()
     }
 
@@ -36,6 +40,9 @@ final class Scrubber: Sendable {
     private static let shortestPause = Duration.seconds(600)
     /// A result is kept this long for the requester to collect.
     private static let resultLife = Duration.seconds(3)
+    /// A large replica takes longer to read than a question stays valid, so the repeated question is answered
+    /// from that reading for this long.
+    private static let verificationLife = Duration.seconds(300)
     /// The journal key for the job at which a round resumes after a restart.
     private static let cursor = "checked"
 
@@ -43,6 +50,8 @@ final class Scrubber: Sendable {
     private let header: @Sendable (JobID) -> JobHeader?
     private let state = Monitor(State())
     private let urgent = TransferQueue(atOnce: 1)
+    /// A draining node's questions need no reading, so they do not wait behind the checks.
+    private let lookups = TransferQueue(atOnce: 1)
     private let running = DispatchGroup()
 
     /// - Parameter header: looks a job up; may block.
@@ -73,6 +82,37 @@ final class Scrubber: Sendable {
         return result ?? CheckedCopy(node: "\(shell.dependencies.localID)", .checking)
     }
 
+    /// Checks the local replica for a node that wants to rely on it, and tells the protocol if it is intact.
+    func check(_ question: ReplicaQuestion, about job: JobID) {
+        let needsReading = state.withLock { state in
+            state.verified = state.verified.filter { .now - $0.value < Self.verificationLife }
+            guard case .trim = question.purpose else { return false }
+            return state.verified[question.name] == nil
+        }
+        guard
+            state.withLock({
+                $0.questions[job, default: [:]].updateValue(question, forKey: question.asker) == nil
+            })
+        else { return }
+        (needsReading ? urgent : lookups).add { [self] in
+            let store = shell.dependencies.outputs
+            var isIntact =
+                store.manifest(question.name.hash) != nil && store.hasReference(job, question.name.hash)
+            if needsReading || !isIntact {
+                running.enter()
+                defer { running.leave() }
+                isIntact = [.whole, .repaired].contains(check(job, isThrottled: false).state)
+                if isIntact { state.withLock { $0.verified[question.name] = .now } }
+            }
+            let latest = state.withLock { state in
+                defer { if state.questions[job]?.isEmpty == true { state.questions[job] = nil } }
+                return state.questions[job]?.removeValue(forKey: question.asker)
+            }
+            guard isIntact, let latest, latest.name == question.name else { return }
+            shell.postEvent(.outputsChecked(job, needsReading ? latest : question))
+        }
+    }
+
     /// Begins the rounds in the background.
     func start() {
         running.enter()
@@ -97,6 +137,7 @@ final class Scrubber: Sendable {
     /// Waits, after `stop`, for the running checks to end. It gives up if one hangs on a disk.
     func shutDown() {
         urgent.close()
+        lookups.close()
         _ = running.wait(timeout: .now() + 5)
     }
 
@@ -122,10 +163,20 @@ final class Scrubber: Sendable {
     }
 
     private func check(_ job: JobID, isThrottled: Bool) -> CheckedCopy {
-        guard let header = header(job), let outputs = header.files?.outputs,
-            shell.dependencies.outputs.hasReference(job, outputs.hash)
-        else {
-            return CheckedCopy(node: "\(shell.dependencies.localID)", .unchecked, reason: "it has no replica")
+        let (node, store) = ("\(shell.dependencies.localID)", shell.dependencies.outputs)
+        if case let folder = shell.dependencies.disks.disks.mosaics, folder == .hung || folder == .missing {
+            return CheckedCopy(node: node, .unchecked, reason: "its folder of mosaics is \(folder)")
+        }
+        guard let header = header(job), let outputs = header.files?.outputs else {
+            return CheckedCopy(node: node, .unchecked, reason: "it has no replica")
+        }
+        // A replica whose reference is gone too cannot be repaired, and must no longer be counted.
+        let isListed = header.outputReplicas.contains(shell.dependencies.localID)
+        guard store.hasReference(job, outputs.hash) else {
+            if isListed, (try? store.checkIsThere()) != nil {
+                shell.postEvent(.outputsLost(job, outputs: outputs))
+            }
+            return CheckedCopy(node: node, .unchecked, reason: "it has no replica")
         }
         let copy = OutputRepair(shell: shell, header: header, outputs: outputs).run { bytes in
             state.withLock { $0.findings.bytes += bytes }

@@ -118,12 +118,15 @@ extension NodeLoop {
         await withCheckedContinuation { continuation in ask { continuation.resume(returning: reader($0)) } }
     }
 
-    /// Returns the live members, or none if the protocol's thread does not respond, as during shutdown.
-    func liveMembers() -> [NodeID] {
+    /// Returns the live members, or nil if the protocol's thread does not respond, as during shutdown.
+    func knownLiveMembers() -> [NodeID]? {
         readStateBlocking(within: .seconds(5)) { node in
             node.membership.table.rows.filter { $0.status == .alive }.map(\.id)
-        } ?? []
+        }
     }
+
+    /// Returns the live members, or none on a timeout, for callers that only look for a peer to ask.
+    func liveMembers() -> [NodeID] { knownLiveMembers() ?? [] }
 
     /// Returns a function that relays the files of partitions from other nodes to a node of release 0.5.0,
     /// which expects a job's replica nodes to have all of its files.

@@ -1,12 +1,13 @@
 import Basics
 import Cluster
 import Foundation
+import Journals
 import Threads
 
 /// Tracks how long planning keeps retrying when its inputs are unavailable. A timeout starts at the first
 /// failure, and is reset whenever an attempt gets further than before.
 struct PlanningWaits {
-    /// The timeout for scenes, which is the same as for tasks.
+    /// The timeout for scenes and for the journal's disk, which is the same as for tasks.
     static let forScenes = Duration.nanoseconds(BackOff.timeout.nanoseconds)
     /// The timeout for catalogues, credentials and requests.
     static let forRest = Duration.seconds(60)
@@ -28,9 +29,10 @@ struct PlanningWaits {
         }
         let reached = reached + ((error as? ScenesUnlisted)?.listed ?? 0)
         if reached > furthest { (limits, furthest) = ([:], reached) }
-        let isScene = error is SceneAbsent || error is ScenesUnlisted || error is RasterError
-        let span = isScene ? Self.forScenes : Self.forRest
-        if isScene { limits[Self.forRest] = nil }
+        let isSlowToReturn =
+            error is SceneAbsent || error is ScenesUnlisted || error is RasterError || error is JournalError
+        let span = isSlowToReturn ? Self.forScenes : Self.forRest
+        if isSlowToReturn { limits[Self.forRest] = nil }
         let time = Date(timeIntervalSinceNow: span.inSeconds)
         let limit =
             limits[span] ?? (now + span, time.formatted(.iso8601.time(includingFractionalSeconds: false)))

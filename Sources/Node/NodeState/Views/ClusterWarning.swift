@@ -13,6 +13,8 @@ public struct ClusterWarning: Equatable, Sendable {
         case address
         /// A TLS certificate expires within 30 days.
         case certificate
+        /// A folder of a node is not ok.
+        case disk
     }
 
     public let kind: Kind
@@ -50,6 +52,44 @@ extension ClusterWarning {
                 + "To create a certificate, you can run: arbutus certificates")
     }
 
+    /// Returns a warning for each live node with folders that are not ok.
+    package static func disks(_ membership: Membership) -> [ClusterWarning] {
+        let records =
+            [membership.record].compactMap(\.self)
+            + membership.table.rows.filter(\.status.isPresent).map(\.record)
+        return records.compactMap { record in
+            guard let disks = record.claim.engine?.disks, let faults = disks.faultText else { return nil }
+            let name = record.claim.name.isEmpty ? "\(record.id)" : record.claim.name
+            let replicas = disks.mosaics.keepsData ? "" : " Its replicas do not count."
+            return ClusterWarning(
+                kind: .disk,
+                text:
+                    "Node \(name) takes no work, because \(faults).\(replicas) Its log has the details, and it rejoins by itself once the disk is repaired."
+            )
+        }
+    }
+
+    /// Returns a warning for each clock that is over a minute away from the others.
+    ///
+    /// - Parameter offsets: the seconds by which each node's clock is ahead of one reference clock.
+    public static func clocks(_ offsets: [(name: String, seconds: Double)]) -> [String] {
+        let sorted = offsets.sorted { $0.seconds < $1.seconds }
+        guard let first = sorted.first, let last = sorted.last, last.seconds - first.seconds > 60 else {
+            return []
+        }
+        let remedy =
+            "The dates of jobs, and lists such as jobs of the last hour, may be wrong. Set the clock, for example with: timedatectl set-ntp true"
+        guard sorted.count > 2 else {
+            return [
+                "The clock of node \(first.name) is \(DurationText.of(last.seconds - first.seconds)) behind that of node \(last.name). \(remedy)"
+            ]
+        }
+        let median = sorted[sorted.count / 2].seconds
+        return sorted.filter { abs($0.seconds - median) > 60 }.map {
+            "The clock of node \($0.name) is \(DurationText.of(abs($0.seconds - median))) \($0.seconds < median ? "behind" : "ahead of") the other clocks. \(remedy)"
+        }
+    }
+
     /// Returns warnings about conflicting addresses, which usually come from a copied `cluster.advertise`.
     package static func addresses(_ membership: Membership) -> [ClusterWarning] {
         func name(_ id: NodeID) -> String {
@@ -75,5 +115,20 @@ extension ClusterWarning {
                 + "\(address), so others reach only one of them. Give each its own cluster.advertise."
         }
         return texts.map { ClusterWarning(kind: .address, text: $0) }
+    }
+}
+
+extension DiskStates {
+    /// Describes the folders that are not ok, such as "its cache is full". It is nil if all are ok.
+    package var faultText: String? {
+        guard !faulty.isEmpty else { return nil }
+        if faulty.allSatisfy({ self[$0] == .full }), faulty.count == DiskFolder.allCases.count {
+            return "its disk is full"
+        }
+        return faulty.map { folder in
+            let name = folder == .mosaics ? "folder of mosaics" : folder.rawValue
+            return self[folder] == .missing
+                ? "its \(name) is missing" : "the disk of its \(name) is \(self[folder])"
+        }.joined(separator: " and ")
     }
 }

@@ -12,6 +12,7 @@ import { cpuUse, networkRates } from './cluster-activity.js';
  * @property {number} since seconds in this state
  * @property {boolean} [hasShutDown]
  * @property {boolean} [isGuest]
+ * @property {Record<string, string>} [disks] the state of each folder
  * @property {string} address
  * @property {number} epoch
  * @property {number} incarnation
@@ -65,10 +66,11 @@ function coordinated(responsibilities) {
 /** Counts the finished results that a node stores, and those that no other live node stores. */
 function held(responsibilities) {
   if (!responsibilities?.resultReplicas) return '–';
-  const { resultReplicas, resultsAtRisk } = responsibilities;
+  const { resultReplicas, resultsAtRisk, resultsOffline } = responsibilities;
   return [
     counted(resultReplicas, 'replica'),
     resultsAtRisk > 0 && h('div', { class: 'small error' }, `${resultsAtRisk} only here`),
+    resultsOffline > 0 && h('div', { class: 'small error' }, `${resultsOffline} offline`),
   ];
 }
 
@@ -96,15 +98,27 @@ function condition(member) {
   const isSilent = ['suspect', 'unknown'].includes(member.state) || (member.state === 'dead' && !member.hasShutDown);
   const isSaid = [state, 'this node', 'reachable'].includes(member.why);
   const trouble = slowness(member);
+  const faults = diskFaults(member);
   return [
     h('span', { class: `chip ${look(member)}` }, state),
     ' ',
     !member.isSelf && !isSilent && h('span', { class: 'small soft num' }, `for ${duration(member.since)}`),
+    faults.length > 0 && h('div', { class: 'disks' }, faults),
     !isSaid && h('div', { class: `small ${member.facts?.hungReads?.length ? 'error' : 'soft'}` }, member.why),
     trouble && h('div', { class: 'small error' }, trouble),
     h('div', { class: 'small soft' }, !trouble && roundTrip(member)),
   ];
 }
+
+/**
+ * Returns a chip for each folder that is not ok.
+ * @param {Member} member
+ */
+const diskFaults = (member) =>
+  Object.entries(member.disks ?? {})
+    .filter(([, state]) => state !== 'ok')
+    .sort()
+    .map(([folder, state]) => h('span', { class: `chip ${state === 'full' ? 'suspect' : 'failed'}` }, `${folder} ${state}`));
 
 const roundTrip = (member) =>
   member.state === 'alive' && member.roundTrip ? `answers in ${(member.roundTrip * 1000).toFixed(1)} ms` : '';

@@ -97,14 +97,15 @@ function temporaryNote(job) {
  */
 export function downloads(job, index) {
   const element = h('div', { class: 'row downloads', role: 'group', 'aria-label': 'Downloads' });
-  Promise.all([itemOf(job), sheetNote(job)])
-    .then(([item, note]) => fill(element, temporaryNote(job), links(job, index, item), note))
+  const offer = offerRebuild(job);
+  Promise.all([itemOf(job), sheetNote(job), offer])
+    .then(([item, note, notice]) => fill(element, temporaryNote(job), notice, links(job, index, item), note))
     .catch(async (error) => {
       const text =
         error.status === 404
           ? 'The files are on nodes that cannot be reached.'
           : `The downloads could not be listed: ${error.message}`;
-      fill(element, (await offerRebuild(job)) ?? h('span', { class: 'small soft' }, text));
+      fill(element, (await offer) ?? h('span', { class: 'small soft' }, text));
     })
     // A notice must not stay in a collapsed section.
     .then(() => element.querySelector('.notice')?.closest('details')?.setAttribute('open', ''));

@@ -1,17 +1,35 @@
 // @ts-check
 // Explains why the files of a finished job cannot be downloaded, and offers to compute them again.
 import { ask, send } from './api.js';
-import { h, say } from './dom.js';
+import { called, h, say } from './dom.js';
 import { mayChange } from './session.js';
+
+/**
+ * Says which parts of a job's files are offline, and which nodes store them.
+ * @param {{ parts: number, partsOffline: number, offline: { name: string, nodes: string[] }[] }} [storage]
+ * @returns {string}
+ */
+function offlineText(storage) {
+  const nodes = [...new Set(storage?.offline.flatMap((part) => part.nodes))].map(called).sort();
+  const where = nodes.length ? ` (${nodes.join(', ')})` : '';
+  if (!storage || storage.partsOffline === storage.parts) {
+    return `All nodes with a replica of the files are unreachable${where}.`;
+  }
+  const names = storage.offline.slice(0, 5).map((part) => part.name);
+  const rest = storage.partsOffline - names.length;
+  if (rest > 0) names.push(names.length ? `${rest} more` : `${rest} of ${storage.parts} parts`);
+  return `Some files are on nodes that are unreachable${where}: ${names.join(', ')}.`;
+}
 
 /**
  * Resuming a job without a reachable replica rebuilds its files, as in `arbutus fetch`.
  * @param {string} job
- * @returns {Promise<HTMLElement | undefined>} undefined if a replica is reachable, or if the node cannot tell
+ * @returns {Promise<HTMLElement | undefined>} undefined if all files are reachable, or if the node cannot tell
  */
 export async function offerRebuild(job) {
   const report = await ask(`/jobs/${job}`).catch(() => undefined);
-  if (report?.holders?.length !== 0 || !['complete', 'partial'].includes(report.state)) return undefined;
+  const isOffline = report?.holders?.length === 0 || report?.storage?.partsOffline > 0;
+  if (!isOffline || !['complete', 'partial'].includes(report.state)) return undefined;
   const problem = h('p', { class: 'error', role: 'alert' });
   const rebuild = async () => {
     button.disabled = true;
@@ -29,6 +47,6 @@ export async function offerRebuild(job) {
   const remedy = mayChange(report)
     ? 'Wait until one of these nodes returns, or compute the files again from the scenes.'
     : 'The owner of the job or an administrator can rebuild the files.';
-  const text = h('p', { class: 'small' }, `All nodes with a replica of the files are unreachable. ${remedy}`);
+  const text = h('p', { class: 'small' }, `${offlineText(report.storage)} ${remedy}`);
   return h('div', { class: 'notice' }, text, mayChange(report) && button, problem);
 }

@@ -13,6 +13,7 @@ final class MemberCache: Sendable {
     private struct CachedFacts {
         var facts: NodeFacts?
         var roundTrip: Double?
+        var clockOffset: Double?
         var requestedAt: ContinuousClock.Instant
         var isPending: Bool
     }
@@ -70,10 +71,16 @@ final class MemberCache: Sendable {
                 unordered: views.map { view in
                     let cached = state.cached[view.id]
                     let facts = cached?.facts?.offered(to: location, at: view.address, beside: localAddress)
-                    return MemberReport(view, facts: facts, roundTrip: cached?.roundTrip)
+                    return MemberReport(
+                        view, facts: facts, roundTrip: cached?.roundTrip, clockOffset: cached?.clockOffset)
                 }, warnings: cluster.warnings)
         }
-        report.add(await node.cluster.placement(), members: views)
+        report.add(await node.cluster.failureRisk(), members: views)
+        if let local = report.members.firstIndex(where: { $0.isSelf == true && $0.isDraining == true }),
+            await node.cluster.isHandedOver()
+        {
+            report.members[local].isHandedOver = true
+        }
         report.lastEvent = node.cluster.timeline.events.last?.number
         return report
     }
@@ -93,8 +100,15 @@ final class MemberCache: Sendable {
                     self.state.withLock { state in
                         state.cached[id]?.isPending = false
                         guard let answer else { return }
-                        state.cached[id]?.facts = answer.facts
                         state.cached[id]?.roundTrip = answer.seconds
+                        state.cached[id]?.facts = answer.facts
+                        // The time itself would make each report differ from the last. A slow answer says
+                        // little about the clock.
+                        state.cached[id]?.facts?.time = nil
+                        guard answer.seconds < 10 else { return }
+                        state.cached[id]?.clockOffset = answer.facts.time.map {
+                            ($0 - Date().timeIntervalSince1970 + answer.seconds / 2).rounded() + 0
+                        }
                     }
                 }
             }

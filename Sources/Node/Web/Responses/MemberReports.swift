@@ -6,7 +6,7 @@ import NodeState
 /// Builds the HTTP API's description of a member, including the text that explains its state.
 extension MemberReport {
     /// Combines this node's view of a member with the statistics that the member reports.
-    init(_ view: MemberView, facts: NodeFacts? = nil, roundTrip: Double? = nil) {
+    init(_ view: MemberView, facts: NodeFacts? = nil, roundTrip: Double? = nil, clockOffset: Double? = nil) {
         self.init(
             node: "\(view.id)", name: [view.name, facts?.name ?? ""].first { !$0.isEmpty },
             state: "\(view.status)", address: view.address.text, epoch: Int(view.version.epoch),
@@ -14,6 +14,10 @@ extension MemberReport {
         let engine = view.status.isPresent ? view.engine : nil
         (slots, hasRoom) = (engine?.slots, engine?.takesWork)
         isDraining = engine?.isDraining == true ? true : nil
+        disks = engine?.disks.map { states in
+            Dictionary(uniqueKeysWithValues: DiskFolder.allCases.map { ($0.rawValue, states[$0].rawValue) })
+        }
+        self.clockOffset = view.status == .alive ? clockOffset : nil
         isGuest = view.engine?.isGuest == true ? true : nil
         hasShutDown = view.status == .dead ? view.hasShutDown : nil
         why =
@@ -25,20 +29,21 @@ extension MemberReport {
 
     private static func hungReadsText(_ reads: [NodeFacts.HungRead]) -> String {
         guard let first = reads.first else { return "" }
-        return "; a read of \(first.source) has hung for \(duration(Double(first.seconds)))"
+        return "; a read of \(first.source) has hung for \(DurationText.of(Double(first.seconds)))"
             + (reads.count > 1 ? " (and \(reads.count - 1) more)" : "")
     }
 
     private static func reason(_ view: MemberView, _ facts: NodeFacts?) -> String {
-        let silence = "no answer for \(duration(view.silence))"
+        let silence = "no answer for \(DurationText.of(view.silence))"
         switch view.status {
         case .alive:
             let reachability = view.isSelf ? "this node" : "reachable"
             guard let engine = view.engine, !engine.takesWork else { return reachability }
             if engine.isDraining {
                 return "\(reachability); draining" + (facts?.drain.map { ", \($0)" } ?? "")
+                    + (engine.disks?.faultText.map { "; \($0)" } ?? "")
             }
-            return "\(reachability); takes no new work: its disk is full"
+            return "\(reachability); takes no new work: \(engine.disks?.faultText ?? "its disk is full")"
                 + (engine.isLegacy ? ", or it is being drained" : "")
         case .suspect: return silence
         case .dead where view.hasShutDown: return "shut down"
@@ -49,15 +54,6 @@ extension MemberReport {
         }
     }
 
-    /// `12 s`, `5 min`, `3 h` or `2 days`.
-    static func duration(_ seconds: Double) -> String {
-        switch seconds.rounded() {
-        case ..<120: "\(Int(seconds.rounded())) s"
-        case ..<7200: "\(Int(seconds / 60)) min"
-        case ..<172_800: "\(Int(seconds / 3600)) h"
-        default: "\(Int(seconds / 86_400)) days"
-        }
-    }
 }
 
 extension MembersReport {
@@ -65,19 +61,24 @@ extension MembersReport {
         let members = unordered.sorted {
             NodeOrder(name: $0.name, id: $0.node) < NodeOrder(name: $1.name, id: $1.node)
         }
+        let offsets = members.compactMap { member in
+            member.clockOffset.map { (member.name ?? member.node, $0) }
+        }
         let expiring = members.filter { $0.state != "left" }.compactMap {
             ClusterWarning(certificateOf: "node \($0.name ?? $0.node)", expiry: $0.facts?.certificateExpiry)
         }
-        self.init(node: node, members: members, warnings: (warnings + expiring).map(\.text))
+        self.init(
+            node: node, members: members,
+            warnings: (warnings + expiring).map(\.text) + ClusterWarning.clocks(offsets))
     }
 
     /// Adds what each member is responsible for, and whether the cluster can lose one.
-    mutating func add(_ placement: JobPlacement, members views: [MemberView]) {
-        let risk = FailureRisk(placement, members: views.map(FailureRisk.Member.init))
-        resilience = risk.resilience
+    mutating func add(_ risk: FailureRisk, members views: [MemberView]) {
+        resilience = Resilience(risk, names: Dictionary(views.map { ($0.id, $0.name) }) { first, _ in first })
         for index in members.indices {
-            members[index].responsibilities = NodeID(hexadecimal: members[index].node).map(
-                risk.responsibilities)
+            members[index].responsibilities = NodeID(hexadecimal: members[index].node).map {
+                Responsibilities(risk[$0])
+            }
         }
     }
 }

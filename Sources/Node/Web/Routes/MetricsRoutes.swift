@@ -72,12 +72,13 @@ enum Metrics {
         addMosaics(node, to: &page)
         addWork(node, to: &page)
         addTraffic(node, to: &page)
-        page.add("arbutus_store_bytes", .gauge, "Size of the cache in bytes.", Double(node.store.bytes))
-        page.add("arbutus_store_blobs", .gauge, "Results in the cache.", Double(node.store.blobs))
-        page.add(
-            "arbutus_store_limit_bytes", .gauge,
-            "Size limit of the cache in bytes, not counting results in use.",
-            Double(node.store.limit))
+        if let store = node.store {
+            page.add("arbutus_store_bytes", .gauge, "Size of the cache in bytes.", Double(store.bytes))
+            page.add("arbutus_store_blobs", .gauge, "Results in the cache.", Double(store.blobs))
+            page.add(
+                "arbutus_store_limit_bytes", .gauge,
+                "Size limit of the cache in bytes, not counting results in use.", Double(store.limit))
+        }
         page.add(
             "arbutus_hung_reads", .gauge, "Reads that have not returned for 10 s, by path or host.",
             NodeFacts.hungSources.map { ([("source", $0.source)], Double($0.threads)) })
@@ -90,6 +91,16 @@ enum Metrics {
 
     private static func addDisks(_ node: NodeFigures, to page: inout PrometheusText) {
         page.add(
+            "arbutus_disk_state", .gauge, "1 for the state that each of this node's folders is in.",
+            DiskFolder.allCases.flatMap { folder in
+                DiskState.allCases.map {
+                    (
+                        [("folder", folder.rawValue), ("state", $0.rawValue)],
+                        node.diskStates[folder] == $0 ? 1 : 0
+                    )
+                }
+            })
+        page.add(
             "arbutus_disk_free_bytes", .gauge,
             "Free space on the disk of the data folder and of the mosaics.",
             node.disks.map { ([("folder", $0.folder)], Double($0.free)) })
@@ -101,7 +112,7 @@ enum Metrics {
     private static func addMosaics(_ node: NodeFigures, to page: inout PrometheusText) {
         page.add(
             "arbutus_mosaics", .gauge,
-            "Mosaics and sheets by their number of replicas on reachable nodes; 2 means two or more.",
+            "Mosaics and sheets by their number of replicas on sound disks of live nodes; 2 means two or more.",
             by: "copies", ["0": node.mosaics[0], "1": node.mosaics[1], "2": node.mosaics[2]])
         page.add(
             "arbutus_checked_bytes_total", .counter,

@@ -198,6 +198,7 @@ public struct WebServer: Sendable {
     func reports(_ jobs: [JobView], copy: StorageCopyStatus? = nil) async -> [JobReport] {
         async let times = node.facts.times(of: jobs)
         async let sizes = node.facts.sizes(of: jobs)
+        let storage = await node.facts.storage(of: jobs)
         let fractions = await self.taskProgress.fractionsDone(of: jobs)
         let (timesByJob, bytes) = await (times, sizes)
         let admin = access.token.map { _ in WebToken.adminName }
@@ -206,6 +207,7 @@ public struct WebServer: Sendable {
                 job, copy: copy, size: bytes[job.id], times: timesByJob[job.id],
                 share: job.sheetFraction ?? fractions[job.id])
             report.owner = job.owner ?? admin
+            report.storage = storage[job.id]
             return report
         }
     }

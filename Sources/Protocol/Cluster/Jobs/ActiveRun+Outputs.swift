@@ -26,18 +26,25 @@ extension ActiveRun {
             ? reviewPartitions(jobTable, &record, view, now: now)
             : reviewSheets(jobTable, &record, view, now: now)
         guard stage == .granting else { return actions }
-        replaced = sheets?.replaced ?? []
+        // Sheets with files stay until this run has files too, since an earlier result may have to be
+        // published again.
+        replaced = sheets?.replaced.filter { jobTable[$0]?.state.outcome.outputs == nil } ?? []
         // The run may end once its partitions or sheets have their replicas, or have none left to copy.
         let areChildrenReplicated =
             partitions?.isReplicated(view)
             ?? (sheets?.finished ?? []).allSatisfy {
-                !$0.outputReplicas.contains(where: view.isAliveOrSuspect)
-                    || view.isReplicated($0, bytes: plan.sheetNeed.diskBytes / 2)
+                !$0.outputReplicas.contains(where: view.hasSoundReplicas)
+                    || view.isReplicated(on: $0.outputReplicas, bytes: plan.sheetNeed.diskBytes / 2)
             }
         actions += complete(&record, now: now)
         actions += perform(
             publication.advance(record, view, now: now), &record,
             mayEnd: areChildrenReplicated || record.hasObjectStore)
+        if stage == .over, record.header.state.outcome.outputs != nil, let sheets {
+            replaced = sheets.replaced.filter {
+                record.header.isComplete || jobTable[$0]?.isComplete == false
+            }
+        }
         if record.header.isComplete, let used = partitions?.finished?.map(\.id) {
             let run = record.header.state.run
             replaced = jobTable.partitions(of: record.header.id).filter {
@@ -209,6 +216,11 @@ extension ActiveRun {
         return advancePublication(&record, view, now: now)
     }
 
+    /// Writes the outputs again, because no node can copy them.
+    mutating func reassemble(_ record: inout ReplicatedRecord) -> [JobAction] {
+        perform(publication.reassemble(), &record)
+    }
+
     /// Fails the run without outputs.
     mutating func fail(_ reason: JobReason, _ record: inout ReplicatedRecord) -> [JobAction] {
         guard stage != .over else { return [] }
@@ -247,10 +259,10 @@ extension ActiveRun {
                 new.isIsolated = record.header.termState.deaths.isolates(.assembling)
                 assembly = new
                 actions.append(.assemble(record.header.id, record.header.state.run, new))
-            case .replicate(let outputs, let node):
-                actions.append(record.send(.order(.keepOutputs(outputs)), to: node))
             case .publish(let outputs, let replicas):
                 guard mayEnd, let missing = assembly?.failures.count else { continue }
+                invariant(
+                    missing <= plan.count, "job \(record.header.id) lacks \(missing) of \(plan.count) tasks")
                 let note = sheets?.note ?? (missing == 0 ? nil : failedTasksNote)
                 stage = .over
                 actions += record.end(

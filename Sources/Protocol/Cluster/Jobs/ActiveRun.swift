@@ -64,7 +64,7 @@ struct ActiveRun: Sendable {
     mutating func stalled(_ length: Span) {
         scheduler.stalled(length)
         results.stalled(length)
-        publication.stalled(length)
+
         partitions?.stalled(length)
         if case .gathering(let until) = stage { stage = .gathering(until: until + length) }
     }
@@ -232,7 +232,7 @@ struct ActiveRun: Sendable {
                 + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
         case .new, .known: break
         }
-        if view.isSameStart(node, start) {
+        if view.canServeBlobs(node, start) {
             results.hold(task, at: node, start: start, sequence: sequence)
         }
         // A result without a blob is computed again, and its digest has to match.

@@ -56,9 +56,9 @@ public struct BlobLocations: Equatable, Sendable {
         remove(node, task)
     }
 
-    /// Forgets the blobs of nodes that have died or restarted.
+    /// Forgets the blobs of nodes that have died or restarted, or whose cache hangs.
     mutating func forgetDeadNodes(_ view: PeerView) {
-        for (id, node) in nodes.sorted(by: { $0.key < $1.key }) where !view.isSameStart(id, node.start) {
+        for (id, node) in nodes.sorted(by: { $0.key < $1.key }) where !view.canServeBlobs(id, node.start) {
             forget(id)
         }
     }
@@ -69,6 +69,7 @@ public struct BlobLocations: Equatable, Sendable {
     }
 
     private mutating func insert(_ node: NodeID, _ task: TaskID) {
+        invariant(!nodesByTask[task.index].contains(node), "the blob of \(task) is listed twice on \(node)")
         nodesByTask[task.index] = (nodesByTask[task.index] + [node]).sorted()
         if nodesByTask[task.index].count == 1 { held.insert(task) }
     }

@@ -20,6 +20,10 @@ extension Coordinator {
         let refusal = header.nothingToResume(
             view, hasObjectStore: record.hasObjectStore, lacksSheets: lacksSheets)
         if let refusal { return (refusal, []) }
+        let isOffline =
+            header.state.outcome.outputs != nil && !header.outputReplicas.isEmpty
+            && !header.outputReplicas.contains(where: view.hasSoundReplicas)
+        record.offlineRun = isOffline ? header.outputsRun : nil
         switch header.state.outcome {
         case .partial:
             let old = record.nodesWithEngine(view).isEmpty ? nil : header.termState.plan
@@ -52,6 +56,7 @@ extension Coordinator {
             $0.termState.phase = .accepted
             if !reusesPlan {
                 ($0.termState.plan, $0.termState.fingerprint, $0.termState.sheets) = (nil, nil, nil)
+                $0.termState.requirements = nil
             }
         }
         phase = isStored ? .accepted(inherited) : .storing(inherited)

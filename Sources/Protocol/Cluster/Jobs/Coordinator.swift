@@ -45,7 +45,7 @@ public struct Coordinator: Sendable {
         set { record.fault = newValue }
     }
 
-    /// Creates the coordinator of a newly submitted job.
+    /// Creates the coordinator of a newly submitted job, or of a header that publishes earlier outputs again.
     init(accepting header: JobHeader, hasObjectStore: Bool, now: Instant) {
         record = ReplicatedRecord(
             of: header, start: header.term.start, hasObjectStore: hasObjectStore, now: now)
@@ -89,9 +89,8 @@ public struct Coordinator: Sendable {
 
     /// Handles deadlines and membership changes.
     mutating func advance(_ view: PeerView, now: Instant) -> [JobAction] {
-        #if DEBUG
-            if let flaw { preconditionFailure("job \(job): \(flaw)") }
-        #endif
+        invariant(flaw == nil, "job \(job): \(flaw ?? "")")
+        invariant(header.term.node == view.me, "node \(view.me) coordinates job \(job) under \(header.term)")
         var actions = record.storeAgainIfDue(now: now)
         switch phase {
         case .storing, .ended: return actions
@@ -193,7 +192,7 @@ public struct Coordinator: Sendable {
         }
         if let known {
             actions += planKnown(known, known: log, now: now)
-        } else if plan == nil, let digest = header.termState.plan {
+        } else if plan == nil, header.isLive, let digest = header.termState.plan {
             let others = record.nodesWithEngine(view).filter { $0 != record.me }
             actions.append(.fetchPlan(job, digest, from: record.recordReplicas.ids + others.prefix(8)))
         }
@@ -206,8 +205,8 @@ public struct Coordinator: Sendable {
         _ view: PeerView, now: Instant
     ) -> [JobAction] {
         guard isStored else { return [] }
-        let count = self.plan?.count ?? 0
-        guard plan != header.termState.plan || logged.upper <= count else {
+        // A log cannot be judged until the plan is loaded here.
+        if let count = self.plan?.count, plan == header.termState.plan, logged.upper > count {
             return [.drop(peer, reason: "a log of task \(logged.upper - 1) of \(count)")]
         }
         let ourLog = plan == header.termState.plan ? logged : nil
@@ -301,7 +300,10 @@ public struct Coordinator: Sendable {
         guard let results = inherited.results else { return [] }
         let stage = ActiveRun.Stage.gathering(until: now + ActiveRun.reportTimeout)
         phase = .working(ActiveRun(stage, results, inherited, record))
-        return [.pin(job, plan: results.plan.digest, true)]
+        let requirements = header.termState.requirements ?? JobRequirements(of: results.plan)
+        return record.change { $0.termState.requirements = requirements } + [
+            .pin(job, plan: results.plan.digest, true)
+        ]
     }
 
     /// The plan is ready and on disk. `log` has the results of the same plan from an earlier term, which stay
@@ -322,6 +324,7 @@ public struct Coordinator: Sendable {
         phase = .working(ActiveRun(.sharing, PlanResults(of: new, known: log), phase.inherited, record))
         let actions = record.change {
             $0.termState.plan = new.digest
+            $0.termState.requirements = JobRequirements(of: new)
             $0.termState.reason = .none
         }
         return actions + [.pin(job, plan: new.digest, true)]
@@ -442,7 +445,7 @@ public struct Coordinator: Sendable {
         guard held.upper <= known.count else {
             return [.drop(node, reason: "holds task \(held.upper - 1) of \(known.count)")]
         }
-        guard view.isSameStart(node, start) else { return [] }
+        guard view.canServeBlobs(node, start) else { return [] }
         let actions = work {
             $0.holdings(held, from: node, start: start, sequence: sequence, &$1, view, now: now)
         }

@@ -64,7 +64,9 @@ extension NodeJobs {
         let id = header.id
         let awaited = coordinators[id].flatMap { $0.diskCount == 0 ? $0.header.request : nil }
         (records[id], takeoverMonitors[id], coordinators[id]) = (nil, nil, nil)
-        outputReplicator.deleted(id)
+        eclipsedJobs.remove(id)
+        reconcile(id, now)
+        reconcileRelatives(of: header, now)
         contentReplicator.forget(id)
         return applyWorkerActions(worker.end(id), now) + [.erase(header)]
             + (awaited.map { [.refused(id, request: $0, .deleted(id))] } ?? [])
@@ -84,7 +86,8 @@ extension NodeJobs {
             guard requests.removeValue(forKey: number) != nil else { return [] }
             return [.answered(header.id, number: number, answer)]
         case .report, .order, .peer(.header), .peer(.probe), .peer(.coordinating), .peer(.results),
-            .peer(.ask), .peer(.nothing), .peer(.leaving), .peer(.staying):
+            .peer(.ask), .peer(.nothing), .peer(.leaving), .peer(.staying), .peer(.outputsNotKept),
+            .peer(.confirmReplica), .peer(.replicaConfirmed):
             let isBehind = message.run < header.state.run || message.body.header?.isLive == true
             return isBehind && peer != me
                 ? [.send(self.message(header, .peer(.header(header))), to: peer)] : []

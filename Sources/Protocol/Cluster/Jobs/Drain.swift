@@ -75,7 +75,9 @@ public struct Drain: Sendable {
 
 extension Peer {
     /// Whether the node can promise to keep files.
-    var canPromiseReplicas: Bool { status == .alive && !isDraining && !isLegacy && !isGuest }
+    var canPromiseReplicas: Bool {
+        status == .alive && !isDraining && !isLegacy && !isGuest && state(of: .mosaics).keepsData
+    }
 }
 
 extension NodeJobs {
@@ -94,8 +96,7 @@ extension NodeJobs {
             let number = scrambled(start ^ UInt64(bitPattern: now.nanoseconds))
             drain = Drain(number: number, since: now, isForced: forced, nextCheck: now)
             // This node may be the only one that knows of a deletion, so it compares job tables first.
-            return view.others.filter(\.canPromiseReplicas).prefix(OutputReplicator.replicationFactor).flatMap
-            {
+            return view.others.filter(\.canPromiseReplicas).prefix(ReplicaSet.wanted).flatMap {
                 compareJobTables(with: $0.id, now: now)
             }
         }
@@ -115,6 +116,8 @@ extension NodeJobs {
             if header.termState.recordReplicas.contains(me) { duties.kept += 1 }
         }
         for (id, record) in records {
+            // The outputs of an earlier run are needed again if the present run fails.
+            if record.published != nil, jobTable[id]?.isLive == true { duties.held.append(id) }
             guard let header = jobTable[id], let files = header.files else { continue }
             let otherReplicas = stayingReplicaNodes(of: header)
             let hasReplica = holds(files, of: id) || header.outputReplicas.contains(me)
@@ -124,7 +127,7 @@ extension NodeJobs {
                 let hasTimedOut = drain.map { now - $0.since >= Drain.timeout } ?? false
                 wanted =
                     hasTimedOut || Set(otherReplicas + replicaTargets.prefix(2)).count < 2
-                    ? 1 : OutputReplicator.replicationFactor
+                    ? 1 : ReplicaSet.wanted
             }
             guard promised(header).count < wanted else { continue }
             duties.held.append(id)
@@ -158,6 +161,7 @@ extension NodeJobs {
             updated.nextCheck = now + Drain.checkInterval * scale
             return actions
         }
+        invariant(updated.isForced || duties.isEmpty, "node \(me) leaves with \(duties)")
         updated.nextCheck = nil
         return actions + [.drained(isWhole: duties.isEmpty)]
     }
@@ -166,7 +170,8 @@ extension NodeJobs {
     ///
     /// - Parameter missing: the digests of the request or plan that the draining node lacks too.
     mutating func promise(
-        _ name: Digest, missing: [Digest], drain number: UInt64, _ header: JobHeader, to peer: NodeID
+        _ name: Digest, missing: [Digest], drain number: UInt64, _ header: JobHeader, to peer: NodeID,
+        now: Instant
     ) -> [JobAction] {
         guard drain == nil, !view.localPeer.isGuest, let files = header.files, files.name == name,
             holds(files, of: header.id)
@@ -175,7 +180,9 @@ extension NodeJobs {
             contentReplicator.want(header.id)
             return []
         }
-        return [.send(message(header, .peer(.staying(name, drain: number))), to: peer)]
+        let question = ReplicaQuestion(asker: peer, name: name, purpose: .drain(number))
+        return files.outputs == nil
+            ? outputsChecked(header.id, question, now: now) : check(question, about: header.id, now: now)
     }
 
     /// Records another node's promise to keep the files.
@@ -211,9 +218,11 @@ extension NodeJobs {
             contentReplicator.want(id)
             return []
         }
-        // All listed replica nodes have died, so this node lists itself as the source for new replicas.
-        guard header.outputReplicas.contains(where: view.isAliveOrSuspect) else {
-            return listAsReplicaNode(header, now)
+        // A listed node that drains asks for new replicas, so this node lists itself while some are lacking.
+        if stayingReplicaNodes(of: header).count < ReplicaSet.wanted,
+            case let listing = listAsReplicaNode(header, now), !listing.isEmpty
+        {
+            return listing
         }
         let promisedBy = promised(header)
         let request = message(header, .peer(.leaving(files.name, missing: missing, drain: number)))

@@ -7,7 +7,7 @@ public struct EngineState: Hashable, Sendable {
     public var slots: Int
     /// The maximum memory for a task, in bytes.
     public var memory: Int
-    /// Whether the node has enough free disk space.
+    /// Whether all of the node's folders are ok.
     public var hasRoom: Bool
     /// Whether the node is being decommissioned. The protocol sets this, not the runtime.
     public var isDraining = false
@@ -31,6 +31,8 @@ public struct EngineState: Hashable, Sendable {
     public var sceneRoots: [UInt32]?
     /// The fingerprint of the Python environment in which it runs users' functions, or nil if it runs none.
     public var python: UInt64?
+    /// The health of the node's folders, or nil for releases up to 0.6.0.
+    public var disks: DiskStates?
 
     /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.
     public static let baseMemory = 128 << 20
@@ -49,5 +51,5 @@ public struct EngineState: Hashable, Sendable {
     }
 
     /// Bytes on the wire.
-    public static let encodedSize = 32 + 4 + 8 + 10
+    public static let encodedSize = 32 + 4 + 8 + 10 + 12
 }

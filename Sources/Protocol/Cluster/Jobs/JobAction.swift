@@ -32,9 +32,14 @@ public enum JobAction: Equatable, Sendable {
     case assemble(JobID, RunID, Assembly)
     /// Write the files of a partition. Then `partitionAssembled` or `partitionFailed`, always.
     case assemblePartition(SheetOrigin, PartitionOrder)
-    /// Replicate a run's outputs and manifest from the given node; then `outputsStored`. A repeat is ignored
-    /// during the transfer, and retries it after a failure.
-    case replicateOutputs(JobID, Digest, from: NodeID)
+    /// Replicate a run's outputs and manifest from the first of these nodes that can send them; then
+    /// `outputsStored` or `outputsNotStored`. A repeat is ignored during the transfer, and resumes a broken
+    /// one.
+    case replicateOutputs(JobID, Digest, from: [NodeID], asker: NodeID)
+    /// Check the local replica as thoroughly as the question needs; then `outputsChecked` if it is intact.
+    case checkOutputs(JobID, ReplicaQuestion)
+    /// Delete a surplus replica, except the files that other outputs share. Then `outputsRemoved`, always.
+    case removeOutputs(JobID, Digest)
     /// Store the request and plan of an ended run, fetched from the first of these nodes that has them. They
     /// go beside the outputs, if any, to outlive the journal. Then `contentsKept`, always.
     case keepContents(JobHeader, from: [NodeID])

@@ -48,12 +48,4 @@ public struct JobCounts: Equatable, Sendable {
         }
     }
 
-    /// Counts the mosaics with zero, one and more replicas on live or suspect nodes. Each sheet counts.
-    public func mosaicsByReplicaCount(in view: PeerView) -> [Int] {
-        var counts = [0, 0, 0]
-        for (nodes, count) in jobsByReplicaNodes {
-            counts[min(2, nodes.count(where: view.isAliveOrSuspect))] += count
-        }
-        return counts
-    }
 }

@@ -41,7 +41,13 @@ public enum JobEvent: Equatable, Sendable {
     case partitionFailed(SheetOrigin, PartitionFailure)
     case assemblyFailed(JobID, RunID, reason: String)
     case outputsStored(JobID, outputs: Digest)
+    case outputsNotStored(JobID, outputs: Digest, asker: NodeID)
+    case outputsFound(JobID, [Digest], PublishedRun?)
+    case outputsChecked(JobID, ReplicaQuestion)
+    case outputsRemoved(JobID)
     case outputsLost(JobID, outputs: Digest)
+    /// The cache folder was deleted, with all blobs.
+    case cacheLost
     case dated(JobID, JobDates)
     case contentsKept(JobID, RunFiles, missing: [Digest])
     case sheetPrepared(JobID, SheetOrigin, title: String, request: Digest)
@@ -55,7 +61,7 @@ public enum JobEvent: Equatable, Sendable {
     var workedOn: JobID? {
         switch self {
         case .submit, .request, .delete, .keepEnded, .drain, .restore, .saturated, .linkMeasured,
-            .engineChanged:
+            .engineChanged, .cacheLost:
             nil
         // The partition of a deleted job still needs a header, because its files are deleted through it.
         case .partitionAssembled, .partitionFailed: nil
@@ -65,7 +71,8 @@ public enum JobEvent: Equatable, Sendable {
             .lostBlob(let id, _, _), .assembled(let id, _, _, _), .assemblyFailed(let id, _, _),
             .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _),
             .outputsLost(let id, _), .dated(let id, _), .taskWaits(let id, _, _),
-            .planNeedsMemory(let id, _, _, _), .childDied(let id, _, _):
+            .planNeedsMemory(let id, _, _, _), .childDied(let id, _, _), .outputsNotStored(let id, _, _),
+            .outputsFound(let id, _, _), .outputsChecked(let id, _), .outputsRemoved(let id):
             id
         case .persisted(let header, _), .persistFailed(let header, _): header.id
         }

@@ -29,6 +29,8 @@ public struct TermState: Hashable, Sendable {
     public var sheets: SheetTally?
     /// Counts the node crashes in each phase. The counts carry over to later terms and runs.
     public var deaths = PhaseDeaths()
+    /// What a node needs for the plan. It is nil without a plan, and under a coordinator of release 0.6.0.
+    public var requirements: JobRequirements?
 
     public init(term: Term) { self.term = term }
 
@@ -131,7 +133,7 @@ public struct JobHeader: Hashable, Sendable {
         let sheets = (sheet == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
             + (termState.deaths.isEmpty ? 0 : 5) + (dates == nil ? 0 : JobDates.encodedSize)
-            + (owner.isEmpty ? 0 : 2 + owner.utf8.count)
+            + (owner.isEmpty ? 0 : 2 + owner.utf8.count) + (termState.requirements?.encodedSize ?? 0)
     }
 
     /// The reason, if any, why a peer's header is refused (S11).
@@ -173,6 +175,7 @@ public struct JobHeader: Hashable, Sendable {
             (result.sheet, result.owner) = (other.sheet, other.owner)
         } else if !termState.isNewer(than: other.termState) {
             result.termState.sheets = termState.sheets ?? other.termState.sheets
+            result.termState.requirements = termState.requirements ?? other.termState.requirements
             result.termState.deaths = termState.deaths.merged(with: other.termState.deaths)
             result.termState.reason = .moreComplete(termState.reason, other.termState.reason)
         }
@@ -204,9 +207,14 @@ public struct JobHeader: Hashable, Sendable {
     }
 
     /// The hash that job tables sum up for comparison. It covers the fields that older releases drop, so that
-    /// the next comparison repairs them, and the members of a full replica list, whose length no longer
-    /// reveals a difference.
+    /// the next comparison repairs them, and the replica nodes, since two lists may have the same length.
     var comparisonHash: UInt64 {
+        let dropped: UInt64 = (note.code == .republished ? 1 : 0) + (termState.requirements == nil ? 0 : 2)
+        return outputReplicas.reduce(formerComparisonHash &+ dropped) { $0 &+ scrambled($1.short) }
+    }
+
+    /// The hash as releases up to 0.6.0 compute it.
+    var formerComparisonHash: UInt64 {
         let fullReplicaList = outputReplicas.count < Self.maxOutputReplicas ? [] : outputReplicas
         let extra = fullReplicaList.reduce(sheet?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }
         return rumour.comparisonHash &+ extra &+ UInt64(termState.sheets?.count ?? 0)

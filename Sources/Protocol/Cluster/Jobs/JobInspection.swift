@@ -48,6 +48,27 @@ extension Coordinator {
         if case .working(let work) = phase { work.partitions?.assembledTasks ?? TaskSet() } else { TaskSet() }
     }
 
+    /// The outputs that are assembled here and not yet published.
+    var madeOutputs: Publication.MadeOutputs? {
+        guard case .working(let work) = phase, case .made(let made) = work.publication.state else {
+            return nil
+        }
+        return made
+    }
+
+    /// Describes these outputs to the reconciler. Record replicas are asked first, since they have the plan.
+    /// A sheet goes to the next node by id instead, which spreads the replicas of a mosaic as evenly as its
+    /// sheets.
+    func unpublishedReplicas(_ view: PeerView) -> ReplicaSet? {
+        guard let made = madeOutputs else { return nil }
+        let others = view.others.map(\.id)
+        let first = header.sheet == nil ? header.termState.recordReplicas : others.filter { $0 > view.me }
+        return ReplicaSet(
+            job: job, name: made.outputs, kind: .unpublished(bytes: made.bytes),
+            nodes: made.nodes(with: view.me),
+            preferred: first + others)
+    }
+
     /// Whether nothing is left to do, so that this coordinator can be discarded. The header is kept.
     public var isOver: Bool { if case .ended = phase { record.storeAgain == nil } else { false } }
 

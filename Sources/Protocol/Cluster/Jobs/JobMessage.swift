@@ -101,6 +101,12 @@ public struct JobMessage: Equatable, Sendable {
         case leaving(Digest, missing: [Digest], drain: UInt64)
         /// Replica node → draining node: I will.
         case staying(Digest, drain: UInt64)
+        /// Any node → the node that sent `keepOutputs`: I could not store these files.
+        case outputsNotKept(Digest)
+        /// Node with a surplus replica → replica node: are these files intact on your disk?
+        case confirmReplica(Digest, round: UInt64)
+        /// Replica node → node with a surplus replica: they are, and I keep them.
+        case replicaConfirmed(Digest, round: UInt64)
     }
 }
 
@@ -113,7 +119,8 @@ extension JobMessage.Body {
             .order(.holdingsSeen), .order(.assemble), .order(.damaged), .order(.keepOutputs),
             .order(.takeSheet), .report,
             .peer(.probe), .peer(.coordinating), .peer(.results), .peer(.ask), .peer(.nothing),
-            .peer(.request), .peer(.answer), .peer(.leaving), .peer(.staying):
+            .peer(.request), .peer(.answer), .peer(.leaving), .peer(.staying), .peer(.outputsNotKept),
+            .peer(.confirmReplica), .peer(.replicaConfirmed):
             nil
         }
     }

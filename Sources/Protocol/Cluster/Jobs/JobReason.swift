@@ -32,6 +32,8 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         case waitingForTurn
         /// The job killed the child process that planned or assembled it.
         case crashed
+        /// The outputs are those of an earlier run. The tally has that run and the present one.
+        case republished
 
         /// Whether the code reports progress and not a problem.
         public var isProgress: Bool {

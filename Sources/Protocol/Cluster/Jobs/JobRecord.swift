@@ -27,8 +27,14 @@ struct JobRecord: Sendable {
     var holdings: StoredBlobs?
     /// The plan whose blobs are protected from eviction.
     var pinned: Digest?
-    /// Outputs on this node's disk.
-    var outputs: Digest?
+    /// The outputs on this node's disk, of all runs.
+    private(set) var outputs: [Digest] = []
+    /// The best run whose outputs are among them.
+    private(set) var published: PublishedRun?
+    /// Whether the runtime is deleting a surplus replica. No new one is stored meanwhile.
+    var isTrimming = false
+    /// The node that the coordinator chose for the replica of a partition.
+    var preferredReplica: NodeID?
     var contents: Contents?
     /// Whether the node must try to fetch the request and plan before it lists itself as a replica node.
     var awaitsContents = false
@@ -67,6 +73,24 @@ struct JobRecord: Sendable {
     ) {
         if done?.plan != plan.digest { done = DoneLog(plan: plan.digest, count: plan.count) }
         return done?.unite(results) ?? ([], [])
+    }
+
+    mutating func addOutputs(_ digest: Digest) { if !outputs.contains(digest) { outputs.append(digest) } }
+
+    mutating func removeOutputs(_ digest: Digest) {
+        outputs.removeAll { $0 == digest }
+        if published?.outputs == digest { published = nil }
+    }
+
+    /// Remembers a run if it replaces the one remembered so far. If its outputs are not here and it is
+    /// complete, the earlier run is forgotten, because its sheets and partitions are deleted.
+    mutating func remember(_ run: PublishedRun) {
+        guard published?.isReplaced(by: run) ?? true else { return }
+        if outputs.contains(run.outputs) {
+            published = run
+        } else if run.isComplete {
+            published = nil
+        }
     }
 
     /// Records a blob on the local disk.

@@ -35,10 +35,10 @@ extension JobMessage.Body {
             38
                 + (failure.map { $0.reason.utf8.count + $0.lost.encodedSize + $0.unreachable.encodedSize }
                     ?? 0)
-        case .order(.keepOutputs), .report(.outputsKept): 32
+        case .order(.keepOutputs), .report(.outputsKept), .peer(.outputsNotKept): 32
         case .order(.takeSheet): 18 + 4 + 34 + 34 + 2
         case .peer(.leaving(_, let missing, _)): 34 * (1 + missing.count) + 11
-        case .peer(.staying): 34 + 11
+        case .peer(.staying), .peer(.confirmReplica), .peer(.replicaConfirmed): 34 + 11
         case .peer(.request): 16
         case .peer(.answer(.refused(let reason), _)): 16 + reason.utf8.count
         case .peer(.answer): 16

@@ -14,36 +14,46 @@ extension JobTable {
     static let formerLifetime = Span.seconds(90 * 24 * 3600)
     static let formerLimit = 10_000
 
+    /// How a peer's release compares tables.
+    public enum Dialect: Sendable {
+        case current
+        /// Releases 0.5.0 and 0.6.0 use `JobHeader.formerComparisonHash`.
+        case formerHash
+        /// Release 0.4.0 does so too, and forgets old jobs.
+        case forgetful
+
+        init(of peer: Peer?) {
+            self = peer?.keepsJobs == false ? .forgetful : peer?.disks == nil ? .formerHash : .current
+        }
+    }
+
     /// Starts an exchange with `peer`. A node does this every 10 s with a random member.
-    ///
-    /// - Parameter forgets: the peer runs a release that forgets old jobs.
-    public func compare(with peer: NodeID, forgets: Bool = false, now: Instant = .zero) -> [Action] {
+    public func compare(with peer: NodeID, in dialect: Dialect = .current, now: Instant = .zero) -> [Action] {
         guard !fault.isInjected.booksNeverCompared else { return [] }
-        return [.send(Self.root(of: forgets ? sums(of: recent(now)) : bucketSums), to: peer)]
+        return [.send(Self.root(of: sums(in: dialect, now)), to: peer)]
     }
 
     /// Handles a message of the exchange.
-    ///
-    /// - Parameter forgets: as for `compare`.
+
     public mutating func received(
-        _ message: JobTableMessage, from peer: NodeID, forgets: Bool = false, now: Instant
+        _ message: JobTableMessage, from peer: NodeID, in dialect: Dialect = .current, now: Instant
     ) -> [Action] {
         switch message {
         case .root:
-            let sums = forgets ? sums(of: recent(now)) : bucketSums
+            let sums = sums(in: dialect, now)
             return Self.root(of: sums) == message ? [] : [.send(.buckets(sums, answer: true), to: peer)]
         case .buckets(let theirs, let answer):
             guard theirs.count == Self.bucketCount else {
                 return [.drop(peer, reason: "\(theirs.count) buckets instead of 256")]
             }
-            return forgets
+            return dialect == .forgetful
                 ? compareRecent(theirs, answer: answer, peer, now)
-                : compare(theirs, answer: answer, peer, now)
+                : compare(theirs, answer: answer, peer, dialect, now)
         case .slices(let bucket, let theirs, let answer):
             guard theirs.count == Self.sliceCount else {
                 return [.drop(peer, reason: "\(theirs.count) slices instead of \(Self.sliceCount)")]
             }
-            let ours = sliceSums(Int(bucket))
+            let ours = sliceSums(Int(bucket), dialect)
             let differing = buckets[Int(bucket)].filter { ours[Self.slice($0)] != theirs[Self.slice($0)] }
             let reply: [Action] = answer ? [.send(.slices(bucket, ours, answer: false), to: peer)] : []
             return reply + send(differing.sorted(), to: peer, now)
@@ -64,14 +74,17 @@ extension JobTable {
     }
 
     /// Sends the headers of small buckets that differ, and the slices of some large ones.
-    private mutating func compare(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant)
+    private mutating func compare(
+        _ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ dialect: Dialect, _ now: Instant
+    )
         -> [Action]
     {
-        var (sentSums, differing, slices) = (bucketSums, [JobID](), [Action]())
+        let ours = sums(in: dialect, now)
+        var (sentSums, differing, slices) = (ours, [JobID](), [Action]())
         let first = nextBucket
         for step in 0..<Self.bucketCount {
             let bucket = (first + step) % Self.bucketCount
-            guard bucketSums[bucket] != theirs[bucket] else { continue }
+            guard ours[bucket] != theirs[bucket] else { continue }
             guard buckets[bucket].count > Self.smallBucket else {
                 differing += buckets[bucket]
                 continue
@@ -79,7 +92,7 @@ extension JobTable {
             // Reporting the bucket as equal keeps the peer from starting the same comparison.
             sentSums[bucket] = theirs[bucket]
             guard slices.count < Self.bucketsAtOnce else { continue }
-            slices.append(.send(.slices(UInt8(bucket), sliceSums(bucket), answer: true), to: peer))
+            slices.append(.send(.slices(UInt8(bucket), sliceSums(bucket, dialect), answer: true), to: peer))
             nextBucket = (bucket + 1) % Self.bucketCount
         }
         let reply: [Action] = answer ? [.send(.buckets(sentSums, answer: false), to: peer)] : []
@@ -89,7 +102,7 @@ extension JobTable {
     /// Compares only recent jobs, since a peer that forgets old ones would be sent them in every exchange.
     private func compareRecent(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant) -> [Action] {
         let jobs = recent(now)
-        let ours = sums(of: jobs)
+        let ours = formerSums(of: jobs)
         let differing = jobs.filter { ours[Self.bucket($0)] != theirs[Self.bucket($0)] }
         let reply: [Action] = answer ? [.send(.buckets(ours, answer: false), to: peer)] : []
         return reply + send(differing.sorted(), to: peer, now)
@@ -123,15 +136,26 @@ extension JobTable {
         return .root(high, low)
     }
 
-    private func sums(of jobs: [JobID]) -> [UInt64] {
+    private func sums(in dialect: Dialect, _ now: Instant) -> [UInt64] {
+        switch dialect {
+        case .current: bucketSums
+        case .formerHash: formerBucketSums
+        case .forgetful: formerSums(of: recent(now))
+        }
+    }
+
+    private func formerSums(of jobs: [JobID]) -> [UInt64] {
         var sums = [UInt64](repeating: 0, count: Self.bucketCount)
-        for id in jobs { sums[Self.bucket(id)] &+= self[id]?.comparisonHash ?? 0 }
+        for id in jobs { sums[Self.bucket(id)] &+= self[id]?.formerComparisonHash ?? 0 }
         return sums
     }
 
-    private func sliceSums(_ bucket: Int) -> [UInt64] {
+    private func sliceSums(_ bucket: Int, _ dialect: Dialect) -> [UInt64] {
         var sums = [UInt64](repeating: 0, count: Self.sliceCount)
-        for id in buckets[bucket] { sums[Self.slice(id)] &+= self[id]?.comparisonHash ?? 0 }
+        for header in buckets[bucket].lazy.compactMap({ self[$0] }) {
+            sums[Self.slice(header.id)] &+=
+                dialect == .current ? header.comparisonHash : header.formerComparisonHash
+        }
         return sums
     }
 

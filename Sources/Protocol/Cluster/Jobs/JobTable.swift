@@ -54,6 +54,16 @@ public struct JobTable: Sendable {
         var laterMention: (peer: NodeID, news: JobRumour?)?
     }
 
+    private struct Slot: Hashable {
+        let whole: JobID
+        let number: Int
+
+        init(_ origin: SheetOrigin) {
+            whole = origin.whole
+            number = origin.number
+        }
+    }
+
     /// All headers, in the order in which they came.
     public private(set) var headers: [JobHeader] = []
     /// Where each job is in `headers`. A dictionary of headers would take three times the memory.
@@ -63,11 +73,15 @@ public struct JobTable: Sendable {
     /// The jobs of sheets, by their parent job.
     private var sheetIDs: [JobID: Set<JobID>] = [:]
     private var sheetCount = 0
+    /// The sheets and partitions by their parent and number, and the numbers that have several of them.
+    private var variantIDs: [Slot: [JobID]] = [:]
+    private var contestedSlots: Set<Slot> = []
     private var pendingRequests: [JobID: Asked] = [:]
     private(set) var finishedAt: [JobID: Instant] = [:]
     /// The ended jobs whose end time is a guess, which a peer may correct.
     private var guessedEnds: Set<JobID> = []
     private(set) var bucketSums = [UInt64](repeating: 0, count: JobTable.bucketCount)
+    private(set) var formerBucketSums = [UInt64](repeating: 0, count: JobTable.bucketCount)
     /// The jobs of each bucket.
     private(set) var buckets = [[JobID]](repeating: [], count: JobTable.bucketCount)
     /// The next exchange begins with this bucket, so that each has its turn.
@@ -91,6 +105,22 @@ public struct JobTable: Sendable {
     public func sheets(of whole: JobID, includingDeleted: Bool = false) -> [JobHeader] {
         sheetIDs[whole]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
             ?? []
+    }
+
+    /// Returns all sheets or partitions that have the parent and the number of this one, including itself.
+    public func variants(of child: JobHeader) -> [JobHeader] {
+        child.sheet.flatMap { variantIDs[Slot($0)] }?.compactMap { self[$0] }.filter { !$0.isDeleted } ?? []
+    }
+
+    /// The sheets and partitions that may not be in use. The many of jobs that completed at once are left
+    /// out.
+    var doubtfulChildren: [JobHeader] {
+        var ids = Set(contestedSlots.flatMap { variantIDs[$0] ?? [] })
+        for (whole, children) in sheetIDs
+        where self[whole].map({ !$0.isComplete || $0.state.run > .first }) == true {
+            ids.formUnion(children)
+        }
+        return ids.compactMap { self[$0] }
     }
 
     /// Whether any job is a sheet of another.
@@ -244,6 +274,9 @@ public struct JobTable: Sendable {
         if let old, merged.state.run != old.state.run { forgetEnd(of: merged.id) }
         let isSameEnd = merged.state.run == header.normalized.state.run
         if let old {
+            invariant(
+                fault != nil || merged.state >= old.state,
+                "job \(old.id) falls from \(old.state) to \(merged.state)")
             if !merged.isLive, isSameEnd { note(finished: merged, at: now - age, isGuess) }
             guard old != merged else { return nil }
             unlist(old)
@@ -267,20 +300,27 @@ public struct JobTable: Sendable {
             buckets[Self.bucket(header.id)].append(header.id)
         }
         bucketSums[Self.bucket(header.id)] &+= header.comparisonHash
+        formerBucketSums[Self.bucket(header.id)] &+= header.formerComparisonHash
         counts.add(header, 1)
-        guard let whole = header.sheet?.whole else { return }
-        sheetIDs[whole, default: []].insert(header.id)
+        guard let origin = header.sheet else { return }
+        sheetIDs[origin.whole, default: []].insert(header.id)
+        variantIDs[Slot(origin), default: []].append(header.id)
+        if variantIDs[Slot(origin)]?.count == 2 { contestedSlots.insert(Slot(origin)) }
         sheetCount += 1
     }
 
     /// Removes a header from the digests and the lists of sheets.
     private mutating func unlist(_ header: JobHeader) {
         bucketSums[Self.bucket(header.id)] &-= header.comparisonHash
+        formerBucketSums[Self.bucket(header.id)] &-= header.formerComparisonHash
         counts.add(header, -1)
-        guard let whole = header.sheet?.whole else { return }
-        sheetIDs[whole]?.remove(header.id)
-        if sheetIDs[whole]?.isEmpty == true { sheetIDs[whole] = nil }
+        guard let origin = header.sheet else { return }
+        sheetIDs[origin.whole]?.remove(header.id)
+        if sheetIDs[origin.whole]?.isEmpty == true { sheetIDs[origin.whole] = nil }
+        variantIDs[Slot(origin)]?.removeAll { $0 == header.id }
+        if variantIDs[Slot(origin)]?.count == 1 { contestedSlots.remove(Slot(origin)) }
         sheetCount -= 1
+        invariant(sheetCount >= 0, "job \(header.id) was unlisted twice")
     }
 
     private mutating func forgetEnd(of job: JobID) {

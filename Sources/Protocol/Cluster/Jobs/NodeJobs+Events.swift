@@ -58,7 +58,12 @@ extension NodeJobs {
             takeoverMonitors[id] = nil
         }
         if !header.isLive { actions += releaseState(of: header) }
-        return actions + reviewLocalReplica(header, now)
+        reconcileRelatives(of: header, now)
+        // A sheet or partition that has come back may make an earlier result whole again.
+        if let parent = header.sheet?.whole, !header.isLive, eclipsedJobs.contains(parent) {
+            actions += reviewPublishedRun(of: parent, now)
+        }
+        return actions + reviewLocalReplica(jobTable[id] ?? header, now)
     }
 
     /// Yields to a higher term. The plan and results move to the local record, to be reported to the winner.
@@ -88,8 +93,8 @@ extension NodeJobs {
         // Until the outputs have a replica, a node failure may require assembling them again.
         let nodes = view.peers.count { view.isAlive($0.id) && !$0.isRenderOnlyGuest }
         let isSafe =
-            header.outputReplicas.count >= OutputReplicator.replicationFactor
-            || nodes < OutputReplicator.replicationFactor
+            header.outputReplicas.count >= ReplicaSet.wanted
+            || nodes < ReplicaSet.wanted
         if case .complete = header.state.outcome, isSafe || hasObjectStore {
             (record.plan, record.done, record.holdings) = (nil, nil, nil)
         }
@@ -137,6 +142,7 @@ extension NodeJobs {
         -> [JobAction]
     {
         guard !fault.isInjected.nobodyTakesOver else { return [] }
+        invariant(!header.isDeleted, "node \(me) takes over the deleted job \(header.id)")
         if fault.isInjected.doneForgottenAtTakeOver { records[header.id]?.done = nil }
         let record = records[header.id]
         var new = Coordinator(
@@ -315,11 +321,20 @@ extension NodeJobs {
         records[id]?.changed(now: now)
     }
 
+    /// All blobs of this node are gone.
+    mutating func cacheLost(now: Instant) {
+        for id in records.keys.sorted() {
+            guard let holdings = records[id]?.holdings else { continue }
+            for task in holdings.held.tasks { lostBlob(id, plan: holdings.plan, task, now: now) }
+        }
+    }
+
     /// The outputs of a run are on our disk.
     public mutating func assembled(_ id: JobID, run: RunID, outputs: Digest, bytes: Int = 0, now: Instant)
         -> [JobAction]
     {
-        records[id, default: JobRecord()].outputs = outputs
+        records[id, default: JobRecord()].addOutputs(outputs)
+        reconcile(id, now)
         return coordinate(id, now) { $0.assembled(outputs, bytes: bytes, run: run, $1, now: now) }
     }
 

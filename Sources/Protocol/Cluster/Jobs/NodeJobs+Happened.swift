@@ -48,6 +48,13 @@ extension NodeJobs {
             return assemblyFailed(id, run: run, reason: reason, now: now)
         case .outputsStored(let id, let outputs): return outputsStored(id, outputs: outputs, now: now)
         case .outputsLost(let id, let outputs): return outputsLost(id, outputs: outputs, now: now)
+        case .outputsNotStored(let id, let outputs, let asker):
+            return outputsNotStored(id, outputs: outputs, asker: asker)
+        case .outputsFound(let id, let outputs, let published):
+            return outputsFound(id, outputs, published, now: now)
+        case .outputsChecked(let id, let question): return outputsChecked(id, question, now: now)
+        case .outputsRemoved(let id): records[id]?.isTrimming = false
+        case .cacheLost: cacheLost(now: now)
         case .dated(let id, let dates): return dated(id, dates, now: now)
         case .contentsKept(let id, let files, let missing):
             return contentsKept(id, files, missing: missing, now: now)

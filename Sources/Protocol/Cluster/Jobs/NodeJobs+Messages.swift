@@ -46,7 +46,7 @@ extension NodeJobs {
     public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction]
     {
         applyTableActions(
-            jobTable.received(exchange, from: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
+            jobTable.received(exchange, from: peer, in: JobTable.Dialect(of: view[peer]), now: now), now)
     }
 
     /// Handles a rumour about a changed header.
@@ -57,7 +57,7 @@ extension NodeJobs {
     /// Starts the comparison of job tables, which happens every 10 s with a random member.
     public mutating func compareJobTables(with peer: NodeID, now: Instant) -> [JobAction] {
         applyTableActions(
-            jobTable.compare(with: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
+            jobTable.compare(with: peer, in: JobTable.Dialect(of: view[peer]), now: now), now)
     }
 
     // MARK: To the coordinator
@@ -181,10 +181,20 @@ extension NodeJobs {
             guard requests.removeValue(forKey: number) != nil else { return [] }
             return [.answered(id, number: number, answer)]
         case .leaving(let name, let missing, let number):
-            return promise(name, missing: missing, drain: number, header, to: peer)
+            return promise(name, missing: missing, drain: number, header, to: peer, now: now)
         case .staying(let name, let number):
             promised(name, drain: number, header, by: peer)
             return []
+        case .outputsNotKept(let name):
+            reconciler.copyFailed(id, name: name, on: peer, now: now)
+            return []
+        case .confirmReplica(let name, let round):
+            return check(
+                ReplicaQuestion(asker: peer, name: name, purpose: .trim(round: round)), about: id, now: now)
+        case .replicaConfirmed(let name, let round):
+            guard let confirmer = view[peer] else { return [] }
+            return applyReconcilerActions(
+                reconciler.confirmed(id, name: name, by: confirmer, round: round), now)
         }
     }
 

@@ -7,9 +7,11 @@ extension NodeJobs {
     mutating func assemble(_ order: PartitionOrder, of parent: JobHeader, now: Instant) -> [JobAction] {
         guard parent.isLive, parent.termState.plan == order.plan else { return [] }
         let child = jobTable.partitions(of: parent.id).first {
-            $0.sheet?.key == order.key && records[$0.id]?.outputs != nil
+            $0.sheet?.key == order.key && records[$0.id]?.outputs.isEmpty == false
         }
-        if let child { return announce(partition: child) + listAsReplicaNode(child, now) }
+        if let child, view.hasSoundReplicas(me) {
+            return announce(partition: child) + listAsReplicaNode(child, now)
+        }
         let origin = SheetOrigin(
             whole: parent.id, number: order.number, key: order.key, run: parent.state.run)
         guard assemblies[origin] == nil else { return [report(order, nil, parent)] }
@@ -45,11 +47,12 @@ extension NodeJobs {
             state: RunState(run: .first, outcome: .complete(outputs: outputs), author: termState.term),
             sheet: origin)
         header.owner = parent.owner
-        records[id, default: JobRecord()].outputs = outputs
-        if let replica = order.replica { outputReplicator.prefer(replica, for: id) }
+        records[id, default: JobRecord()].addOutputs(outputs)
+        records[id]?.preferredReplica = order.replica
         let actions = jobTable[id] == nil ? applyTableActions(jobTable.update(header, now: now), now) : []
         guard let known = jobTable[id], !known.isDeleted else { return actions }
         return actions + announce(partition: known) + listAsReplicaNode(known, now)
+            + reviewLocalReplica(jobTable[id] ?? known, now)
     }
 
     /// A partition could not be assembled, or its job has ended.

@@ -78,7 +78,9 @@ extension NodeJobs {
         let all = jobTable.sheets(of: parent.id, includingDeleted: true).filter {
             $0.sheet?.isPartition == false
         }
-        let served = Set(all.filter { $0.isServed(in: view) }.compactMap(\.sheet?.number))
+        let served = Set(
+            all.filter { $0.isServed(in: view) && !jobTable.isOfAnotherPlan($0, parent) }.compactMap(
+                \.sheet?.number))
         return served.count < parent.termState.sheets?.count ?? Set(all.compactMap(\.sheet?.number)).count
     }
 

@@ -52,7 +52,10 @@ public struct NodeJobs: Sendable {
     /// Jobs whose header changed since the last `advance`.
     var changedJobIDs: Set<JobID> = []
     var records: [JobID: JobRecord] = [:]
-    var outputReplicator = OutputReplicator()
+    var reconciler: ReplicaReconciler
+    var probation: DiskProbation
+    /// The jobs whose header offers less than outputs that this node stores.
+    var eclipsedJobs: Set<JobID> = []
     var contentReplicator = ContentReplicator()
     /// The partitions that this node is assembling.
     var assemblies: [SheetOrigin: PartitionOrder] = [:]
@@ -66,10 +69,12 @@ public struct NodeJobs: Sendable {
 
     public init(
         view: PeerView, slots: Int, memory: Int = .max, hasObjectStore: Bool = false,
-        fault: DeliberateFault? = nil
+        diskProbation: Span = Configuration().diskProbation, fault: DeliberateFault? = nil
     ) {
         self.view = view
         start = view.localPeer.start
+        reconciler = ReplicaReconciler(start: start)
+        probation = DiskProbation(afterFault: diskProbation)
         self.hasObjectStore = hasObjectStore
         self.fault = fault
         jobTable.fault = fault
@@ -99,7 +104,7 @@ public struct NodeJobs: Sendable {
     /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? {
         var times: [Instant?] = [
-            worker.nextDeadline, jobTable.nextDeadline, thief.nextDeadline, outputReplicator.nextDeadline,
+            worker.nextDeadline, jobTable.nextDeadline, thief.nextDeadline, reconciler.nextDeadline,
             contentReplicator.nextDeadline, drain?.nextCheck,
         ]
         times += coordinators.values.map(\.nextDeadline)
@@ -138,6 +143,7 @@ public struct NodeJobs: Sendable {
     ) -> [JobAction] {
         var actions = applyTableActions(jobTable.advance(now: now, view: view), now)
         backoff.decay(now)
+        probation.note(view.localPeer, now: now)
         let (isViewNew, changedJobs) = (isViewNew, changedJobIDs)
         (self.isViewNew, self.changedJobIDs) = (false, [])
         for id in coordinators.filter({ isViewNew || isDue($0.value.nextDeadline, now) }).keys.sorted() {
@@ -163,13 +169,24 @@ public struct NodeJobs: Sendable {
         view = new.keepingMessageTimes(of: view)
         isViewNew = true
         let local = new.localPeer
-        let actions = applyWorkerActions(
+        probation.note(local, now: now)
+        var actions = applyWorkerActions(
             worker.resized(slots: local.slots, memory: local.memory, hasRoom: local.hasRoom, now: now), now)
-        if !fault.isInjected.outputsNeverCopiedAgain {
-            outputReplicator.viewChanged(jobTable, view, now: now)
+        if local.state(of: .cache) == .hung {
+            actions += applyWorkerActions(worker.abandonTasks(now: now), now)
+        }
+        if reconciler.viewChanged(view, now: now) {
+            for id in reconciler.jobs.sorted() {
+                // A replica that is not listed is needed again when the listed ones have gone.
+                guard let header = jobTable[id], !header.outputReplicas.contains(me) else {
+                    reconcile(id, now)
+                    continue
+                }
+                actions += reviewLocalReplica(header, now)
+            }
         }
         contentReplicator.viewChanged(now: now)
-        return actions
+        return actions + reviewEclipsedJobs(now)
     }
 
     /// Extends all deadlines by the time for which this process was paused, so that no peer seems silent.
@@ -178,7 +195,7 @@ public struct NodeJobs: Sendable {
         for id in takeoverMonitors.keys.sorted() { takeoverMonitors[id]?.stalled(length) }
         worker.stalled(length)
         thief.stalled(length)
-        outputReplicator.stalled(length)
+        reconciler.stalled(length)
         if let since = drain?.since { drain?.since = since + length }
     }
 
@@ -273,7 +290,7 @@ public struct NodeJobs: Sendable {
         if let known = jobTable[header.id], known.isDeleted { return [.erase(known)] }
         if fault.isInjected.oldJobsForgotten, finishedFor >= JobTable.formerLifetime { return [] }
         var record = JobRecord()
-        if hasOutputs { record.outputs = header.state.outcome.outputs }
+        if hasOutputs, let outputs = header.state.outcome.outputs { record.addOutputs(outputs) }
         let isListedWithoutOutputs =
             !hasOutputs && header.state.outcome.outputs != nil && header.outputReplicas.contains(me)
         let header = isListedWithoutOutputs ? header.removingReplicaNode(me) : header
@@ -306,7 +323,9 @@ public struct NodeJobs: Sendable {
         _ id: JobID, _ now: Instant, _ event: (inout Coordinator, PeerView) -> [JobAction]
     ) -> [JobAction] {
         let waited = coordinators[id]?.waitsForTurn ?? false
+        let madeOutputs = coordinators[id]?.madeOutputs
         let actions = coordinators[id]?.handle(event, view) ?? []
+        if coordinators[id]?.madeOutputs != madeOutputs { reconcile(id, now) }
         var result: [JobAction] = []
         for action in actions {
             switch action {
@@ -314,7 +333,8 @@ public struct NodeJobs: Sendable {
             case .pin(let id, let plan, let isPinned): result += pin(id, plan, isPinned)
             case .plan: result += remakeRequest(ofSheet: id) + [action]
             case .send, .exchange, .rumour, .persist, .persistResults, .fetchPlan, .start, .stop,
-                .pull, .discard, .assemble, .assemblePartition, .replicateOutputs, .keepContents,
+                .pull, .discard, .assemble, .assemblePartition, .replicateOutputs, .checkOutputs,
+                .removeOutputs, .keepContents,
                 .prepareSheet, .drained, .acknowledged, .refused, .answered, .erase, .conflict, .drop:
                 result += deliverLocally([action], now)
             }
@@ -398,8 +418,11 @@ public struct NodeJobs: Sendable {
             }
             requests[number]?.next = now + Self.requestEvery
             let coordinator = header.term.node
-            // An ended job whose coordinator is gone is answered here, where its next run begins.
-            let isOrphan = !view.isAliveOrSuspect(coordinator) && !header.isLive
+            // An ended job whose coordinator is gone or cannot store a term is answered here, where its next
+            // run begins.
+            let isUsable =
+                view.isAliveOrSuspect(coordinator) && view[coordinator]?.state(of: .journal).keepsData == true
+            let isOrphan = !isUsable && !header.isLive
             let target = isOrphan || coordinators[request.job] != nil ? me : coordinator
             let body = JobMessage.Body.peer(.request(request.kind, number: number))
             let message = JobMessage(job: request.job, run: request.run, term: header.term, body: body)

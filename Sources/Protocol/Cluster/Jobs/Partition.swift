@@ -70,6 +70,9 @@ extension SheetOrigin {
     /// Whether the header belongs to a partition instead of a sheet.
     public var isPartition: Bool { key?.words.3 == Self.partitionMark }
 
+    /// Whether a partition lacks tasks that were given up.
+    var hasGaps: Bool { key?.words.1 != 0 }
+
     /// Returns the id of the header of a partition with these files. Nodes that write equal files share it.
     public func partitionID(outputs: Digest) -> JobID {
         id(attempt: Int(scrambled(outputs.words.0 ^ scrambled(outputs.words.1)) >> 1))
@@ -84,13 +87,11 @@ extension JobTable {
 
     /// Returns whether the files of one of a complete job's partitions may be on no live node.
     func lacksPartitions(of whole: JobHeader, _ view: PeerView) -> Bool {
-        // Word 1 of a key is zero if no task is missing, and word 2 ends with the number of partitions.
         let all = partitions(of: whole.id).filter {
-            $0.termState.plan == whole.termState.plan && $0.sheet?.key?.words.1 == 0
+            $0.termState.plan == whole.termState.plan && $0.sheet?.hasGaps == false
         }
         guard let key = all.first?.sheet?.key else { return false }
-        let served = Set(all.filter { $0.isServed(in: view) }.map(\.state.outcome))
-        return all.contains { !served.contains($0.state.outcome) }
-            || Set(all.map(\.sheet?.number)).count < key.words.2 & 0xFFFF
+        // Word 2 of a key ends with the number of partitions.
+        return Set(all.filter { $0.isServed(in: view) }.map(\.sheet?.number)).count < key.words.2 & 0xFFFF
     }
 }

@@ -54,7 +54,9 @@ struct PartitionAssigner: Sendable {
 
     /// Returns whether every partition is finished and has its replica.
     func isReplicated(_ view: PeerView) -> Bool {
-        finished.map { zip($0, plan.partitions).allSatisfy { view.isReplicated($0, bytes: $1.bytes) } }
+        finished.map {
+            zip($0, plan.partitions).allSatisfy { view.isReplicated(on: $0.outputReplicas, bytes: $1.bytes) }
+        }
             ?? false
     }
 
@@ -100,8 +102,9 @@ struct PartitionAssigner: Sendable {
                 if !isAlive, !view.hasStopped(old.home), dead.insert(old.home).inserted {
                     deaths.add(in: .assembling)
                 }
-                if !isAlive { states[index].failures[old.home, default: 0] += 1 }
-                if !isAlive || old.order.missing != missing {
+                let isAble = isAlive && view[old.home]?.keepsData == true
+                if !isAble { states[index].failures[old.home, default: 0] += 1 }
+                if !isAble || old.order.missing != missing {
                     states[index].assignments.removeAll { $0.home == old.home }
                 }
             }

@@ -14,7 +14,7 @@ public struct Peer: Hashable, Sendable {
     public var python: UInt64?
     /// The number of tasks that the node runs at a time.
     public var slots: Int
-    /// Whether the node accepts new roles and tasks: it has disk space and is not draining.
+    /// Whether the node accepts new roles and tasks: its folders are ok, and it is not draining.
     public var hasRoom: Bool
     /// The maximum memory for a task, in bytes. Larger tasks are not offered to the node.
     public var memory: Int
@@ -32,6 +32,8 @@ public struct Peer: Hashable, Sendable {
     public var supportsPartitions = true
     /// See `EngineState.freeBytes`.
     public var freeBytes = Int.max
+    /// See `EngineState.disks`.
+    public var disks: DiskStates?
     /// Whether the node is dead after announcing its shutdown.
     var hasShutDown = false
     /// Whether the node is a guest while a regular node is present.
@@ -69,6 +71,7 @@ public struct Peer: Hashable, Sendable {
         (isGuest, knowsGuests) = (engine?.isGuest ?? false, engine?.knowsGuests ?? true)
         (keepsJobs, python) = (engine?.keepsJobs ?? true, engine?.python)
         (supportsPartitions, freeBytes) = (engine?.supportsPartitions ?? true, engine?.freeBytes ?? .max)
+        disks = engine?.disks
     }
 }
 
@@ -141,6 +144,12 @@ public struct PeerView: Equatable, Sendable {
     /// Returns whether the same process of a node is still alive or suspect, so that its reports are valid.
     public func isSameStart(_ id: NodeID, _ start: UInt64) -> Bool {
         isAliveOrSuspect(id) && self[id]?.start == start
+    }
+
+    /// Returns whether the blobs that a process has reported can be read. A read from a hung cache would
+    /// block, so its blobs are computed again.
+    func canServeBlobs(_ id: NodeID, _ start: UInt64) -> Bool {
+        isSameStart(id, start) && (id == me || self[id]?.state(of: .cache) != .hung)
     }
 
     /// Returns whether a node has said that it stops. A node that has restarted since counts as having

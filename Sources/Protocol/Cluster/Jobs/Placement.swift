@@ -31,17 +31,20 @@ extension PeerView {
     /// Returns the nodes that could store a replica of so many bytes. Suspects are included: a job waits
     /// until it is known whether they are alive.
     func replicaNodes(besides existing: [NodeID], bytes: Int) -> [Peer] {
-        peers.filter {
-            isAliveOrSuspect($0.id) && $0.canCoordinateAndStore && $0.freeBytes >= bytes
-                && !existing.contains($0.id)
+        let lasting = lastingReplicas(among: existing)
+        return peers.filter { peer in
+            isAliveOrSuspect(peer.id) && peer.canCoordinateAndStore && peer.freeBytes >= bytes
+                && !existing.contains(peer.id)
+                && (lasting.count < ReplicaSet.wanted || !lasting.contains { $0.folderID == peer.folderID })
         }
     }
 
-    /// Returns whether the files of a finished job are on two regular nodes, or on all that could store them.
-    func isReplicated(_ header: JobHeader, bytes: Int) -> Bool {
-        let regular = header.outputReplicas.filter { isAliveOrSuspect($0) && self[$0]?.isTransient == false }
-        guard regular.count(where: isAlive) < OutputReplicator.replicationFactor else { return true }
-        return regular.allSatisfy(isAlive)
-            && replicaNodes(besides: header.outputReplicas, bytes: bytes).isEmpty
+    /// Returns whether files are in two folders of regular nodes, or on all nodes that could store them.
+    func isReplicated(on nodes: [NodeID], bytes: Int) -> Bool {
+        let lasting = lastingReplicas(among: nodes)
+        guard Set(lasting.filter { isAlive($0.id) }.map(\.folderID)).count < ReplicaSet.wanted else {
+            return true
+        }
+        return lasting.allSatisfy { isAlive($0.id) } && replicaNodes(besides: nodes, bytes: bytes).isEmpty
     }
 }

@@ -6,12 +6,22 @@ public struct Publication: Equatable, Sendable {
     public enum Action: Equatable, Sendable {
         /// Write the result blobs into temporary output files, then hash, fsync and rename these.
         case assemble
-        /// Ask this node to copy the outputs.
-        case replicate(Digest, to: NodeID)
         /// The outputs are on these nodes. This is repeated until the coordinator has ended the run.
         case publish(outputs: Digest, replicas: [NodeID])
         /// The outputs cannot be made; the reason is the last error.
         case giveUp(reason: String)
+    }
+
+    /// Outputs that wait for their replica, which `ReplicaReconciler` requests.
+    struct MadeOutputs: Equatable, Sendable {
+        let outputs: Digest
+        let bytes: Int
+        /// The nodes that confirmed a replica, with their start ids.
+        var confirmed: [NodeID: UInt64] = [:]
+        /// The nodes that had the space for a replica. Their free space shrinks while they copy.
+        var candidates: Set<NodeID> = []
+
+        func nodes(with me: NodeID) -> [NodeID] { ([me] + confirmed.keys).sorted() }
     }
 
     enum State: Equatable, Sendable {
@@ -24,7 +34,7 @@ public struct Publication: Equatable, Sendable {
         /// Assembly failed, and is retried after a pause.
         case resting(BackOff, reason: String)
         /// The outputs are here, and are copied to a second node.
-        case made(Replication)
+        case made(MadeOutputs)
         /// Nothing more to do.
         case over
     }
@@ -36,8 +46,7 @@ public struct Publication: Equatable, Sendable {
     public var nextDeadline: Instant? {
         switch state {
         case .resting(let wait, _): wait.until
-        case .made(let replication): replication.nextDeadline
-        case .idle, .assembling, .abandoned, .over: nil
+        case .idle, .assembling, .abandoned, .made, .over: nil
         }
     }
 
@@ -76,21 +85,21 @@ public struct Publication: Equatable, Sendable {
     /// The outputs are on our disk.
     mutating func assembled(_ outputs: Digest, bytes: Int) {
         if state == .abandoned { state = .idle }
-        if state == .assembling { state = .made(Replication(of: outputs, bytes: bytes)) }
+        if state == .assembling { state = .made(MadeOutputs(outputs: outputs, bytes: bytes)) }
     }
 
     /// Another node has stored outputs.
     mutating func replicated(_ outputs: Digest, by peer: Peer) {
-        guard case .made(var replication) = state, replication.outputs == outputs else { return }
-        replication.confirm(by: peer)
-        state = .made(replication)
+        guard case .made(var made) = state, made.outputs == outputs else { return }
+        made.confirmed[peer.id] = peer.start
+        state = .made(made)
     }
 
-    /// Extends the deadlines by the time for which this process was paused.
-    mutating func stalled(_ length: Span) {
-        guard case .made(var replication) = state else { return }
-        replication.stalled(length)
-        state = .made(replication)
+    /// Writes the outputs again, because no node can copy them and they may be damaged.
+    mutating func reassemble() -> [Action] {
+        guard case .made = state else { return [] }
+        state = .assembling
+        return [.assemble]
     }
 
     /// Handles a failed assembly, caused for example by a full disk or a missing blob.
@@ -118,20 +127,25 @@ public struct Publication: Equatable, Sendable {
         case .resting(let wait, _) where wait.until <= now:
             state = .assembling
             return [.assemble]
-        case .made(var replication):
-            let step =
-                record.hasObjectStore || record.fault.isInjected.completeWithoutReplica
-                ? .done(replicas: [view.me]) : replication.advance(record.header, view, now: now)
-            state = .made(replication)
-            switch step {
-            case .wait: return []
-            case .ask(let node): return [.replicate(replication.outputs, to: node)]
-            case .done(let replicas): return [.publish(outputs: replication.outputs, replicas: replicas)]
-            case .failed:
-                // Our own files may be damaged, so they are written again.
-                state = .assembling
-                return [.assemble]
+        case .made(var made):
+            made.confirmed = made.confirmed.filter { $0.key != view.me && view.isSameStart($0.key, $0.value) }
+            let nodes = made.nodes(with: view.me)
+            made.candidates.formUnion(view.replicaNodes(besides: nodes, bytes: made.bytes).map(\.id))
+            state = .made(made)
+            let isReplicated =
+                view.isReplicated(on: nodes, bytes: 0)
+                || view.isReplicated(on: nodes, bytes: made.bytes)
+                    && !view.replicaNodes(besides: nodes, bytes: 0).contains {
+                        made.candidates.contains($0.id)
+                    }
+            let needsNoReplica = record.hasObjectStore || record.fault.isInjected.completeWithoutReplica
+            guard needsNoReplica || isReplicated && nodes.contains(where: view.hasSoundReplicas) else {
+                return []
             }
+            let sound = nodes.filter(view.hasSoundReplicas)
+            return [
+                .publish(outputs: made.outputs, replicas: Array(sound.prefix(JobHeader.maxOutputReplicas)))
+            ]
         case .idle, .assembling, .abandoned, .resting, .over: return []
         }
     }

@@ -21,6 +21,9 @@ struct ReplicatedRecord: Sendable {
     /// When a failed write of the header is retried.
     private(set) var storeAgain: Instant?
 
+    /// The run whose outputs were offline when the present run began.
+    var offlineRun: RunID?
+
     /// The record of a job that was accepted here.
     init(of new: JobHeader, start: UInt64, hasObjectStore: Bool, now: Instant) {
         header = new
@@ -47,6 +50,7 @@ struct ReplicatedRecord: Sendable {
         new.termState.fingerprint = old.termState.fingerprint
         new.termState.deaths = old.termState.deaths
         new.termState.sheets = isShared ? old.termState.sheets : nil
+        new.termState.requirements = isShared ? old.termState.requirements : nil
         self.init(of: new, start: start, hasObjectStore: hasObjectStore, now: now)
         recordReplicas = RecordReplicas(job: new.id, known: new.termState.recordReplicas, now: now)
         lacksContent = true
@@ -77,6 +81,10 @@ struct ReplicatedRecord: Sendable {
         let before = header
         edit(&header)
         guard header != before else { return [] }
+        invariant(
+            header.term == before.term, "job \(header.id) changes its term from \(before.term) in place")
+        invariant(
+            header.state >= before.state, "job \(header.id) falls from \(before.state) to \(header.state)")
         header.termState.revision += 1
         recordReplicas.headerChanged()
         // No message may use a term until it is on the local disk.
@@ -94,6 +102,14 @@ struct ReplicatedRecord: Sendable {
     /// author.
     mutating func end(_ outcome: RunOutcome, note: JobReason, replicas: [NodeID] = []) -> [JobAction] {
         let proposed = RunState(run: header.state.run, outcome: outcome, author: header.term)
+        invariant(outcome != .running, "job \(header.id) ends as running")
+        var note = note
+        if let offlineRun, outcome.outputs == nil, !note.isEmpty {
+            note = JobReason(
+                note.cut(toBytes: JobHeader.noteLimit - 150).text
+                    + ". The files of \(offlineRun) are offline, and come back with any node that stores them",
+                code: note.code, tally: note.tally, nodes: note.nodes)
+        }
         let actions = change {
             if proposed > $0.state {
                 ($0.state, $0.note) = (proposed, note.forHeader)

@@ -95,9 +95,9 @@ extension JobHeader {
     /// The run is complete.
     public var isComplete: Bool { if case .complete = state.outcome { true } else { false } }
 
-    /// Returns whether the run is complete and a live or suspect node has its outputs.
+    /// Returns whether the run is complete and a live or suspect node has its outputs on a sound disk.
     func isServed(in view: PeerView) -> Bool {
-        isComplete && outputReplicas.contains(where: view.isAliveOrSuspect)
+        isComplete && outputReplicas.contains(where: view.hasSoundReplicas)
     }
 }
 

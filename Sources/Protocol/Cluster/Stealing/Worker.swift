@@ -194,6 +194,15 @@ public struct Worker: Sendable {
         return claimedWork.keys.sorted().flatMap { beat($0, now) }
     }
 
+    /// Gives up the running tasks, because their results cannot be stored. That is no failed attempt.
+    mutating func abandonTasks(now: Instant) -> [Action] {
+        claimedWork.keys.sorted().flatMap { job -> [Action] in
+            let running = claimedWork[job]?.running.keys.sorted() ?? []
+            for task in running { claimedWork[job]?.lose(task) }
+            return running.isEmpty ? [] : running.map { .stop(job, $0) } + beat(job, now)
+        }
+    }
+
     /// Sends the heartbeats that are due, and stops hanging tasks, which count as failed here. A copy runs
     /// elsewhere by now, and a task that hangs everywhere must not keep its job from ending.
     mutating func advance(now: Instant) -> [Action] {

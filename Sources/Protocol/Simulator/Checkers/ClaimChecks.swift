@@ -241,7 +241,8 @@ extension Checks {
             .planWaits, .taskWaits, .planNeedsMemory, .childDied,
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
             .partitionAssembled, .partitionFailed,
-            .outputsStored, .outputsLost, .dated, .saturated, .linkMeasured, .engineChanged:
+            .outputsStored, .outputsNotStored, .outputsFound, .outputsChecked, .outputsRemoved, .outputsLost,
+            .cacheLost, .dated, .saturated, .linkMeasured, .engineChanged:
             break
         }
     }

@@ -15,6 +15,7 @@ extension Checks {
         sweepLeaders(world)
         checkRecords(world)
         checkOutputReplicas(world)
+        checkSettledResults(world)
         checkWhenConverged(world)
     }
 

@@ -57,6 +57,7 @@ extension Checks {
                 return ("L2", "job \(id) ended in different ways in different views")
             }
         }
-        return unmetFileInvariant(world)
+        if let hidden = hiddenResult(running) { return ("L12", hidden) }
+        return unmetFileInvariant(world) ?? wrongReplicaCount(running).map { ("L13", $0) }
     }
 }

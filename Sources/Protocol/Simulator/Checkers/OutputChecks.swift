@@ -46,16 +46,20 @@ extension Checks {
         for id in jobIDs {
             let headers = running.compactMap { $0.node.jobs?.jobTable[id] }
             guard let header = headers.max(by: { $0.state < $1.state }), !header.isLive,
-                let outputs = header.state.outcome.outputs
+                let outputs = header.state.outcome.outputs,
+                !running.contains(where: {
+                    $0.node.jobs.map { $0.jobTable.isSuperseded(header, in: $0.view) } == true
+                })
             else {
                 observed.outputsUnreplicatedSince[id] = nil
                 continue
             }
-            let replicaNodes = running.filter { $0.work.hasOutputs(outputs) }
+            let replicaNodes = running.filter { $0.canServe(outputs) }
             let hasSpareNode = durableNodes.contains {
-                !$0.work.hasOutputs(outputs) && !$0.disk.isFull && !$0.node.isDraining
+                !$0.work.hasOutputs(outputs) && DiskFolder.allCases.allSatisfy($0.canWrite)
+                    && !$0.node.isDraining
             }
-            let copies = durableNodes.count { $0.work.hasOutputs(outputs) }
+            let copies = durableNodes.count { $0.diskFaults[.mosaics] == nil && $0.work.hasOutputs(outputs) }
             guard !replicaNodes.isEmpty, copies < 2, hasSpareNode else {
                 observed.outputsUnreplicatedSince[id] = nil
                 continue

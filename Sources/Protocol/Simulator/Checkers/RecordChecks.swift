@@ -17,9 +17,9 @@ extension Checks {
         case .pull(let id, _, _, _): checkBounds(of: id, machine, world)
         case .assemble(let id, _, let assembly): checkMissingTasks(assembly.missing, of: id, machine, world)
         case .drained(let isWhole): if isWhole { checkLeaving(machine, world) }
+        case .removeOutputs(let id, let outputs): checkTrim(outputs, of: id, machine, world)
         case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .discard,
-            .replicateOutputs,
-            .keepContents, .prepareSheet, .assemblePartition, .pin,
+            .replicateOutputs, .checkOutputs, .keepContents, .prepareSheet, .assemblePartition, .pin,
             .refused, .answered, .changed, .erase, .conflict, .drop:
             break
         }
@@ -66,7 +66,9 @@ extension Checks {
         guard old != header.state else { return }
         if case .complete = header.state.outcome, completedAt[header.id] == nil {
             completedAt[header.id] = world.time
-            if options.checks { checkReplicas(of: header, by: machine, world) }
+            if options.checks, header.outputsRun == header.state.run {
+                checkReplicas(of: header, by: machine, world)
+            }
         }
         guard options.checks else { return }
         if let sheet = header.sheet {

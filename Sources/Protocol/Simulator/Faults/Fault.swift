@@ -29,6 +29,8 @@ public enum Fault: Equatable, Sendable {
     /// The process restarts with the disk restored from its snapshot.
     case rollBack(Int)
     case diskFull(Int, Bool)
+    /// A folder of the machine has this fault from now on. Nil ends it.
+    case diskFault(Int, DiskFolder, DiskFault?)
     /// The clock gains or loses this fraction of each second. It may be set only at the start of a run.
     case drift(Int, Double)
     case keys(Int, KeyRequest)
@@ -60,6 +62,9 @@ public enum Fault: Equatable, Sendable {
     case killRole(job: Int, JobRole, crash: Bool, back: Span)
     /// Two hosts that store the result chosen by `pick` crash, `gap` apart. Each restarts after `back`.
     case crashReplicaNodes(job: Int, pick: UInt64, gap: Span, back: Span)
+    /// The nodes that store the job's outputs, or those of the sheet or partition chosen by `pick`, are
+    /// killed. Each restarts after `back` with an empty cache, and the other nodes lose their caches too.
+    case hideResult(job: Int, pick: UInt64, back: Span)
     /// A user asks this machine to cancel or resume the run that it knows.
     case ask(job: Int, Int, UserRequest)
     /// A user sends that request shortly after the job's next assembly begins.

@@ -172,6 +172,43 @@ extension FaultGenerator {
         for _ in 0..<chance.below(2 + nodes) { add(moment(), .damage(job: job(), machine())) }
     }
 
+    /// Gives some folders a fault, during a job or at any time. Most of them recover.
+    mutating func badDisks() {
+        for _ in 0..<count() + 1 {
+            let index = machine()
+            let at = chance.chance(0.5) ? moment(of: job()) : moment()
+            let fault = DiskFault.allCases[chance.below(DiskFault.allCases.count)]
+            let end = chance.chance(0.7) ? at + chance.span(from: .seconds(1), to: .seconds(90)) : nil
+            for folder in [[.mosaics], [.mosaics], [.cache], [.journal], DiskFolder.allCases][chance.below(5)]
+            {
+                add(at, .diskFault(index, folder, fault))
+                if let end { add(end, .diskFault(index, folder, nil)) }
+            }
+        }
+    }
+
+    /// Takes the nodes with a job's files away, and resumes the job meanwhile.
+    mutating func offlineResults() {
+        for _ in 0..<1 + chance.below(2) {
+            let job = job()
+            let at = moment(of: job) + chance.span(from: .seconds(5), to: .seconds(30))
+            add(
+                at,
+                .hideResult(
+                    job: job, pick: chance.next(), back: chance.span(from: .seconds(5), to: .seconds(60))))
+            let resumed = at + chance.span(from: .seconds(2), to: .seconds(12))
+            let taskCount = jobs.indices.contains(job) ? jobs[job].tasks.count : 0
+            // Without some or all of its scenes, the new run ends partial or fails.
+            for task in 0..<[0, min(1, taskCount), taskCount][chance.below(3)] {
+                add(at, .taskFault(job: job, task: task, .isPoison))
+            }
+            for _ in 0..<3 { add(resumed, .ask(job: job, machine(), .resume)) }
+            if chance.chance(0.3) {
+                add(resumed + chance.span(from: .zero, to: .seconds(2)), .ask(job: job, machine(), .cancel))
+            }
+        }
+    }
+
     mutating func requests() {
         for _ in 0..<1 + chance.below(5) {
             let job = job()

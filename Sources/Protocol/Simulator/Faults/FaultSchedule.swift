@@ -59,11 +59,16 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case homes
     /// Jobs kill the processes that plan or assemble them, and reads hang.
     case deadlyJobs
+    /// Folders fail, hang, turn read-only or vanish while their nodes stay alive.
+    case badDisks
+    /// Users resume finished jobs while the nodes with their files are away, and these runs fail.
+    case offlineResults
 
     /// These kinds are drawn less often: a deleted job escapes the checks, and the others change the whole
     /// run.
     private static let rare: [ScheduleKind] = [
-        .deletions, .drains, .replacements, .sheets, .guests, .years, .homes, .deadlyJobs,
+        .deletions, .drains, .replacements, .sheets, .guests, .years, .homes, .deadlyJobs, .badDisks,
+        .offlineResults,
     ]
 
     /// These kinds change the setup of the run, which a list of faults cannot express.
@@ -111,6 +116,8 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .guests: generator.guests()
         case .years: generator.years()
         case .deadlyJobs: generator.deadlyJobs()
+        case .badDisks: generator.badDisks()
+        case .offlineResults: generator.offlineResults()
         }
         return generator.faults
     }
@@ -121,7 +128,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         let others = allCases.filter { !rare.contains($0) }
         let drawn = others.filter { _ in chance.chance(0.34) }
         let kinds = drawn.isEmpty ? [others[chance.below(others.count)]] : drawn
-        return kinds + rare.filter { _ in chance.chance(0.15) }
+        return kinds + rare.filter { chance.chance([.badDisks, .offlineResults].contains($0) ? 0.3 : 0.15) }
     }
 }
 

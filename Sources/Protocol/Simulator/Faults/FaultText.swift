@@ -55,6 +55,8 @@ extension Fault {
         case .takeSnapshot(let index): ["takeImage", "\(index)"]
         case .rollBack(let index): ["rollBack", "\(index)"]
         case .diskFull(let index, let full): ["diskFull", "\(index)", full ? "1" : "0"]
+        case .diskFault(let index, let folder, let fault):
+            ["disk", "\(index)", folder.rawValue, fault?.rawValue ?? "healed"]
         case .drift(let index, let share): ["drift", "\(index)", "\(share)"]
         case .keys(let index, .install(let key, _)): ["install", "\(index)", "\(key.bits)"]
         case .keys(let index, .use(let key)): ["use", "\(index)", "\(key.bits)"]
@@ -84,6 +86,7 @@ extension Fault {
             ["endBearer", "\(job)", role.rawValue, crash ? "1" : "0", back.text]
         case .crashReplicaNodes(let job, let pick, let gap, let back):
             ["endHolders", "\(job)", "\(pick)", gap.text, back.text]
+        case .hideResult(let job, let pick, let back): ["hideResult", "\(job)", "\(pick)", back.text]
         case .ask(let job, let index, let kind): ["ask", "\(job)", "\(index)", "\(kind.rawValue)"]
         case .askDuringAssembly(let job, let index, let kind, let after):
             ["ambush", "\(job)", "\(index)", "\(kind.rawValue)", after.text]
@@ -175,6 +178,10 @@ private struct FaultParser {
         case "oneWay": return .oneWay(index, mute: flag(1), deaf: flag(2))
         case "block": return .block(index, udp: flag(1), tcp: flag(2))
         case "diskFull": return .diskFull(index, flag(1))
+        case "disk" where tokens.count == 3:
+            return DiskFolder(rawValue: tokens[1]).map {
+                .diskFault(index, $0, DiskFault(rawValue: tokens[2]))
+            }
         case "drift": return real(1).map { .drift(index, $0) }
         case "install": return .keys(index, .install(key(1), secret: secret(key(1))))
         case "use": return .keys(index, .use(key(1)))
@@ -206,6 +213,9 @@ private struct FaultParser {
         case "endHolders":
             guard let pick = bits(1), let gap = span(2), let back = span(3) else { return nil }
             return .crashReplicaNodes(job: job, pick: pick, gap: gap, back: back)
+        case "hideResult":
+            guard let pick = bits(1), let back = span(2) else { return nil }
+            return .hideResult(job: job, pick: pick, back: back)
         case "ask":
             guard let index = machineIndex(1), let request else { return nil }
             return .ask(job: job, index, request)
@@ -262,7 +272,8 @@ extension Fault {
             .farewell(let index, _), .stall(let index, _), .starve(let index, _), .oneWay(let index, _, _),
             .block(let index, _, _),
             .clone(let index), .move(let index), .newKey(let index), .takeSnapshot(let index),
-            .rollBack(let index), .diskFull(let index, _), .drift(let index, _), .keys(let index, _),
+            .rollBack(let index), .diskFull(let index, _), .diskFault(let index, _, _), .drift(let index, _),
+            .keys(let index, _),
             .hostile(let index, _), .hostileJobs(let index, _), .flood(let index, _), .suspend(let index, _),
             .clock(let index, _), .slow(let index, _), .engine(let index, _), .release(let index, _),
             .ask(_, let index, _), .askDuringAssembly(_, let index, _, _), .submitAgain(_, let index),
@@ -270,7 +281,9 @@ extension Fault {
             .replace(let index):
             index
         case .deny(let index, let by, _), .remove(let index, let by): max(index, by)
-        case .network, .partition, .messageFault, .taskFault, .killRole, .crashReplicaNodes, .days: -1
+        case .network, .partition, .messageFault, .taskFault, .killRole, .crashReplicaNodes, .hideResult,
+            .days:
+            -1
         }
     }
 }

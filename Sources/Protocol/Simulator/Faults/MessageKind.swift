@@ -19,6 +19,7 @@ public enum MessageKind: String, CaseIterable, Sendable {
     case keep, kept, notKept, beat, header, handOver, probe, coordinating, results, knows, wantResults
     case heartbeat, reply, ask, victim, grant, nothing, finished, failed, holdings, holdingsSeen, assemble
     case damaged, keepOutputs, outputsKept, request, answer, takeSheet, leaving, staying, partition
+    case outputsNotKept, confirmReplica, replicaConfirmed
 
     init(_ message: Datagram.Message) {
         self =
@@ -98,6 +99,9 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .order(.takeSheet): .takeSheet
             case .peer(.leaving): .leaving
             case .peer(.staying): .staying
+            case .peer(.outputsNotKept): .outputsNotKept
+            case .peer(.confirmReplica): .confirmReplica
+            case .peer(.replicaConfirmed): .replicaConfirmed
             }
     }
 }

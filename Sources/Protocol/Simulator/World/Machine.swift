@@ -38,6 +38,11 @@ final class Machine {
     var links: [NodeID: Int] = [:]
     /// The job data on the disk.
     var work = WorkDisk()
+    /// The faults of the folders, and those that the running process has noticed.
+    var diskFaults: [DiskFolder: DiskFault] = [:]
+    var noticedDiskFaults: [DiskFolder: DiskFault] = [:]
+    /// Identifies the folder of mosaics, which no simulated machine shares.
+    var folderID: UInt64 { SeededGenerator.scramble(identity.id.short ^ UInt64(index)) }
     /// The job data in the disk's snapshot.
     var workSnapshot: WorkDisk?
     /// The version of the rendering engine.

@@ -12,14 +12,16 @@ struct VirtualDisk {
     private(set) var peers: [NodeID: AliveRecord] = [:]
     private(set) var keys: KeyTable
     var isFull = false
+    /// Whether writes fail for another reason than a lack of space.
+    var isFaulty = false
     /// A snapshot of the disk, like that of a virtual machine.
     private var snapshot: (epoch: UInt32, peers: [NodeID: AliveRecord], keys: KeyTable)?
 
     init(keys: KeyTable) { self.keys = keys }
 
-    /// Writes a value atomically, or returns false if the disk is full.
+    /// Writes a value atomically, or returns false if the disk is full or faulty.
     mutating func write(_ fact: DurableFact) -> Bool {
-        if isFull { return false }
+        if isFull || isFaulty { return false }
         switch fact {
         case .epoch(let number): epoch = number
         case .keys(let table): keys = table

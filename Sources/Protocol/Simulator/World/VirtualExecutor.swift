@@ -32,6 +32,12 @@ struct VirtualExecutor {
     var waiting: [Key] = []
     /// Outputs on their way from another node; the node may ask for them again meanwhile.
     var copying: Set<Digest> = []
+    /// The writes that wait for a hung folder.
+    var blockedWrites: [DiskFolder: [(World) -> Void]] = [:]
+    /// The jobs with outputs on the disk that this process does not know of.
+    var unknownOutputs: Set<JobID> = []
+    /// Whether the cache was deleted while this process ran, so that an assembly may find blobs missing.
+    var hasLostCache = false
     /// Counts task starts, so that events for a stopped execution do not reach the next one.
     var starts = 0
 }

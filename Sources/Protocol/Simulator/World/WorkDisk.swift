@@ -17,6 +17,8 @@ struct WorkDisk {
     var corrupt: Set<Digest> = []
     var knownCorrupt: [Digest: Set<NodeID>] = [:]
     var outputsByJob: [JobID: Set<Digest>] = [:]
+    /// The header that is stored beside a job's outputs.
+    var publishedRuns: [JobID: JobHeader] = [:]
 
     /// Returns whether any job has these outputs here. Jobs with equal outputs share them.
     func hasOutputs(_ outputs: Digest) -> Bool { outputsByJob.values.contains { $0.contains(outputs) } }
@@ -29,6 +31,19 @@ struct WorkDisk {
     /// Stores a job's outputs, unless the job was deleted meanwhile.
     mutating func keep(_ outputs: Digest, of id: JobID) {
         if !isDeleted(id) { outputsByJob[id, default: []].insert(outputs) }
+    }
+
+    mutating func remove(_ outputs: Digest, of id: JobID) {
+        outputsByJob[id]?.remove(outputs)
+        if publishedRuns[id]?.files?.outputs == outputs { publishedRuns[id] = nil }
+    }
+
+    /// Stores the header beside its outputs, if they are here. A complete run gives way only to another.
+    mutating func keepBesideOutputs(_ header: JobHeader) {
+        guard let outputs = header.files?.outputs, outputsByJob[header.id]?.contains(outputs) == true,
+            header.isComplete || publishedRuns[header.id]?.isComplete != true
+        else { return }
+        publishedRuns[header.id] = header
     }
 
     /// Returns whether the job's header, request and plan are all stored.

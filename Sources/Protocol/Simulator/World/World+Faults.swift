@@ -35,6 +35,8 @@ extension World {
                 machines[index].identity.id, newKey: key, secret: [UInt8(key.bits & 0xFF)])
             deliver(machines[by], .keys(request))
         case .diskFull(let index, let full): setFull(machines[index], full)
+        case .diskFault(let index, let folder, let fault):
+            setDiskFault(fault, in: folder, of: machines[index])
         case .drift(let index, let share): machines[index].drift = share
         case .hostile(let index, let seed): beHostile(to: machines[index], seed: seed)
         case .clone, .move, .newKey, .takeSnapshot, .rollBack: injectIdentityFault(fault)
@@ -71,6 +73,7 @@ extension World {
             checks.recordRemoval(machine.identity)
             machine.identity = makeIdentity()
             machine.disk = VirtualDisk(keys: machine.disk.keys)
+            machine.disk.isFaulty = machine.diskFaults[.journal] != nil
             startProcess(machine)
         case .takeSnapshot(let index):
             machines[index].disk.takeSnapshot()
@@ -89,6 +92,7 @@ extension World {
         let copy = Machine(
             index: machines.count, identity: original.identity, keys: original.disk.keys, node: original.node)
         copy.disk = original.disk
+        copy.disk.isFaulty = false
         copy.clockOffset = original.clockOffset
         (copy.work, copy.engine, copy.isGuest) = (original.work, original.engine, original.isGuest)
         machines.append(copy)

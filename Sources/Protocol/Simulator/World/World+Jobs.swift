@@ -39,6 +39,8 @@ extension World {
     /// Restores the jobs on the disk into a node that has just started.
     func restoreJobs(_ machine: Machine) {
         machine.work.countDeaths()
+        machine.executor.unknownOutputs = Set(machine.work.outputsByJob.keys).subtracting(
+            machine.work.headers.keys)
         for id in machine.work.headers.keys.sorted() {
             guard let header = machine.work.headers[id] else { continue }
             let plan = header.termState.plan.flatMap { machine.work.plans.contains($0) ? plans[$0] : nil }
@@ -46,6 +48,7 @@ extension World {
             let blobs = plan.flatMap { machine.work.blobs[$0.digest] } ?? [:]
             let storedBlobs = blobs.values.sorted { $0.task < $1.task }
             let hasOutputs = header.state.outcome.outputs.map(machine.work.hasOutputs) ?? false
+            if hasOutputs, let outputs = header.state.outcome.outputs { machine.work.keep(outputs, of: id) }
             let age = machine.work.ends[id].map { Span(nanoseconds: max(0, wallClock - $0)) } ?? .zero
             deliver(
                 machine,
@@ -53,6 +56,10 @@ extension World {
                     .restore(
                         header, plan: plan, done: done, blobs: storedBlobs, hasOutputs: hasOutputs,
                         finishedFor: header.isLive ? .zero : age)))
+            if let outputs = machine.work.outputsByJob[id] {
+                let published = machine.work.publishedRuns[id].flatMap(PublishedRun.init)
+                deliver(machine, .job(.outputsFound(id, outputs.sorted(), published)))
+            }
             if let plan, let deaths = machine.work.deaths[plan.digest] {
                 deliver(machine, .job(.died(id, plan: plan.digest, deaths)))
             }
@@ -67,7 +74,7 @@ extension World {
             machine.work.ends[header.id] = header.isLive ? nil : wallClock - age.nanoseconds
             persist(header, from: source, machine)
         case .persistResults(_, let plan, let results):
-            if !machine.disk.isFull { machine.work.done[plan, default: []] += results }
+            if machine.canWrite(.journal) { machine.work.done[plan, default: []] += results }
             checks.checkDigests(results, of: plan, self)
         case .plan(let id, let run, let engine, let isolated):
             plan(id, run, engine, isolated: isolated, machine)
@@ -78,7 +85,10 @@ extension World {
         case .discard(_, let plan, let task): discard(task, plan, machine)
         case .assemble(let id, let run, let assembly): assemble(id, run, assembly, machine)
         case .assemblePartition(let origin, let order): assemble(order, as: origin, machine)
-        case .replicateOutputs(let id, let outputs, let from): copyOutputs(outputs, id, from, machine)
+        case .replicateOutputs(let id, let outputs, let sources, let asker):
+            copyOutputs(outputs, id, from: sources, for: asker, machine)
+        case .checkOutputs(let id, let question): checkOutputs(id, question, machine)
+        case .removeOutputs(let id, let outputs): removeOutputs(outputs, of: id, machine)
         case .keepContents(let header, let nodes): keepContents(header, from: nodes, machine)
         case .prepareSheet(let id, let sheet, let plan, let node):
             prepare(sheet, as: id, plan: plan, from: node, machine)
@@ -113,6 +123,14 @@ extension World {
                 }
             }
             guard world.checks.options.jobs.indices.contains(number) else { return }
+            // The plan cannot be stored, so planning is repeated unless another node has taken the job over.
+            guard machine.diskFaults[.journal] == nil else {
+                return world.scheduleWork(machine, after: .seconds(2)) { world, machine in
+                    if machine.node.jobs?.coordinators[id] != nil {
+                        world.plan(id, run, engine, isolated: isolated, machine)
+                    }
+                }
+            }
             let job = world.checks.options.jobs[number]
             guard job.memory <= machine.memory else {
                 return world.deliver(
@@ -138,10 +156,12 @@ extension World {
     /// Returns this machine or a reachable one whose disk satisfies `has`.
     func find(on machine: Machine, _ has: (WorkDisk) -> Bool) -> Machine? {
         if has(machine.work) { return machine }
-        return machines.first {
-            $0.isRunning && has($0.work) && network.carriesTCP(machine.index, $0.index)
-                && time >= $0.stalledUntil
-        }
+        return machines.first { has($0.work) && reaches($0, from: machine) }
+    }
+
+    /// Returns whether bulk data can be had from a machine.
+    func reaches(_ other: Machine, from machine: Machine) -> Bool {
+        other.isRunning && network.carriesTCP(machine.index, other.index) && time >= other.stalledUntil
     }
 
     func discard(_ task: TaskID, _ plan: Digest, _ machine: Machine) {
@@ -166,25 +186,25 @@ extension World {
             if let lacking { machine.work.plans.insert(lacking) }
         }
         scheduleWork(machine, after: VirtualDisk.writeSpan) { world, machine in
-            if machine.disk.isFull {
-                return world.deliver(machine, .job(.persistFailed(header, reason: "the disk is full")))
+            world.write(to: .journal, on: machine) { world, succeeded in
+                guard succeeded else {
+                    return world.deliver(
+                        machine, .job(.persistFailed(header, reason: "cannot write the journal")))
+                }
+                let old = machine.work.headers[header.id]
+                machine.work.headers[header.id] = old?.merged(with: header) ?? header
+                world.checks.recordStoredHeader(header, on: machine)
+                let plan = header.termState.plan.flatMap {
+                    machine.work.plans.contains($0) ? world.plans[$0] : nil
+                }
+                world.deliver(machine, .job(.persisted(header, plan: plan)))
             }
-            let old = machine.work.headers[header.id]
-            machine.work.headers[header.id] = old?.merged(with: header) ?? header
-            world.checks.recordStoredHeader(header, on: machine)
-            let plan = header.termState.plan.flatMap {
-                machine.work.plans.contains($0) ? world.plans[$0] : nil
-            }
-            world.deliver(machine, .job(.persisted(header, plan: plan)))
         }
     }
 
     /// The machine that runs a node, if bulk data can be had from it.
     func reachableMachine(_ id: NodeID, from machine: Machine) -> Machine? {
-        machines.first {
-            $0.isRunning && $0.identity.id == id && network.carriesTCP(machine.index, $0.index)
-                && time >= $0.stalledUntil
-        }
+        machines.first { $0.identity.id == id && reaches($0, from: machine) }
     }
 
     private func fetch(_ digest: Digest, _ id: JobID, _ machine: Machine) {
@@ -204,7 +224,7 @@ extension World {
         _ result: TaskResult, _ id: JobID, _ plan: Digest, _ from: [NodeID], _ machine: Machine
     ) {
         let source = from.lazy.compactMap { self.reachableMachine($0, from: machine) }.first {
-            $0.work.blobs[plan]?[result.task] != nil
+            $0.canRead(.cache) && $0.work.blobs[plan]?[result.task] != nil
         }
         let bytes = virtualTask(VirtualExecutor.Key(plan: plan, task: result.task)).resultBytes
         guard let source, let first = from.first else {
@@ -226,7 +246,7 @@ extension World {
                 source.work.knownCorrupt[result.digest, default: []].insert(machine.identity.id)
                 return world.deliver(machine, .job(.pulled(id, plan: plan, result, from: peer, .mismatch)))
             }
-            if machine.disk.isFull {
+            if !machine.canWrite(.cache) {
                 return world.deliver(machine, .job(.pulled(id, plan: plan, result, from: peer, .unreachable)))
             }
             machine.work.blobs[plan, default: [:]][result.task] = result

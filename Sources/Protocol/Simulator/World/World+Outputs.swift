@@ -7,7 +7,7 @@ extension World {
         guard let plan = plans[assembly.plan] else { preconditionFailure("no plan \(assembly.plan)") }
         let wanted = assembly.partitions.isEmpty ? plan.all.subtracting(assembly.missing) : TaskSet()
         let blobs = machine.work.blobs[plan.digest] ?? [:]
-        for task in wanted.tasks where blobs[task] == nil {
+        for task in wanted.tasks where blobs[task] == nil && !machine.executor.hasLostCache {
             return checks.fail("S5", "node \(machine.identity.id) assembles \(id) without \(task)", time)
         }
         sendDeferredRequests(id)
@@ -18,12 +18,14 @@ extension World {
             return
         }
         let corruptTasks = wanted.tasks.filter {
-            blobs[$0].map { machine.work.corrupt.contains($0.digest) } ?? false
+            blobs[$0].map { machine.work.corrupt.contains($0.digest) } ?? true
         }
         let children = (assembly.partitions + assembly.sheets.filter(\.isComplete)).compactMap(
             \.state.outcome.outputs)
-        let canRead = children.allSatisfy { outputs in find(on: machine) { $0.hasOutputs(outputs) } != nil }
-        guard corruptTasks.isEmpty, !machine.disk.isFull, canRead else {
+        let canRead = children.allSatisfy { outputs in
+            machines.contains { $0.canServe(outputs) && ($0 === machine || reaches($0, from: machine)) }
+        }
+        guard corruptTasks.isEmpty, !machine.disk.isFull, canRead, machine.canRead(.cache) else {
             return scheduleWork(machine, after: .milliseconds(100)) { world, machine in
                 for task in corruptTasks {
                     world.discard(task, plan.digest, machine)
@@ -35,7 +37,10 @@ extension World {
         let bytes = plan.resultBytes(wanted)
         let outputs = checks.recordOutputs(plan, assembly, blobs: blobs.mapValues(\.digest), bytes: bytes)
         write([(machine, bytes)], on: machine) { world, _ in
-            machine.work.keep(outputs, of: id)
+            guard machine.diskFaults[.mosaics] == nil else {
+                return world.deliver(machine, .job(.assemblyFailed(id, run, reason: "cannot write a file")))
+            }
+            machine.keep(outputs, of: id)
             world.deliver(machine, .job(.assembled(id, run, outputs: outputs, bytes: bytes)))
         }
     }
@@ -56,7 +61,7 @@ extension World {
         for task in partition.tasks.subtracting(order.missing).tasks {
             let providers = order.sources.filter { $0.value.contains(task) }.keys.sorted().map {
                 $0 == machine.identity.id ? machine : reachableMachine($0, from: machine)
-            }
+            }.map { $0?.canRead(.cache) == true ? $0 : nil }
             let source = ([machine] + providers.compactMap(\.self)).first { host in
                 host.work.blobs[order.plan]?[task].map { !host.work.corrupt.contains($0.digest) } ?? false
             }
@@ -74,28 +79,40 @@ extension World {
             && find(on: machine) { $0.has(order.plan) } != nil
         let parts = counts.sorted(by: <).map { (machines[$0], partition.bytes / partition.tasks.count * $1) }
         write(canRead ? parts : [], on: machine) { world, succeeded in
-            guard canRead, succeeded, !machine.disk.isFull else {
+            guard canRead, succeeded, machine.canWrite(.mosaics) else {
                 return world.deliver(machine, .job(.partitionFailed(origin, failure)))
             }
             let outputs = world.checks.recordOutputs(order, of: plan, blobs: blobs)
             machine.work.plans.insert(order.plan)
-            machine.work.keep(outputs, of: origin.partitionID(outputs: outputs))
+            machine.keep(outputs, of: origin.partitionID(outputs: outputs))
             world.deliver(machine, .job(.partitionAssembled(origin, outputs: outputs)))
         }
     }
 
-    func copyOutputs(_ outputs: Digest, _ id: JobID, _ from: NodeID, _ machine: Machine) {
-        guard let host = reachableMachine(from, from: machine), host.work.hasOutputs(outputs),
-            machine.executor.copying.insert(outputs).inserted
-        else { return }
+    func copyOutputs(
+        _ outputs: Digest, _ id: JobID, from sources: [NodeID], for asker: NodeID, _ machine: Machine
+    ) {
+        guard machine.executor.copying.insert(outputs).inserted else { return }
+        func end(_ world: World, _ succeeded: Bool) {
+            machine.executor.copying.remove(outputs)
+            if succeeded { machine.keep(outputs, of: id) }
+            world.deliver(
+                machine,
+                .job(
+                    succeeded
+                        ? .outputsStored(id, outputs: outputs)
+                        : .outputsNotStored(id, outputs: outputs, asker: asker)))
+        }
+        guard
+            let host = sources.lazy.compactMap({ self.reachableMachine($0, from: machine) }).first(where: {
+                $0.canServe(outputs)
+            })
+        else { return scheduleWork(machine, after: .milliseconds(5)) { world, _ in end(world, false) } }
         let generation = machine.generation
         transfer(checks.observed.outputs[outputs]?.bytes ?? 0, from: host, to: machine, uses: [\.store]) {
             world, succeeded in
             guard machine.isRunning, machine.generation == generation else { return }
-            machine.executor.copying.remove(outputs)
-            guard succeeded, !machine.disk.isFull else { return }
-            machine.work.keep(outputs, of: id)
-            world.deliver(machine, .job(.outputsStored(id, outputs: outputs)))
+            succeeded ? world.write(to: .mosaics, on: machine, end) : end(world, false)
         }
     }
 
@@ -108,9 +125,11 @@ extension World {
         func arrived(_ world: World, _ succeeded: Bool) {
             (left, allSucceeded) = (left - 1, allSucceeded && succeeded)
             guard left == 0, machine.isRunning, machine.generation == generation else { return }
-            _ = machine.executor.assemblies.removeFirst()
-            machine.executor.assemblies.first?()
-            done(world, allSucceeded)
+            world.write(to: .mosaics, on: machine) { world, _ in
+                _ = machine.executor.assemblies.removeFirst()
+                machine.executor.assemblies.first?()
+                done(world, allSucceeded)
+            }
         }
         // Disk speed is modelled only if network bandwidth is.
         let bytes = bulk.capacity == nil ? 0 : parts.reduce(0) { $0 + $1.bytes }

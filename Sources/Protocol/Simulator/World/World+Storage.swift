@@ -9,7 +9,8 @@ extension World {
         scheduleWork(machine, after: .milliseconds(5)) { world, machine in
             guard let files = header.files else { return }
             let lacking = files.contents.filter { !machine.work.has($0) }
-            let mayWrite = !lacking.isEmpty && !machine.disk.isFull && !machine.work.isDeleted(header.id)
+            let mayWrite =
+                !lacking.isEmpty && machine.canWrite(.journal) && !machine.work.isDeleted(header.id)
             let hosts = mayWrite ? nodes.compactMap { world.reachableMachine($0, from: machine) } : []
             for content in lacking where hosts.contains(where: { $0.work.has(content) }) {
                 if content == files.request {
@@ -18,6 +19,7 @@ extension World {
                     machine.work.plans.insert(content)
                 }
             }
+            if machine.canWrite(.mosaics) { machine.work.keepBesideOutputs(header) }
             let missing = lacking.filter { !machine.work.has($0) }
             world.deliver(machine, .job(.contentsKept(header.id, files, missing: missing)))
         }
@@ -27,7 +29,7 @@ extension World {
     func prepare(_ sheet: SheetOrigin, as id: JobID, plan: Digest, from node: NodeID, _ machine: Machine) {
         scheduleWork(machine, after: .milliseconds(20)) { world, machine in
             let hasPlan = world.find(on: machine) { $0.has(plan) } != nil
-            guard hasPlan, !machine.disk.isFull, !machine.work.isDeleted(sheet.whole) else { return }
+            guard hasPlan, machine.canWrite(.journal), !machine.work.isDeleted(sheet.whole) else { return }
             let request = Workload.request(Workload.number(of: plan), sheet: sheet.number, as: id)
             machine.work.requests.insert(request)
             world.deliver(machine, .job(.sheetPrepared(id, sheet, title: "sheet", request: request)))
@@ -36,13 +38,18 @@ extension World {
 
     /// Erases all of a deleted job but its header. On a full disk, this is retried later.
     func erase(_ header: JobHeader, _ machine: Machine) {
-        scheduleWork(machine, after: machine.disk.isFull ? .seconds(5) : VirtualDisk.writeSpan) {
+        scheduleWork(machine, after: machine.canWrite(.journal) ? VirtualDisk.writeSpan : .seconds(5)) {
             world, machine in
-            guard !machine.disk.isFull else { return world.erase(header, machine) }
+            guard machine.canWrite(.journal) else { return world.erase(header, machine) }
             if !machine.work.isDeleted(header.id) { machine.work.ends[header.id] = world.wallClock }
             machine.work.headers[header.id] = header
-            machine.work.requests.remove(header.request)
+            // A partition has the request of its job.
+            let parent = header.sheet.flatMap { machine.node.jobs?.jobTable[$0.whole] }
+            if parent?.isDeleted != false || parent?.request != header.request {
+                machine.work.requests.remove(header.request)
+            }
             machine.work.outputsByJob[header.id] = nil
+            machine.work.publishedRuns[header.id] = nil
             for plan in machine.work.plans where world.jobsByPlan[plan] == header.id {
                 machine.work.plans.remove(plan)
                 (machine.work.blobs[plan], machine.work.done[plan]) = (nil, nil)
@@ -57,7 +64,7 @@ extension World {
             machines.contains(where: { $0 !== machine && $0.isRunning && $0.work.hasOutputs(outputs) })
         else { return }
         checks.observed.lastDiskLoss = time
-        machine.work.outputsByJob[id]?.remove(outputs)
+        machine.work.remove(outputs, of: id)
         deliver(machine, .job(.outputsLost(id, outputs: outputs)))
     }
 
@@ -110,6 +117,7 @@ extension World {
             VirtualDisk(keys: machine.disk.keys), WorkDisk(), nil
         )
         (machine.hostIsUp, machine.isReplaced) = (true, false)
+        machine.diskFaults = [:]
         startProcess(machine)
     }
 

@@ -129,7 +129,16 @@ extension World {
 
     private func computed(_ key: VirtualExecutor.Key, _ id: JobID, _ end: TaskEnd, _ machine: Machine) {
         if end == .death { return self.end(machine, isCrash: false, back: .seconds(2)) }
-        let hasRoom = !machine.disk.isFull
+        guard machine.diskFaults[.cache] != .hung else {
+            let number = machine.executor.executions[key]?.number
+            machine.executor.executions[key]?.isHanging = true
+            return write(to: .cache, on: machine) { world, _ in
+                if machine.executor.executions[key]?.number == number {
+                    world.computed(key, id, end, machine)
+                }
+            }
+        }
+        let hasRoom = machine.canWrite(.cache)
         drop(key, machine, isDone: hasRoom && end.givesBlob)
         if case .failure(let kind) = end {
             return deliver(machine, .job(.failed(id, plan: key.plan, key.task, kind)))

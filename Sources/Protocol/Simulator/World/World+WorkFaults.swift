@@ -26,6 +26,8 @@ extension World {
             end(first, isCrash: true, back: back)
             guard replicaNodes.count > 1 else { return }
             afterwards(gap) { $0.end($0.machines[replicaNodes[1].index], isCrash: true, back: back) }
+        case .hideResult(let job, let pick, let back):
+            hideResult(of: Workload.id(job), pick: pick, back: back)
         case .ask(let job, let index, let kind): ask(kind, of: Workload.id(job), at: machines[index])
         case .askDuringAssembly(let job, let index, let kind, let after):
             deferredRequests[Workload.id(job), default: []].append(
@@ -92,7 +94,12 @@ extension World {
         let machine = machines[index]
         var engine = EngineState(
             fingerprint: Workload.engine(machine.engine), slots: checks.options.slots,
-            memory: machine.memory, hasRoom: !machine.disk.isFull)
+            memory: machine.memory, hasRoom: !machine.disk.isFull && machine.noticedDiskFaults.isEmpty)
+        var disks = DiskStates(folderID: machine.folderID)
+        for folder in DiskFolder.allCases {
+            disks[folder] = machine.noticedDiskFaults[folder]?.state ?? (machine.disk.isFull ? .full : .ok)
+        }
+        engine.disks = disks
         (engine.isGuest, engine.python) = (machine.isGuest, checks.options.pythons[index])
         (engine.supportsPartitions, engine.freeBytes) = (machine.supportsPartitions, machine.freeBytes)
         return engine
@@ -112,6 +119,18 @@ extension World {
             case .secondKeeper: replicas.dropFirst().first
             }
         return machines.first { $0.isRunning && $0.identity.id == node }
+    }
+
+    private func hideResult(of id: JobID, pick: UInt64, back: Span) {
+        guard let table = machines.first(where: \.isRunning)?.node.jobs?.jobTable, let job = table[id],
+            job.files?.outputs != nil
+        else { return }
+        let parts = ([job] + table.sheets(of: id)).compactMap(\.files?.outputs)
+        let outputs = parts[pick % 2 == 0 ? 0 : Int(pick / 2 % UInt64(parts.count))]
+        for machine in machines where machine.isRunning {
+            if machine.work.hasOutputs(outputs) { end(machine, isCrash: false, back: back) }
+            setDiskFault(.missing, in: .cache, of: machine)
+        }
     }
 
     /// Up to two machines that hold one result of the job, chosen by `pick`.

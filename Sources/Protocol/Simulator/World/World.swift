@@ -240,6 +240,9 @@ final class World {
     }
 
     private func sweep() {
+        if machines.contains(where: { $0.isRunning && $0.hasUnnoticedDiskChange }) {
+            checks.observed.lastDisturbance = time
+        }
         checks.sweep(self)
         queue.push(.sweep, at: time + 1_000_000_000, 0)
     }
@@ -304,6 +307,7 @@ final class World {
         machine.clockJump = 0
         machine.start = StartID(bits: generator.next())
         machine.keys = machine.disk.keys
+        machine.noticedDiskFaults = [:]
         machine.node = makeNode(machine.identity, machine.start, machine.disk.content, machine.index)
         machine.isRunning = true
         machine.isLeaving = false
@@ -319,6 +323,9 @@ final class World {
         checks.diskCameUp(machine)
         deliver(machine, .start)
         restoreJobs(machine)
+        for folder in DiskFolder.allCases where machine.diskFaults[folder] != nil {
+            noticeDiskFault(in: folder, of: machine)
+        }
     }
 
     /// Kills the process. Its host, if up, resets its links.

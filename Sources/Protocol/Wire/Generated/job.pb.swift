@@ -532,11 +532,62 @@ nonisolated struct ProtoReign: @unchecked Sendable {
     set {_uniqueStorage()._deaths = newValue}
   }
 
+  /// Absent without a plan, and from releases up to 0.6.0.
+  var requirements: ProtoRequirements {
+    get {_storage._requirements ?? ProtoRequirements()}
+    set {_uniqueStorage()._requirements = newValue}
+  }
+  /// Returns true if `requirements` has been explicitly set.
+  var hasRequirements: Bool {_storage._requirements != nil}
+  /// Clears the value of `requirements`. Subsequent reads from it will return its default value.
+  mutating func clearRequirements() {_uniqueStorage()._requirements = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What a node must have to finish a job.
+nonisolated struct ProtoRequirements: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var memory: UInt64 = 0
+
+  /// The fingerprint of a Python environment.
+  var python: UInt64 {
+    get {_python ?? 0}
+    set {_python = newValue}
+  }
+  /// Returns true if `python` has been explicitly set.
+  var hasPython: Bool {self._python != nil}
+  /// Clears the value of `python`. Subsequent reads from it will return its default value.
+  mutating func clearPython() {self._python = nil}
+
+  /// At most eight.
+  var readers: [ProtoRequirements.Readers] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// The nodes that have one group of scenes on their disks; at most three.
+  nonisolated struct Readers: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    var nodes: [UInt64] = []
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+  }
+
+  init() {}
+
+  fileprivate var _python: UInt64? = nil
 }
 
 /// How a job stands: its run and that run's manifest. This order alone decides the state.
@@ -1034,6 +1085,33 @@ nonisolated struct ProtoJobMessage: Sendable {
     set {body = .partition(newValue)}
   }
 
+  /// Any node → the sender of `keep_outputs`: I could not store these files.
+  var outputsNotKept: Data {
+    get {
+      if case .outputsNotKept(let v)? = body {return v}
+      return Data()
+    }
+    set {body = .outputsNotKept(newValue)}
+  }
+
+  /// A node with a surplus replica → a holder: are these files intact on your disk?
+  var confirmReplica: ProtoReplicaRound {
+    get {
+      if case .confirmReplica(let v)? = body {return v}
+      return ProtoReplicaRound()
+    }
+    set {body = .confirmReplica(newValue)}
+  }
+
+  /// That holder → the asker: they are, and I keep them.
+  var replicaConfirmed: ProtoReplicaRound {
+    get {
+      if case .replicaConfirmed(let v)? = body {return v}
+      return ProtoReplicaRound()
+    }
+    set {body = .replicaConfirmed(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1090,6 +1168,12 @@ nonisolated struct ProtoJobMessage: Sendable {
     case assemble(ProtoPartitionOrder)
     /// Home node → coordinator.
     case partition(ProtoPartitionReport)
+    /// Any node → the sender of `keep_outputs`: I could not store these files.
+    case outputsNotKept(Data)
+    /// A node with a surplus replica → a holder: are these files intact on your disk?
+    case confirmReplica(ProtoReplicaRound)
+    /// That holder → the asker: they are, and I keep them.
+    case replicaConfirmed(ProtoReplicaRound)
 
   }
 
@@ -1184,6 +1268,22 @@ nonisolated struct ProtoTakeSheet: Sendable {
   var key: Data = Data()
 
   var plan: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct ProtoReplicaRound: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// As in `keep_outputs`.
+  var files: Data = Data()
+
+  /// An answer counts only in the round of its question.
+  var round: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2129,7 +2229,7 @@ nonisolated extension ProtoSheetOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Reign"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0\u{3}sheet_count\0\u{3}sheets_ended\0\u{1}cause\0\u{1}deaths\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0\u{3}sheet_count\0\u{3}sheets_ended\0\u{1}cause\0\u{1}deaths\0\u{1}requirements\0")
 
   fileprivate class _StorageClass {
     var _term: ProtoTerm? = nil
@@ -2143,6 +2243,7 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _sheetsEnded: UInt32 = 0
     var _cause: ProtoCause? = nil
     var _deaths: [UInt32] = []
+    var _requirements: ProtoRequirements? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2164,6 +2265,7 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _sheetsEnded = source._sheetsEnded
       _cause = source._cause
       _deaths = source._deaths
+      _requirements = source._requirements
     }
   }
 
@@ -2193,6 +2295,7 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._sheetsEnded) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
         case 11: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._deaths) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._requirements) }()
         default: break
         }
       }
@@ -2238,6 +2341,9 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._deaths.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._deaths, fieldNumber: 11)
       }
+      try { if let v = _storage._requirements {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2258,10 +2364,85 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._sheetsEnded != rhs_storage._sheetsEnded {return false}
         if _storage._cause != rhs_storage._cause {return false}
         if _storage._deaths != rhs_storage._deaths {return false}
+        if _storage._requirements != rhs_storage._requirements {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRequirements: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Requirements"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}memory\0\u{1}python\0\u{1}readers\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.memory) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self._python) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.readers) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.memory != 0 {
+      try visitor.visitSingularUInt64Field(value: self.memory, fieldNumber: 1)
+    }
+    try { if let v = self._python {
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 2)
+    } }()
+    if !self.readers.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.readers, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoRequirements, rhs: ProtoRequirements) -> Bool {
+    if lhs.memory != rhs.memory {return false}
+    if lhs._python != rhs._python {return false}
+    if lhs.readers != rhs.readers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRequirements.Readers: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoRequirements.protoMessageName + ".Readers"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.nodes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.nodes, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoRequirements.Readers, rhs: ProtoRequirements.Readers) -> Bool {
+    if lhs.nodes != rhs.nodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2650,7 +2831,7 @@ nonisolated extension ProtoBookWant: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobMessage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{2}\u{2}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0\u{3}take_sheet\0\u{1}leaving\0\u{1}staying\0\u{1}assemble\0\u{1}partition\0\u{c}\u{1a}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{2}\u{2}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0\u{3}take_sheet\0\u{1}leaving\0\u{1}staying\0\u{1}assemble\0\u{1}partition\0\u{3}outputs_not_kept\0\u{3}confirm_replica\0\u{3}replica_confirmed\0\u{c}\u{1a}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3029,6 +3210,40 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .partition(v)
         }
       }()
+      case 37: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.body != nil {try decoder.handleConflictingOneOf()}
+          self.body = .outputsNotKept(v)
+        }
+      }()
+      case 38: try {
+        var v: ProtoReplicaRound?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .confirmReplica(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .confirmReplica(v)
+        }
+      }()
+      case 39: try {
+        var v: ProtoReplicaRound?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .replicaConfirmed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .replicaConfirmed(v)
+        }
+      }()
       default: break
       }
     }
@@ -3172,6 +3387,18 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
     case .partition?: try {
       guard case .partition(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 36)
+    }()
+    case .outputsNotKept?: try {
+      guard case .outputsNotKept(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 37)
+    }()
+    case .confirmReplica?: try {
+      guard case .confirmReplica(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 38)
+    }()
+    case .replicaConfirmed?: try {
+      guard case .replicaConfirmed(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 39)
     }()
     case nil: break
     }
@@ -3351,6 +3578,41 @@ nonisolated extension ProtoTakeSheet: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.number != rhs.number {return false}
     if lhs.key != rhs.key {return false}
     if lhs.plan != rhs.plan {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoReplicaRound: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ReplicaRound"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}round\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.files) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.round) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.files.isEmpty {
+      try visitor.visitSingularBytesField(value: self.files, fieldNumber: 1)
+    }
+    if self.round != 0 {
+      try visitor.visitSingularFixed64Field(value: self.round, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoReplicaRound, rhs: ProtoReplicaRound) -> Bool {
+    if lhs.files != rhs.files {return false}
+    if lhs.round != rhs.round {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,0 +1,43 @@
+package import Blobs
+package import Cluster
+import Engine
+import NodeState
+
+/// Finds the outputs that a job's present header does not name: those of earlier runs, and those that were
+/// stored just before the node stopped (Jobs.md, Finished results).
+extension OutputStore {
+    /// Returns the event that tells the protocol of a job's outputs in this folder, or nil if there are none.
+    ///
+    /// - Parameter referenced: the outputs to which the job refers here.
+    package func outputsFound(of header: JobHeader, among referenced: Set<ContentHash>) -> JobEvent? {
+        let stored = referenced.filter { manifest($0) != nil }.map(Digest.init).sorted()
+        guard !stored.isEmpty, !header.isDeleted else { return nil }
+        var run = records.header(of: header.id).flatMap {
+            $0.files?.outputs.map(stored.contains) == true ? $0 : nil
+        }
+        if run?.isComplete != true { run = completeRun(before: header, among: stored) ?? run }
+        return .outputsFound(header.id, stored, run.flatMap(PublishedRun.init))
+    }
+
+    /// Rebuilds the header of an earlier, complete run from its summary. Release 0.6.0 overwrote the stored
+    /// header with that of any later run. The summary of an overview does not tell whether sheets are
+    /// missing.
+    private func completeRun(before header: JobHeader, among stored: [Digest]) -> JobHeader? {
+        guard !header.isComplete, header.state.run > .first, header.termState.sheets == nil else {
+            return nil
+        }
+        for outputs in stored where outputs != header.state.outcome.outputs {
+            guard let manifest = manifest(outputs.hash), let summary = try? manifest.decodedSummary(),
+                summary.failures.isEmpty
+            else { continue }
+            // The lowest term lets any other complete run take precedence.
+            let author = Term(counter: 0, node: header.term.node, start: 0)
+            var termState = header.termState
+            termState.phase = .ended
+            return JobHeader(
+                id: header.id, title: header.title, request: header.request, termState: termState,
+                state: RunState(run: .first, outcome: .complete(outputs: outputs), author: author))
+        }
+        return nil
+    }
+}

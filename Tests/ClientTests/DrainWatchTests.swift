@@ -1,0 +1,45 @@
+import Foundation
+import TestSupport
+import Testing
+
+@testable import API
+@testable import Client
+
+/// Tests that `drain` reports success only on a confirmation, whatever happens to the node that it asks.
+@Suite(.tags(.sockets)) struct DrainWatchTests {
+    /// Follows the drain of node `a`, about which a server gives these answers before it fails.
+    private func follow(askedAt asked: String, _ answers: [(state: String, isHandedOver: Bool)]) async throws
+        -> Int
+    {
+        let server = ScriptedServer { _, number in
+            guard number < answers.count else { return ScriptedServer.response(503) }
+            var member = MemberReport(
+                node: "a", state: answers[number].state, address: "", epoch: 1, isSelf: asked == "a",
+                isDraining: true)
+            member.isHandedOver = answers[number].isHandedOver
+            let body = try? JSONEncoder().encode(MembersReport(node: asked, members: [member]))
+            return ScriptedServer.response(200, "Content-Type: application/json\r\n", body ?? Data())
+        }
+        defer { server.stop() }
+        var watch = DrainWatch(client([try NodeURL(server.url())]), node: "a")
+        watch.timeout = .seconds(1)
+        return try await watch.run()
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aNodeThatStopsAnsweringHasNotLeft() async {
+        await #expect { try await follow(askedAt: "a", [("alive", false)]) } throws: {
+            "\($0)".contains("Keep its disk")
+        }
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aNodeThatDiesHasNotLeft() async {
+        await #expect { try await follow(askedAt: "b", [("alive", false), ("dead", false)]) } throws: {
+            "\($0)".contains("died")
+        }
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aConfirmationEndsTheWait() async throws {
+        #expect(try await follow(askedAt: "b", [("alive", false), ("left", false)]) == 0)
+        #expect(try await follow(askedAt: "a", [("alive", false), ("alive", true)]) == 0)
+    }
+}

@@ -1,0 +1,126 @@
+import Blobs
+import Cluster
+import Foundation
+import Synchronization
+import Testing
+
+@testable import NodeDisk
+
+/// Tests how a node finds the states of its folders. The tests let the seconds pass, so none of them waits.
+@Suite final class DiskMonitorTests: Sendable {
+    private let folder = NSTemporaryDirectory() + "arbutus-disks-" + UUID().uuidString
+    private let log = CapturedNodeLog()
+    private let reports = Mutex<[DiskStates]>([])
+    private let replaced = Mutex<[DiskFolder]>([])
+    private let store: BlobStore
+
+    init() throws { store = try BlobStore(folder: folder + "/store", limit: 1 << 20) }
+
+    deinit { try? FileManager.default.removeItem(atPath: folder) }
+
+    private func monitor(_ probes: [DiskFolder: FolderProbe], folderID: UInt64 = 0) -> DiskMonitor {
+        DiskMonitor(
+            probes: probes, store: store,
+            first: DiskMonitor.Report(disks: DiskStates(folderID: folderID), freeBytes: 0),
+            logger: log.logger("node"),
+            report: { [self] report in reports.withLock { $0.append(report.disks) } },
+            replaced: { [self] folder in replaced.withLock { $0.append(folder) } })
+    }
+
+    private func pass(_ seconds: Int, _ monitor: DiskMonitor) {
+        for _ in 0..<seconds {
+            monitor.tick()
+            monitor.waitForProbes()
+        }
+    }
+
+    private func blob(_ byte: UInt8) throws -> ContentHash {
+        let key = ContentHash(of: [byte])
+        _ = try [UInt8](repeating: byte, count: 1000).withUnsafeBytes { try store.put(key, $0) }
+        return key
+    }
+
+    private func error(_ code: Int32) -> StoreError {
+        StoreError("cannot write \(store.folder)/tasks/1: \(String(cString: strerror(code)))")
+    }
+
+    @Test func aFullDiskAndItsRecoveryAreEachReportedOnce() throws {
+        let (needed, old) = (try blob(1), try blob(2))
+        store.unpin(old)
+        let hasSpace = Mutex(false)
+        let monitor = monitor([
+            .cache: FolderProbe(path: store.folder, hasSpace: { hasSpace.withLock { $0 } }) {
+                FolderProbe.Finding()
+            }
+        ])
+        for _ in 0..<2 { monitor.noteFailure(error(ENOSPC), in: .cache) }
+        #expect(store.find(needed) != nil && store.find(old) == nil)
+        pass(20, monitor)
+        #expect(reports.withLock { $0.map(\.cache) } == [.full])
+        hasSpace.withLock { $0 = true }
+        pass(6, monitor)
+        #expect(reports.withLock { $0.map(\.cache) } == [.full, .ok])
+        #expect(log.count("node", "disk full") == 1 && log.count("node", "Failed writes: 2") == 1)
+    }
+
+    @Test(arguments: [EIO, EROFS, EACCES]) func otherErrorsAreNotCalledAFullDisk(code: Int32) {
+        let monitor = monitor([.cache: .cache(store)])
+        for _ in 0..<3 { monitor.noteFailure(error(code), in: .cache) }
+        // The small writes of the probe succeed, as they may on a disk that is going bad.
+        pass(FolderHealth.failureHold - 1, monitor)
+        #expect(monitor.disks.cache == .failing)
+        pass(FolderHealth.probeInterval + 2, monitor)
+        #expect(reports.withLock { $0.map(\.cache) } == [.failing, .ok])
+        #expect(log.count("node", "disk failing") == 1 && log.count("node", "full") == 0)
+    }
+
+    @Test func anErrorAboutAnotherFileDoesNotCount() {
+        let monitor = monitor([.cache: .cache(store)])
+        #expect(
+            !monitor.noteFailure(StoreError("cannot read /scenes/B04.tif: Input/output error"), in: .cache))
+        pass(6, monitor)
+        #expect(reports.withLock { $0 } == [])
+    }
+
+    @Test func aProbeThatDoesNotReturnShowsAHungDisk() {
+        let gate = DispatchSemaphore(value: 0)
+        let monitor = monitor([
+            .journal: FolderProbe(path: folder) {
+                gate.wait()
+                return FolderProbe.Finding()
+            }
+        ])
+        for _ in 0..<FolderHealth.hangTimeout { monitor.tick() }
+        #expect(monitor.disks.journal == .ok)
+        for _ in 0..<60 { monitor.tick() }
+        #expect(monitor.disks.journal == .hung)
+        gate.signal()
+        monitor.waitForProbes()
+        #expect(
+            reports.withLock { $0.map(\.journal) } == [.hung, .ok] && log.count("node", "disk hung") == 1)
+    }
+
+    @Test func aDeletedCacheIsCreatedAgain() throws {
+        let monitor = monitor([.cache: .cache(store)])
+        try FileManager.default.removeItem(atPath: store.folder)
+        pass(1, monitor)
+        #expect(replaced.withLock { $0 } == [.cache] && monitor.disks.cache == .ok)
+        #expect(store.find(try blob(3)) != nil)
+    }
+
+    @Test func nothingIsWrittenIntoAnEmptyMountPoint() throws {
+        let outputs = try OutputStore(folder: folder + "/mosaics", node: "a")
+        let id = outputs.folderID()
+        let monitor = monitor([.mosaics: .mosaics(outputs)], folderID: id)
+        try FileManager.default.moveItem(atPath: outputs.folder, toPath: folder + "/away")
+        try FileManager.default.createDirectory(atPath: outputs.folder, withIntermediateDirectories: false)
+        pass(20, monitor)
+        #expect(monitor.disks.mosaics == .missing && log.count("node", "disk missing") == 1)
+        #expect(try FileManager.default.contentsOfDirectory(atPath: outputs.folder) == [])
+        try FileManager.default.removeItem(atPath: outputs.folder)
+        try FileManager.default.moveItem(atPath: folder + "/away", toPath: outputs.folder)
+        pass(6, monitor)
+        #expect(monitor.disks == DiskStates(folderID: id) && replaced.withLock { $0 } == [.mosaics])
+        #expect(try OutputStore(folder: outputs.folder, node: "b").folderID() == id)
+    }
+}

@@ -1,0 +1,53 @@
+import Cluster
+import Foundation
+import Journals
+import Requests
+import TestSupport
+import Testing
+import Wire
+
+@testable import NodeDisk
+@testable import NodeRuntime
+@testable import NodeState
+
+/// Tests that the files of a finished job return after a later run has failed.
+@Suite(.tags(.sockets)) struct FinishedJobTests {
+    /// Release 0.6.0 also overwrote the header beside the files with that of the failed run.
+    @Test(.timeLimit(.minutes(2)), arguments: [false, true])
+    func aJobWhoseSecondRunFailedGetsItsFilesBack(isSpoiledByFormerRelease: Bool) async throws {
+        let group = try NodeGroup()
+        let first = try await group.start("a")
+        var request = MosaicRequest()
+        request.scenes = [try TestScene.write(group.folder + "/s", columns: 300, rows: 200)]
+        request.indices = ["ndvi"]
+        let (job, _) = try await first.submit(request)
+        let before = try await first.outputs(of: first.end(of: job)).map(\.digest).sorted()
+        try await eventually("the header is beside the files") {
+            first.outputs.records.header(of: job) != nil
+        }
+        let complete = try #require(first.outputs.records.header(of: job))
+        await group.stop(first)
+        try FileManager.default.removeItem(atPath: group.folder + "/s")
+
+        var termState = TermState(term: complete.term.next(for: NodeID(short: 9), start: 1))
+        termState.phase = .ended
+        let failed = WireHeader.encode(
+            JobHeader(
+                id: job, title: complete.title, request: complete.request, termState: termState,
+                state: RunState(
+                    run: RunID(2), outcome: .partial(done: 0, outputs: nil), author: termState.term)))
+        let journal = try Journal(path: group.folder + "/a/journal.sqlite")
+        let row = try #require(try journal.jobs().first)
+        try journal.setJob(Journal.Job(id: row.id, header: failed, finished: row.finished))
+        try journal.close()
+        if isSpoiledByFormerRelease {
+            try Data(failed).write(to: URL(filePath: "\(group.folder)/a/mosaics/records/\(job)/header"))
+        }
+
+        let second = try await group.start("a")
+        try await eventually("the job is complete again") { await second.job(job)?.state == .complete }
+        let found = try #require(await second.job(job))
+        #expect(try await second.outputs(of: found).map(\.digest).sorted() == before)
+        await group.stop()
+    }
+}
