@@ -541,6 +541,29 @@ def test_mosaics_are_compared_and_read_with_each_input(new_page, node, scenes, s
     use_phone(phone, node.address, shots)
 
 
+def test_a_map_that_is_being_left_keeps_the_url_of_the_link(page, node, scenes):
+    job = submit(node, scenes, "Land", ["ndvi"])
+    page.goto(f"{node.address}/#/map/{job}/?at=50,10,8")
+    # The page rewrites the position with more digits when it has opened.
+    page.wait_for_url(re.compile(r"at=50\.0+,10\.0+,8"))
+    # With a fixed time, a movement lasts until the map is closed.
+    page.clock.set_fixed_time("2024-07-20T12:00:00Z")
+    # The map reports its view twice: for the new index before `hashchange`, and when closing stops its movement.
+    fragments = page.evaluate("""async () => {
+      const map = document.querySelector('.leaflet-container');
+      map.focus();
+      document.dispatchEvent(new KeyboardEvent('keydown', { keyCode: 37 }));
+      if (!map.querySelector('.leaflet-pan-anim')) throw new Error('the map does not move');
+      document.querySelector('nav a[href="#/new"]').click();
+      document.querySelector('.view select').dispatchEvent(new Event('change'));
+      const before = location.hash;
+      await new Promise((done) => addEventListener('hashchange', done));
+      return [before, location.hash];
+    }""")
+    assert fragments == ["#/new", "#/new"]
+    expect(page.get_by_role("button", name="Draw a box")).to_be_visible()
+
+
 def test_a_mosaic_is_coloured_measured_and_cut(new_page, node, scenes, shots):
     land = submit(node, scenes, "Land", ["truecolor", "ndvi"])
     with new_page() as page:

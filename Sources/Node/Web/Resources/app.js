@@ -1,5 +1,6 @@
 // The frame: pages by the address behind #, the theme, and which node this is.
 import { h, fill, icon, know, learn, called, dropStyles } from './dom.js';
+import { acceptAddress } from './address.js';
 import { ask, cluster, onMembers, onReach, watchMembers } from './api.js';
 import { watchReach } from './banner.js';
 import * as parts from './parts.js';
@@ -100,6 +101,7 @@ async function show() {
   leave = null;
   dropStyles();
   clear();
+  acceptAddress();
   document.title = `${page.title} · Arbutus`;
   if (key === 'new' && session.role === 'read') {
     const remedy = session.name ? 'Ask an administrator for a token with this role.' : h('p', {}, signInButton());

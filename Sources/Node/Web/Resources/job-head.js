@@ -1,5 +1,6 @@
 // The head of a job's page: its title, how it stands, and what can be done.
 import { h, fill, say, duration } from './dom.js';
+import { setAddress } from './address.js';
 import { send } from './api.js';
 import { mayChange } from './session.js';
 import { deletion } from './job-parts.js';
@@ -47,9 +48,7 @@ export class JobHead {
     // The reader may be on another page by now.
     if (this.element.isConnected) document.title = `${title} · Arbutus`;
     this.#times = times(answer);
-    const leave = () => {
-      if (this.element.isConnected) location.hash = '#/jobs';
-    };
+    const leave = () => setAddress(this.element, '#/jobs', 'open');
     fill(this.#deletion, deletion(answer, leave));
   }
 

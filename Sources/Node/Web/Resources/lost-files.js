@@ -1,5 +1,6 @@
 // @ts-check
 // Explains why the files of a finished job cannot be downloaded, and offers to compute them again.
+import { setAddress } from './address.js';
 import { ask, send } from './api.js';
 import { called, h, say } from './dom.js';
 import { mayChange } from './session.js';
@@ -32,12 +33,13 @@ export async function offerRebuild(job) {
   if (!isOffline || !['complete', 'partial'].includes(report.state)) return undefined;
   const problem = h('p', { class: 'error', role: 'alert' });
   const rebuild = async () => {
+    // The page may replace this notice before the node responds.
+    const page = button.closest('main');
     button.disabled = true;
     try {
       await send(`/jobs/${job}/resume`, undefined);
       // The job page shows the progress. Loading it again also discards the tiles that failed.
-      history.pushState(null, '', `#/job/${job}`);
-      location.reload();
+      setAddress(page, `#/job/${job}`, 'reload');
     } catch (error) {
       say(problem, /** @type {Error} */ (error).message);
       button.disabled = false;

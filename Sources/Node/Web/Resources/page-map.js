@@ -1,5 +1,6 @@
 // The page *Map*: a mosaic, and another one beside it to compare.
 import { h, fill, styles } from './dom.js';
+import { setAddress } from './address.js';
 import { ask } from './api.js';
 import { makeMap, boundsOf } from './basemap.js';
 import { MosaicList, dateScenes, mosaicsOf, namesOf } from './map-list.js';
@@ -233,10 +234,10 @@ class MapPage {
     this.list.mark(shown);
     for (const [side, view] of (this.right ? [this.left, this.right] : []).entries())
       this.swipe.labels[side].textContent = (shown[0] === shown[1] ? '' : `${view.title}: `) + nameOf(view.index);
-    // The reader may be on another page by now.
+    // A closed map has no view.
     if (!this.card.isConnected || !this.left) return;
     const view = this.#view;
-    history.replaceState(null, '', `#/map/${shown.join('/')}${view && `/?${view}`}`);
+    setAddress(this.card, `#/map/${shown.join('/')}${view && `/?${view}`}`, 'replace');
   }
 
   #look(bbox) {

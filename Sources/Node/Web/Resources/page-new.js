@@ -1,6 +1,7 @@
 // The page *New mosaic*: an area on the map, scenes that a search finds or paths that are typed, the start.
 /* global L */
 import { say, styles } from './dom.js';
+import { setAddress } from './address.js';
 import { ask, send } from './api.js';
 import { makeMap } from './basemap.js';
 import { draftOf } from './new-again.js';
@@ -183,7 +184,7 @@ class NewMosaic {
     this.area.set(L.latLngBounds([south, west], [north, east]));
     this.area.look();
     // Reloaded, the page shows what was changed since.
-    if (this.parts.page.isConnected) history.replaceState(null, '', '#/new');
+    setAddress(this.parts.page, '#/new', 'replace');
   }
 
   /** Lists the services, and goes on with the last visit's search. */
@@ -310,7 +311,7 @@ class NewMosaic {
       // The next mosaic is another one.
       this.parts.form.elements.title.value = '';
       this.draft.keep();
-      if (this.parts.page.isConnected) location.hash = `#/job/${jobID}`;
+      setAddress(this.parts.page, `#/job/${jobID}`, 'open');
     } catch (error) {
       say(startProblem, error.message);
       start.disabled = false;
@@ -349,7 +350,7 @@ export async function show(main, [area, job]) {
   const former = job ? await draftOf(job, parts.form) : undefined;
   if (former) {
     memory.view = null;
-    if (main.isConnected) history.replaceState(null, '', '#/new');
+    setAddress(main, '#/new', 'replace');
   }
   main.append(parts.page);
   const hints = Object.fromEntries(offers.selections.map(({ name, hint }) => [name, hint]));
