@@ -1,0 +1,53 @@
+"""Examines what remains on the nodes after the last round."""
+
+import re
+from collections import Counter
+from pathlib import Path
+
+from .checks import Checks
+from .cluster import Cluster
+from .system import wait_for
+
+
+def examine_deletion(cluster: Cluster, checks: Checks) -> None:
+    """Deletes all jobs, and checks that their files go with them."""
+
+    def left(*folders: str) -> list[Path]:
+        roots = [node.data / folder for node in cluster.nodes for folder in folders]
+        return [path for root in roots for path in root.rglob("*") if path.is_file()]
+
+    def described(*folders: str) -> str:
+        paths = [str(path.relative_to(cluster.folder)) for path in left(*folders)]
+        return f"{len(paths)} files" + (f", such as {paths[0]}" if paths else "")
+
+    for kind in list(cluster.jobs):
+        cluster.delete(kind)
+    outputs = ("mosaics/files", "mosaics/manifests", "mosaics/jobs", "mosaics/records")
+    checks.expect("rm leaves no outputs", wait_for(lambda: not left(*outputs), 40), described(*outputs))
+    print(f"left after rm: cache {described('store/tasks')}; unfinished copies {described('mosaics/work')}")
+
+
+def examine_nodes(cluster: Cluster, checks: Checks) -> None:
+    for node in cluster.live:
+        usage = node.usage()
+        print(f"{node.name}: {usage}")
+        is_small = usage["threads"] < 150 and usage["files"] < 150 and usage["MB"] < 600
+        checks.expect("threads, open files and memory stay small", is_small, usage)
+        counts = [count for member in node.members() for count in member["responsibilities"].values()]
+        duties, jobs = sum(count for count in counts if isinstance(count, int)), node.get("/jobs").get("jobs")
+        detail = f"{node.name} has {duties} duties and the jobs {jobs}"
+        checks.expect("no job and no duty is left", jobs == [] and not duties, detail)
+
+
+def examine_logs(cluster: Cluster, checks: Checks) -> None:
+    lines = [line for node in cluster.nodes for line in node.log.read_text(errors="replace").splitlines()]
+    alarming = Counter(
+        re.sub(r"[0-9a-f]{8,}|\d+", "#", line.partition(" ")[2])[:200]
+        for line in lines
+        if re.search(r"\b(warning|error|critical)\b", line[:60])
+    )
+    print(f"logs: {len(lines)} lines, {sum(alarming.values())} warnings and errors; the commonest:")
+    for text, count in alarming.most_common(6):
+        print(f"{count:6} {text}")
+    crashes = [line for line in lines if "Fatal error" in line or "Program crashed" in line]
+    checks.expect("no node crashes", not crashes, crashes[:3])

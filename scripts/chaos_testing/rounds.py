@@ -1,0 +1,149 @@
+"""Plays the rounds, and checks the results of each."""
+
+from __future__ import annotations
+
+import random
+import signal
+import subprocess
+import time
+
+from . import leftovers
+from .checks import Broken, Checks
+from .cluster import Cluster
+from .faults import Fault, Injector
+from .node import Node
+from .schedule import PARTITIONED, Round
+from .system import wait_for
+
+
+class Rounds:
+    def __init__(self, cluster: Cluster, seed: int) -> None:
+        self.cluster, self.seed, self.checks = cluster, seed, Checks()
+
+    def run(self, rounds: list[Round]) -> bool:
+        """Returns whether all checks passed."""
+        cluster, checks = self.cluster, self.checks
+        print(f"seed {self.seed}: rounds {rounds[0].number} to {rounds[-1].number} with {cluster.program}")
+        if not checks.attempt("the cluster forms", cluster.start):
+            return False
+        failed = [str(choice.number) for choice in rounds if not self._play(choice)]
+        leftovers.examine_deletion(cluster, checks)
+        leftovers.examine_nodes(cluster, checks)
+        leftovers.examine_logs(cluster, checks)
+        checks.print_totals()
+        count = sum(checks.failed.values())
+        outcome = f"{count} checks failed; failed rounds: {', '.join(failed) or 'none'}"
+        print(f"seed {self.seed}: {outcome if count else 'all checks passed'}")
+        return not count
+
+    def _play(self, choice: Round) -> bool:
+        """Plays one round, and returns whether its checks passed."""
+        cluster, dice = self.cluster, random.Random(f"{self.seed} {choice.number}")
+        began, failed_before = time.monotonic(), self.checks.failed.copy()
+        for kind in [*list(cluster.jobs)[:-2], choice.kind]:
+            cluster.delete(kind)
+        cluster.references.outputs(choice.kind)
+        fault = Fault()
+        try:
+            watch = self._submit(choice, dice)
+            fault = self._inject(choice, dice, watch)
+            cluster.shim.release()
+            fault.meanwhile()
+            self._await_end(choice.kind, watch)
+            if choice.fault == "kill-two":
+                self._recover_lost()
+            self.checks.attempt("the bytes are those of arbutus run", cluster.fetch, choice.kind)
+            self._lose_another(dice)
+        except Broken as error:
+            self.checks.expect("the round can be completed", False, error)
+        cluster.shim.release()
+        fault.afterwards()
+        self._restart_nodes()
+        has_passed = self.checks.failed == failed_before
+        if not has_passed:
+            # A job that stays broken would also fail the next rounds.
+            for kind in list(cluster.jobs):
+                cluster.delete(kind)
+        has_healed = self.checks.expect("the cluster heals", cluster.settle(), cluster.describe)
+        print(f"    {time.monotonic() - began:.0f} s")
+        return has_passed and has_healed
+
+    def _submit(self, choice: Round, dice: random.Random) -> subprocess.Popen[bytes]:
+        """Submits the job, and waits until it is paused or has ended. Returns the process of `watch`."""
+        cluster = self.cluster
+        if choice.phase != "complete":
+            skips = [0, 0, 1, 2, 6] if choice.kind in PARTITIONED else [0, 0, 1, 2]
+            cluster.shim.hold(choice.phase, dice.choice(skips))
+        job = cluster.submit(choice.kind, dice.choice(cluster.nodes))
+        watch = cluster.launch("watch", job, via=dice.sample(cluster.nodes, len(cluster.nodes)))
+        if not wait_for(lambda: cluster.shim.reached_by or watch.poll() is not None, cluster.timeout, 0.02):
+            watch.kill()
+            raise Broken(f"the job does not reach the phase {choice.phase}: {cluster.report(job)}")
+        return watch
+
+    def _inject(self, choice: Round, dice: random.Random, watch: subprocess.Popen[bytes]) -> Fault:
+        """Aims the fault at the node that works in this phase, at a holder of files or at the coordinator."""
+        cluster, job = self.cluster, self.cluster.jobs[choice.kind]
+        is_running = watch.poll() is None
+        if is_running:
+            busy = [cluster.nodes[cluster.shim.reached_by - 1]]
+        else:
+            busy = cluster.holders(dice.choice(sorted(cluster.files(job).values())))
+        leader = cluster.named([cluster.report(job).get("coordinator", "")])
+        first = leader + busy if is_running and dice.random() < 0.4 else busy + leader
+        aims = list(dict.fromkeys(first + dice.sample(cluster.nodes, len(cluster.nodes))))
+
+        def name(nodes: list[Node]) -> str:
+            return nodes[0].name if nodes else "?"
+
+        is_missed = not is_running and choice.phase != "complete"
+        print(
+            f"round {choice.number}: {choice.kind} {job[:6]}, "
+            f"{f'complete instead of {choice.phase}' if is_missed else choice.phase}, "
+            f"{choice.fault} of {name(aims)} "
+            f"(at work: {name(busy)}, coordinator: {name(leader)}, second: {name(aims[1:])})"
+        )
+        return Injector(cluster, self.checks, dice, aims[0], aims[1], watch).inject(choice.fault)
+
+    def _await_end(self, kind: str, watch: subprocess.Popen[bytes]) -> None:
+        wait_for(lambda: watch.poll() is not None, self.cluster.timeout, 0.05)
+        watch.kill()
+        detail = f"watch exits with {watch.wait()}; {self.cluster.report(self.cluster.jobs[kind])}"
+        if not self.checks.expect("the job ends complete", watch.returncode == 0, detail):
+            raise Broken("the job did not complete")
+
+    def _recover_lost(self) -> None:
+        """Two deaths may take all copies. `fetch` computes them again, but a function needs `resume`."""
+        cluster = self.cluster
+        cluster.settle()
+        for kind, job in cluster.jobs.items():
+            if kind == "function" and not cluster.report(job).get("holders"):
+                cluster.ask("resume", job)
+                cluster.ask("watch", job)
+            self.checks.attempt("files are fetched after two deaths at once", cluster.fetch, kind)
+
+    def _lose_another(self, dice: random.Random) -> None:
+        """Waits for the answer "Yes", compares it with the disks, and then kills a holder."""
+        cluster, checks = self.cluster, self.checks
+        if not checks.expect('the answer becomes "Yes"', cluster.settle(), cluster.describe):
+            return
+        is_online = wait_for(lambda: "offline" not in cluster.verdict(cluster.live[0]), 20)
+        checks.expect("no results are called offline when all can be fetched", is_online, cluster.describe)
+        files = cluster.files(*cluster.jobs.values())
+        single = [name for name, digest in files.items() if len(cluster.holders(digest)) < 2]
+        checks.expect('"Yes" means two copies on disks', not single, single[:5])
+        runs = {job: cluster.report(job).get("run") for job in cluster.jobs.values()}
+        holders = cluster.holders(files[dice.choice(single or sorted(files))])
+        dice.choice(holders or cluster.live).kill()
+        for kind, job in cluster.jobs.items():
+            checks.attempt("files are fetched after one further death", cluster.fetch, kind)
+            is_same_run = cluster.report(job).get("run") == runs[job]
+            checks.expect("one further death needs no new run", is_same_run, kind)
+
+    def _restart_nodes(self) -> None:
+        for node in self.cluster.nodes:
+            if not node.runs:
+                code = node.process.returncode
+                detail = f"{node.name} exits with {code}"
+                self.checks.expect("no node ends by itself", code in (0, -signal.SIGKILL), detail)
+                node.start()
