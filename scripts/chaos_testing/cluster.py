@@ -137,8 +137,9 @@ class Cluster:
         return {name: digest for part in parts for name, digest in self._list_files(part).items()}
 
     def holders(self, digest: str) -> list[Node]:
-        """Returns the live nodes that really have a file on their disks."""
-        return [node for node in self.live if (node.data / "mosaics/files" / digest).exists()]
+        """Returns the live nodes that really have a file in a healthy folder."""
+        healthy = [node for node in self.live if "mosaics" not in node.faulty_folders]
+        return [node for node in healthy if (node.data / "mosaics/files" / digest).exists()]
 
     def fetch(self, kind: str) -> None:
         """Fetches a job, and compares it with what `arbutus run` writes."""

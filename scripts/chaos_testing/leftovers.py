@@ -9,6 +9,20 @@ from .cluster import Cluster
 from .system import wait_for
 
 
+def examine_copies(cluster: Cluster, checks: Checks) -> None:
+    """Waits until the nodes have made the missing copies and removed the surplus ones."""
+    files = cluster.files(*cluster.jobs.values())
+    # Equal files of different jobs or sheets have one digest, but may have different holders.
+    uses = Counter(files.values())
+
+    def wrong() -> dict[str, int]:
+        counts = {name: len(cluster.holders(digest)) for name, digest in files.items()}
+        return {name: count for name, count in counts.items() if not 2 <= count <= 2 * uses[files[name]]}
+
+    is_right = wait_for(lambda: not wrong(), min(150, cluster.timeout), 1)
+    checks.expect("every file has exactly two copies in the end", is_right, list(wrong().items())[:5])
+
+
 def examine_deletion(cluster: Cluster, checks: Checks) -> None:
     """Deletes all jobs, and checks that their files go with them."""
 

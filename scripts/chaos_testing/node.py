@@ -37,6 +37,7 @@ class Node:
         self.url = f"http://{self.address}:8480"
         self.data, self.log = folder / self.name, folder / f"{self.name}.log"
         self.is_frozen = False
+        self.faulty_folders: list[str] = []
         holder = subprocess.Popen(["unshare", "--net", "sleep", "infinity"]).pid
         wait_for(lambda: os.readlink(f"/proc/{holder}/ns/net") != os.readlink("/proc/self/ns/net"), 10, 0.01)
         self._inside = ["nsenter", "--net", "--target", str(holder)]
@@ -48,7 +49,7 @@ class Node:
         mount_memory(self.data, DISK_SIZE)
 
     def start(self) -> None:
-        command = [*self._inside, "env", *self.shim.variables(self.number), self.program]
+        command = [*self._inside, "env", *self.shim.variables(self.number, self.data), self.program]
         command += ["node", "--name", self.name, "--data", str(self.data), "--slots", "1"]
         command += ["--listen", f"{self.address}:7480", "--web", f"{self.address}:8480"]
         command += ["--key-file", f"{self.folder}/key", "--web-token-file", f"{self.folder}/token"]

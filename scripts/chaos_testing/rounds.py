@@ -10,9 +10,11 @@ import time
 from . import leftovers
 from .checks import Broken, Checks
 from .cluster import Cluster
+from .disks import DiskFault
 from .faults import Fault, Injector
 from .node import Node
-from .schedule import PARTITIONED, Round
+from .outage import take_holders_away
+from .schedule import DISK_FAULTS, PARTITIONED, Round
 from .system import wait_for
 
 
@@ -27,6 +29,7 @@ class Rounds:
         if not checks.attempt("the cluster forms", cluster.start):
             return False
         failed = [str(choice.number) for choice in rounds if not self._play(choice)]
+        checks.attempt("the last files are listed", leftovers.examine_copies, cluster, checks)
         leftovers.examine_deletion(cluster, checks)
         leftovers.examine_nodes(cluster, checks)
         leftovers.examine_logs(cluster, checks)
@@ -84,6 +87,9 @@ class Rounds:
     def _inject(self, choice: Round, dice: random.Random, watch: subprocess.Popen[bytes]) -> Fault:
         """Aims the fault at the node that works in this phase, at a holder of files or at the coordinator."""
         cluster, job = self.cluster, self.cluster.jobs[choice.kind]
+        if choice.fault == "holders-away":
+            print(f"round {choice.number}: {choice.kind} {job[:6]}, complete, {choice.fault}")
+            return Fault(meanwhile=lambda: take_holders_away(cluster, self.checks, dice, choice.kind))
         is_running = watch.poll() is None
         if is_running:
             busy = [cluster.nodes[cluster.shim.reached_by - 1]]
@@ -103,6 +109,8 @@ class Rounds:
             f"{choice.fault} of {name(aims)} "
             f"(at work: {name(busy)}, coordinator: {name(leader)}, second: {name(aims[1:])})"
         )
+        if choice.fault in DISK_FAULTS:
+            return DiskFault(cluster, self.checks, aims[0], choice).inject(dice)
         return Injector(cluster, self.checks, dice, aims[0], aims[1], watch).inject(choice.fault)
 
     def _await_end(self, kind: str, watch: subprocess.Popen[bytes]) -> None:
@@ -131,10 +139,12 @@ class Rounds:
         checks.expect("no results are called offline when all can be fetched", is_online, cluster.describe)
         files = cluster.files(*cluster.jobs.values())
         single = [name for name, digest in files.items() if len(cluster.holders(digest)) < 2]
-        checks.expect('"Yes" means two copies on disks', not single, single[:5])
+        checks.expect('"Yes" means two copies on healthy disks', not single, single[:5])
         runs = {job: cluster.report(job).get("run") for job in cluster.jobs.values()}
         holders = cluster.holders(files[dice.choice(single or sorted(files))])
-        dice.choice(holders or cluster.live).kill()
+        # A node with a disk fault is spared, because it must recover without a restart.
+        healthy = [node for node in cluster.live if not node.faulty_folders]
+        dice.choice([node for node in holders if node in healthy] or healthy).kill()
         for kind, job in cluster.jobs.items():
             checks.attempt("files are fetched after one further death", cluster.fetch, kind)
             is_same_run = cluster.report(job).get("run") == runs[job]

@@ -11,7 +11,11 @@ KINDS = ["mosaic", "large", "series", "sheets", "table", "model", "function", "m
 PARTITIONED = ["large", "series"]
 PHASES = ["planning", "rendering", "assembly", "replication", "complete"]
 FAULTS = ["kill", "kill-two", "freeze", "restart", "restart-empty", "drain", "split", "full-disk", "clock"]
-CHOICES = {"kinds": KINDS, "phases": PHASES, "faults": FAULTS}
+# The order of these two lists, and that of the phases, must match the enumerations in shim.c.
+DISK_FAULTS = ["failing", "read-only", "hung", "missing"]
+FOLDERS = ["cache", "mosaics", "journal", "disk"]
+ALL_FAULTS = [*FAULTS, *DISK_FAULTS, "holders-away"]
+CHOICES = {"kinds": KINDS, "phases": PHASES, "faults": ALL_FAULTS, "folders": FOLDERS}
 
 
 class Round(NamedTuple):
@@ -19,6 +23,8 @@ class Round(NamedTuple):
     kind: str
     phase: str
     fault: str
+    # Only disk faults use the folder.
+    folder: str
 
 
 def deal(options: argparse.Namespace) -> list[Round]:
@@ -30,6 +36,13 @@ def deal(options: argparse.Namespace) -> list[Round]:
 
     kinds = shuffled(options.kinds or KINDS + PARTITIONED)
     phases = shuffled(options.phases or PHASES)
-    faults = shuffled(options.faults or FAULTS)
-    rounds = [Round(index + 1, kinds[index], phases[index], faults[index]) for index in range(options.rounds)]
+    faults = shuffled(options.faults or ALL_FAULTS + DISK_FAULTS)
+    folders = iter(shuffled(options.folders or FOLDERS))
+    rounds = []
+    for number, kind, phase, fault in zip(range(1, options.rounds + 1), kinds, phases, faults):
+        folder = next(folders) if fault in DISK_FAULTS else ""
+        if (fault, folder) == ("missing", "journal"):
+            # A journal does not vanish under a running node, which keeps it open.
+            folder = "mosaics"
+        rounds.append(Round(number, kind, "complete" if fault == "holders-away" else phase, fault, folder))
     return rounds[options.first_round - 1 :]

@@ -4,12 +4,12 @@ import ctypes
 import mmap
 from pathlib import Path
 
-from .schedule import PHASES
+from .schedule import DISK_FAULTS, FOLDERS, PHASES
 from .system import sh
 
 
 class _Machine(ctypes.Structure):
-    _fields_ = (("clock_shift", ctypes.c_long),)
+    _fields_ = tuple((name, ctypes.c_long) for name in ("clock_shift", "disk_fault", "folder", "hits"))
 
 
 class _Control(ctypes.Structure):
@@ -31,9 +31,10 @@ class Shim:
             file.truncate(ctypes.sizeof(_Control))
             self._control = _Control.from_buffer(mmap.mmap(file.fileno(), 0))
 
-    def variables(self, node: int) -> list[str]:
+    def variables(self, node: int, data: Path) -> list[str]:
         """Returns the environment variables that load the library into a node."""
-        return [f"LD_PRELOAD={self._library}", f"CHAOS_CONTROL={self._file}", f"CHAOS_NODE={node}"]
+        shared = [f"LD_PRELOAD={self._library}", f"CHAOS_CONTROL={self._file}"]
+        return [*shared, f"CHAOS_NODE={node}", f"CHAOS_DATA={data}"]
 
     def hold(self, phase: str, skip: int) -> None:
         """Pauses all threads that open a file of this phase, except for the first `skip` files."""
@@ -50,3 +51,14 @@ class Shim:
 
     def shift_clock(self, node: int, seconds: int) -> None:
         self._control.machines[node].clock_shift = seconds
+
+    def break_disk(self, node: int, fault: str, folder: str) -> None:
+        machine = self._control.machines[node]
+        machine.hits, machine.folder = 0, FOLDERS.index(folder) + 1
+        machine.disk_fault = DISK_FAULTS.index(fault) + 1
+
+    def repair_disk(self, node: int) -> int:
+        """Returns how many operations have failed or waited."""
+        machine = self._control.machines[node]
+        machine.disk_fault = 0
+        return int(machine.hits)
