@@ -27,7 +27,7 @@ def _isolate_environment(folder: Path) -> None:
 
 
 class Cluster:
-    def __init__(self, folder: Path, count: int, program: str, timeout: int) -> None:
+    def __init__(self, folder: Path, count: int, program: str, old: str | None, timeout: int) -> None:
         self.folder, self.program, self.timeout = folder, program, timeout
         _isolate_environment(folder)
         create_network()
@@ -40,6 +40,11 @@ class Cluster:
         self._arguments = write_inputs(self.inputs)
         self.references = References(folder / "reference", program, self._arguments)
         self.nodes = [Node(folder, number, program, self.shim) for number in range(1, count + 1)]
+        self.is_mixed = old is not None
+        self._old_references = References(folder / "old-reference", old, self._arguments) if old else None
+        if old:
+            for node in self.nodes[::2]:
+                node.program, node.is_old = old, True
         # The id of the latest job of each kind, until it is deleted.
         self.jobs: dict[str, str] = {}
 
@@ -49,6 +54,19 @@ class Cluster:
         if not self.settle():
             raise Broken(f"the log of vm1 ends with: {self.nodes[0].log.read_text()[-300:]}")
         self._user_token = self.ask("token", "new", "chaos", "--functions").stdout.strip()
+
+    def upgrade(self, node: Node) -> None:
+        """Restarts an old node with the new program, as an administrator would."""
+        print(f"upgrade of {node.name}")
+        node.process.terminate()
+        has_stopped = wait_for(lambda: not node.runs, 60, 0.05)
+        node.kill()
+        node.program, node.is_old = self.program, False
+        node.start()
+        if not has_stopped:
+            raise Broken(f"{node.name} does not stop")
+        if not self.settle():
+            raise Broken(self.describe())
 
     @property
     def live(self) -> list[Node]:
@@ -141,6 +159,11 @@ class Cluster:
         healthy = [node for node in self.live if "mosaics" not in node.faulty_folders]
         return [node for node in healthy if (node.data / "mosaics/files" / digest).exists()]
 
+    def prepare_references(self, kind: str) -> None:
+        """Computes what `fetch` compares with, which is impossible while the scenes are hidden."""
+        for references in filter(None, [self.references, self._old_references]):
+            references.outputs(kind)
+
     def fetch(self, kind: str) -> None:
         """Fetches a job, and compares it with what `arbutus run` writes."""
         folder = self.folder / "fetched"
@@ -148,5 +171,9 @@ class Cluster:
         done = self.ask("fetch", self.jobs[kind], "--out", folder)
         if done.returncode:
             raise Broken(f"fetch of {kind} exits with {done.returncode}: {done.stderr.strip()[-400:]}")
-        if different := self.references.differences(kind, folder):
+        different = self.references.differences(kind, folder)
+        if different and self._old_references:
+            # Files name the release that made them, and all of them must come from the same one.
+            different = min(different, self._old_references.differences(kind, folder), key=len)
+        if different:
             raise Broken(f"files of {kind} differ from those of arbutus run: {different[:5]}")

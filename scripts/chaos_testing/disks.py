@@ -32,6 +32,9 @@ class DiskFault:
 
     def inject(self, dice: random.Random) -> Fault:
         duration = dice.choice(["for 3 s", "until it is reported", *["until the round ends"] * 3])
+        if self.cluster.is_mixed and duration == "until the round ends":
+            # An old node would wait for the faulty folder, and count the copies in it.
+            duration = "until it is reported"
         print(f"    {self.folder}: {self.name} {duration}")
         self._begin()
 
@@ -74,8 +77,8 @@ class DiskFault:
             self._expect_states("a healed disk is reported as ok", dict.fromkeys(FOLDERS[:-1], "ok"))
 
     def _expect_states(self, promise: str, states: dict[str, str]) -> None:
-        """Checks that all other nodes report these states of the target's folders."""
-        others = [node for node in self.cluster.live if node is not self.target]
+        """Checks that all other new nodes report these states of the target's folders."""
+        others = [node for node in self.cluster.live if node is not self.target and not node.is_old]
 
         def reported(node: Node) -> dict[str, str]:
             entries = [member for member in node.members() if member.get("name") == self.target.name]

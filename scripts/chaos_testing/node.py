@@ -36,7 +36,7 @@ class Node:
         self.name, self.address = f"vm{number}", f"10.77.0.{number}"
         self.url = f"http://{self.address}:8480"
         self.data, self.log = folder / self.name, folder / f"{self.name}.log"
-        self.is_frozen = False
+        self.is_frozen, self.is_old = False, False
         self.faulty_folders: list[str] = []
         holder = subprocess.Popen(["unshare", "--net", "sleep", "infinity"]).pid
         wait_for(lambda: os.readlink(f"/proc/{holder}/ns/net") != os.readlink("/proc/self/ns/net"), 10, 0.01)

@@ -28,8 +28,17 @@ class Rounds:
         print(f"seed {self.seed}: rounds {rounds[0].number} to {rounds[-1].number} with {cluster.program}")
         if not checks.attempt("the cluster forms", cluster.start):
             return False
-        failed = [str(choice.number) for choice in rounds if not self._play(choice)]
-        checks.attempt("the last files are listed", leftovers.examine_copies, cluster, checks)
+        failed = []
+        for choice in rounds:
+            if cluster.nodes[0].is_old and choice.number > (rounds[-1].number + 1) // 2:
+                self._upgrade(cluster.nodes[0])
+            if not self._play(choice):
+                failed.append(str(choice.number))
+        for node in cluster.nodes:
+            if node.is_old:
+                self._upgrade(node)
+        if not cluster.is_mixed:
+            checks.attempt("the last files are listed", leftovers.examine_copies, cluster, checks)
         leftovers.examine_deletion(cluster, checks)
         leftovers.examine_nodes(cluster, checks)
         leftovers.examine_logs(cluster, checks)
@@ -43,9 +52,10 @@ class Rounds:
         """Plays one round, and returns whether its checks passed."""
         cluster, dice = self.cluster, random.Random(f"{self.seed} {choice.number}")
         began, failed_before = time.monotonic(), self.checks.failed.copy()
-        for kind in [*list(cluster.jobs)[:-2], choice.kind]:
+        older = [] if cluster.is_mixed else list(cluster.jobs)[:-2]
+        for kind in [*older, choice.kind]:
             cluster.delete(kind)
-        cluster.references.outputs(choice.kind)
+        cluster.prepare_references(choice.kind)
         fault = Fault()
         try:
             watch = self._submit(choice, dice)
@@ -62,14 +72,31 @@ class Rounds:
         cluster.shim.release()
         fault.afterwards()
         self._restart_nodes()
+        self.checks.expect("the cluster heals", cluster.settle(), cluster.describe)
+        if cluster.is_mixed:
+            self._fetch_all("files are fetched after every round", self._runs())
         has_passed = self.checks.failed == failed_before
         if not has_passed:
             # A job that stays broken would also fail the next rounds.
             for kind in list(cluster.jobs):
                 cluster.delete(kind)
-        has_healed = self.checks.expect("the cluster heals", cluster.settle(), cluster.describe)
         print(f"    {time.monotonic() - began:.0f} s")
-        return has_passed and has_healed
+        return has_passed
+
+    def _upgrade(self, node: Node) -> None:
+        runs = self._runs()
+        self.checks.attempt("an upgraded node rejoins", self.cluster.upgrade, node)
+        self._fetch_all("files are fetched after an upgrade", runs)
+
+    def _runs(self) -> dict[str, int]:
+        return {kind: self.cluster.report(job).get("run", 0) for kind, job in self.cluster.jobs.items()}
+
+    def _fetch_all(self, promise: str, runs: dict[str, int]) -> None:
+        """Checks that all jobs can be fetched, and have not been computed again since these runs."""
+        cluster = self.cluster
+        for kind, job in cluster.jobs.items():
+            self.checks.attempt(promise, cluster.fetch, kind)
+            self.checks.expect("a fetch needs no new run", cluster.report(job).get("run") == runs[kind], kind)
 
     def _submit(self, choice: Round, dice: random.Random) -> subprocess.Popen[bytes]:
         """Submits the job, and waits until it is paused or has ended. Returns the process of `watch`."""
@@ -98,6 +125,8 @@ class Rounds:
         leader = cluster.named([cluster.report(job).get("coordinator", "")])
         first = leader + busy if is_running and dice.random() < 0.4 else busy + leader
         aims = list(dict.fromkeys(first + dice.sample(cluster.nodes, len(cluster.nodes))))
+        if choice.fault in [*DISK_FAULTS, "full-disk"]:
+            aims = [node for node in aims if not node.is_old]
 
         def name(nodes: list[Node]) -> str:
             return nodes[0].name if nodes else "?"
@@ -140,15 +169,12 @@ class Rounds:
         files = cluster.files(*cluster.jobs.values())
         single = [name for name, digest in files.items() if len(cluster.holders(digest)) < 2]
         checks.expect('"Yes" means two copies on healthy disks', not single, single[:5])
-        runs = {job: cluster.report(job).get("run") for job in cluster.jobs.values()}
+        runs = self._runs()
         holders = cluster.holders(files[dice.choice(single or sorted(files))])
         # A node with a disk fault is spared, because it must recover without a restart.
         healthy = [node for node in cluster.live if not node.faulty_folders]
         dice.choice([node for node in holders if node in healthy] or healthy).kill()
-        for kind, job in cluster.jobs.items():
-            checks.attempt("files are fetched after one further death", cluster.fetch, kind)
-            is_same_run = cluster.report(job).get("run") == runs[job]
-            checks.expect("one further death needs no new run", is_same_run, kind)
+        self._fetch_all("files are fetched after one further death", runs)
 
     def _restart_nodes(self) -> None:
         for node in self.cluster.nodes:

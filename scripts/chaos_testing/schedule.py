@@ -36,7 +36,9 @@ def deal(options: argparse.Namespace) -> list[Round]:
 
     kinds = shuffled(options.kinds or KINDS + PARTITIONED)
     phases = shuffled(options.phases or PHASES)
-    faults = shuffled(options.faults or ALL_FAULTS + DISK_FAULTS)
+    # Nodes of 0.6.0 lose a result that is fetched while its holders are away.
+    usual = FAULTS + DISK_FAULTS if options.old else ALL_FAULTS + DISK_FAULTS
+    faults = shuffled(options.faults or usual)
     folders = iter(shuffled(options.folders or FOLDERS))
     rounds = []
     for number, kind, phase, fault in zip(range(1, options.rounds + 1), kinds, phases, faults):
