@@ -11,7 +11,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 300
     container:
       image: swift:6.3-bookworm
       # Tests mount small disks and make network namespaces, and they need an init that reaps killed nodes.
@@ -20,6 +20,10 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          # The chaos test builds the previous release from the history.
+          fetch-depth: 0
+      - name: Let the container's user read the history
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Install what fetches micromamba
         run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 curl
       - uses: mamba-org/setup-micromamba@v3
@@ -33,6 +37,7 @@ jobs:
         with:
           name: findings
           path: |
+            out/chaos
             out/fuzz-seeds
             out/fuzz-decoders/*-*
             out/screenshots/*/shots
