@@ -28,7 +28,8 @@ def take_holders_away(cluster: Cluster, checks: Checks, dice: random.Random, kin
         for node in holders:
             node.start()
         cluster.settle()
-        wait_for(lambda: cluster.report(job).get("state") == "complete", min(60, cluster.timeout))
+        # A new run may still be retrying the hidden scenes, and the result returns only after it has failed.
+        wait_for(lambda: cluster.report(job).get("state") == "complete", cluster.timeout / 2)
         if not checks.attempt("a result returns with its holders", cluster.fetch, kind):
             raise Broken(f"the result is lost: {cluster.report(job)}")
     finally:
