@@ -13,7 +13,7 @@ import Testing
               {"node": "a1", "name": "vm10", "state": "dead", "address": "c:1", "epoch": 1, "slots": 8,
                "hasRoom": true, "why": "shut down"},
               {"node": "b1", "name": "vm2", "state": "alive", "address": "b:1", "epoch": 3, "slots": 4,
-               "hasRoom": true, "why": "this node"},
+               "hasRoom": true, "why": "this node", "disks": {"cache": "ok", "mosaics": "hung"}},
               {"node": "c1", "state": "alive", "address": "a:1", "epoch": 2, "slots": 2, "hasRoom": false,
                "why": "reachable", "facts": {"name": "vm1", "version": "0.2.0", "node": "c1", "load": 0,
                "cores": 2, "memory": 1, "memoryLimit": 2, "slots": 2, "running": 0, "queued": 0,
@@ -24,10 +24,10 @@ import Testing
             MemberListing.text(report) == """
                 Can I lose a node now? Yes.
 
-                name  node          state  address  epoch  slots  room  version  why
-                vm1   c1            alive  a:1          2      2  no    0.2.0    reachable
-                vm2   b1 (answers)  alive  b:1          3      4  yes   –        this node
-                vm10  a1            dead   c:1          1      –  –     –        shut down
+                name  node          state  address  epoch  slots  room  version  disks         why
+                vm1   c1            alive  a:1          2      2  no    0.2.0    –             reachable
+                vm2   b1 (answers)  alive  b:1          3      4  yes   –        mosaics hung  this node
+                vm10  a1            dead   c:1          1      –  –     –        –             shut down
                 """)
     }
 }

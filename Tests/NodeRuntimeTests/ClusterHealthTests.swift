@@ -37,7 +37,8 @@ import Testing
         var members = members
         change(&members)
         let risk = FailureRisk(
-            running: running, results: results, view: PeerView(me: members[0].id, peers: members))
+            running: running, results: results,
+            view: PeerView(me: members[members.count - 1].id, peers: members))
         let answer = Resilience(risk, names: [one: "vm1", two: "vm2", three: "vm3"])
         #expect(answer.canLoseNode == answer.text.hasPrefix("Yes."))
         return answer.text

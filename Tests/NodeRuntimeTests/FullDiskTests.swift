@@ -51,7 +51,7 @@ import Testing
     }
 
     /// The job waits for the disk, or goes to another node meanwhile.
-    @Test(.timeLimit(.minutes(1))) func aJournalThatCannotBeWrittenDoesNotFailThePlanning() throws {
+    @Test(.timeLimit(.minutes(1))) func aFullJournalDoesNotFailThePlanning() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let bench = try JobShellHarness(34, in: folder, peers: JobShellHarness.Peers())
@@ -62,7 +62,15 @@ import Testing
         let database = bench.items.journal.database
         try bench.beginPlan(request, as: JobID(high: 1, low: 34)) {
             _ = try bench.wait { if case .persisted = $0 { true } else { nil } }
-            try database.writeWithoutTransaction { try $0.execute(sql: "PRAGMA query_only = 1") }
+            // Storing the plan needs more pages than SQLite may use, so it fails as on a full disk.
+            try database.write {
+                try $0.execute(
+                    sql: """
+                        CREATE TRIGGER filler BEFORE INSERT ON content
+                        BEGIN INSERT INTO value VALUES ('filler', zeroblob(1000000)); END;
+                        PRAGMA max_page_count = 1
+                        """)
+            }
         }
         let isWaiting = try bench.wait { event -> Bool? in
             switch event {
@@ -71,8 +79,8 @@ import Testing
             default: nil
             }
         }
-        #expect(isWaiting && bench.shell.dependencies.disks.disks.journal == .failing)
-        try database.writeWithoutTransaction { try $0.execute(sql: "PRAGMA query_only = 0") }
+        #expect(isWaiting && bench.shell.dependencies.disks.disks.journal == .full)
+        try database.write { try $0.execute(sql: "PRAGMA max_page_count = 100000") }
         _ = try bench.wait { if case .planned = $0 { true } else { nil } }
     }
 

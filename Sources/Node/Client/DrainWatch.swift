@@ -34,10 +34,11 @@ public struct DrainWatch {
             } else if report == nil, isHandedOver {
                 return 0
             } else if .now - lastAnswer > timeout {
+                let reason = failure ?? "the node that answers does not know it"
                 throw ClientError.refused(
                     status: 409,
                     detail:
-                        "no node confirms that node \(node) has left: \(failure ?? "the node that answers does not know it"). "
+                        "no node confirms that node \(node) has left: \(reason). "
                         + "Keep its disk until arbutus members, asked at another node, shows it as left")
             }
             try await Task.sleep(for: .milliseconds(300))

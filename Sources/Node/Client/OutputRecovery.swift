@@ -57,7 +57,8 @@ public struct OutputRecovery: Sendable {
         throw ClientError.refused(
             status: 409,
             detail:
-                "no reachable node has the files of job \(job), and computing them again has failed: \(report.message ?? report.state)"
+                "no reachable node has the files of job \(job), and computing them again has failed: "
+                + (report.message ?? report.state)
         )
     }
 

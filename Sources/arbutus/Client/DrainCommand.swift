@@ -12,8 +12,8 @@ struct DrainCommand: ParsableCommand {
             The node stops accepting work, hands its jobs and mosaics over to other nodes, finishes its \
             tasks, leaves the cluster and exits. You can drain several nodes at once; the last node that \
             stores a mosaic waits and reports why. The command fails if no other node can take over the \
-            node's jobs and mosaics, or if no other node confirms the handover. A dead node is removed immediately. To stop a node temporarily, press \
-            Ctrl-C or send SIGTERM instead.
+            node's jobs and mosaics, or if no other node confirms the handover. A dead node is removed \
+            immediately. To stop a node temporarily, press Ctrl-C or send SIGTERM instead.
             """)
 
     @Argument(help: "Name, id or id prefix of the node, as listed by arbutus members.")
@@ -60,7 +60,8 @@ struct DrainCommand: ParsableCommand {
     private static func warn(ofOfflineResults count: Int, on node: String) {
         guard count > 0 else { return }
         Terminal.say(
-            "arbutus: warning: no live node has \(count) of the finished results that node \(node) stored. Keep its disk; arbutus jobs shows the offline files"
+            "arbutus: warning: no live node has \(count) of the finished results that node \(node) stored. "
+                + "Keep its disk; arbutus jobs shows the offline files"
         )
     }
 }

@@ -15,8 +15,8 @@ struct FetchCommand: ParsableCommand {
         discussion: """
             Files appear under their final names only when complete and verified. Run the same command again \
             to resume after an interruption. If no reachable node has some of the files, the command \
-            waits for one, and then has them computed again. Prints the paths of the files. Exit codes: 0 success, 1 failure, 3 the \
-            mosaic is partial.
+            waits for one, and then has them computed again. Prints the paths of the files. Exit codes: \
+            0 success, 1 failure, 3 the mosaic is partial.
             """)
 
     @OptionGroup var job: JobArgument

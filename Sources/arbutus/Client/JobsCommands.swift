@@ -206,12 +206,11 @@ enum JobListing {
                 + ($0.nodes.isEmpty ? ", which no node has any more" : ", stored on \(names.list($0.nodes))")
         }
         if count > listed.count {
-            lines.append(
-                "\(count - listed.count) \(listed.isEmpty ? "" : "more ")of \(job.storage?.parts ?? count) parts"
-            )
+            let rest = "\(count - listed.count)" + (listed.isEmpty ? "" : " more")
+            lines.append("\(rest) of \(job.storage?.parts ?? count) parts")
         }
         return lines + [
-            "the files return with these nodes; to compute them again instead, run: arbutus resume \(job.jobID)"
+            "the files return with these nodes; to compute them again, run: arbutus resume \(job.jobID)"
         ]
     }
 

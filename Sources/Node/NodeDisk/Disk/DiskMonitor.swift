@@ -197,8 +197,8 @@ package final class DiskMonitor: Sendable {
             let freed = disks.cache.keepsData ? store.removeDownloads() + store.collect(everything: true) : 0
             logger.warning(
                 """
-                disk full: \(reason). Freed \(freed >> 20) MB that no running job needs; this node accepts no \
-                work until some MB are free
+                disk full: \(reason). Freed \(freed >> 20) MB that no running job needs; this node accepts \
+                no work until some MB are free
                 """, metadata: metadata)
         case .failing, .hung, .missing:
             logger.warning(

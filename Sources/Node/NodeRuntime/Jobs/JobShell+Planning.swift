@@ -72,12 +72,8 @@ extension JobShell {
         } catch {
             guard isWanted() else { return }
             var waits = waits
-            // While the disk is at fault, the job goes to another node or waits for this one.
-            let isDiskFault =
-                dependencies.disks.noteJournalFailure(error)
-                || error is StoreError && dependencies.disks.noteFailure(error, in: .cache)
             guard
-                isDiskFault || error is MemoryShortage || error is ChildDeath
+                noteDiskFault(error) || error is MemoryShortage || error is ChildDeath
                     || dependencies.scenes.isTransient(error, asking: providers, since: began),
                 let reason = waits.wait(after: error, reached: reports.count)
             else { return postEvent(.planFailed(job, run, reason: "\(error)")) }
@@ -88,6 +84,12 @@ extension JobShell {
                 }
             }
         }
+    }
+
+    /// Returns whether a disk is at fault. The job then goes to another node, or waits for this one.
+    private func noteDiskFault(_ error: any Error) -> Bool {
+        dependencies.disks.noteJournalFailure(error)
+            || error is StoreError && dependencies.disks.noteFailure(error, in: .cache)
     }
 
     /// Returns whether memory will become free when other jobs end.

@@ -32,16 +32,17 @@ extension Resilience {
                 regular.first.map { "\(name($0.id)) is the only live node\(guests)." }
                     ?? "Only guest nodes are alive.")
         } else if risk.canLoseNode {
+            let kind = risk.offlineResults > 0 ? "available" : "finished"
             sentences.append(
-                "Another node can take over every running job, and every \(risk.offlineResults > 0 ? "available" : "finished") result is "
+                "Another node can take over every running job, and every \(kind) result is "
                     + (risk.resultsInSharedFolder > 0 ? "served by two nodes." : "stored twice."))
         } else {
             sentences += Self.obstacles(risk, needed: needed)
         }
         if risk.resultsInSharedFolder > 0 {
             sentences.append(
-                "The only replica of \(Self.count(risk.resultsInSharedFolder, "result")) is in a folder that these nodes share, "
-                    + "so the machine with that folder must not fail.")
+                "The only replica of \(Self.count(risk.resultsInSharedFolder, "result")) is in a folder that "
+                    + "these nodes share, so the machine with that folder must not fail.")
         }
         if risk.offlineResults > 0 {
             sentences.append(
@@ -63,7 +64,8 @@ extension Resilience {
         }
         if risk.unknownJobs > 0 {
             sentences.append(
-                "It is not known yet which nodes can run \(count(risk.unknownJobs, "job")). That is known once a node of this release has planned a job."
+                "It is not known yet which nodes can run \(count(risk.unknownJobs, "job")). "
+                    + "That is known once a node of this release has planned a job."
             )
         }
         if risk.stuckJobs + risk.unknownJobs == 0, needed.count < risk.alive.count {

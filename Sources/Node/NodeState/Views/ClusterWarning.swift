@@ -64,7 +64,8 @@ extension ClusterWarning {
             return ClusterWarning(
                 kind: .disk,
                 text:
-                    "Node \(name) takes no work, because \(faults).\(replicas) Its log has the details, and it rejoins by itself once the disk is repaired."
+                    "Node \(name) takes no work, because \(faults).\(replicas) "
+                    + "Its log has the details, and it rejoins by itself once the disk is repaired."
             )
         }
     }
@@ -78,15 +79,19 @@ extension ClusterWarning {
             return []
         }
         let remedy =
-            "The dates of jobs, and lists such as jobs of the last hour, may be wrong. Set the clock, for example with: timedatectl set-ntp true"
+            "The dates of jobs, and lists such as jobs of the last hour, may be wrong. "
+            + "Set the clock, for example with: timedatectl set-ntp true"
         guard sorted.count > 2 else {
+            let span = DurationText.of(last.seconds - first.seconds)
             return [
-                "The clock of node \(first.name) is \(DurationText.of(last.seconds - first.seconds)) behind that of node \(last.name). \(remedy)"
+                "The clock of node \(first.name) is \(span) behind that of node \(last.name). \(remedy)"
             ]
         }
         let median = sorted[sorted.count / 2].seconds
         return sorted.filter { abs($0.seconds - median) > 60 }.map {
-            "The clock of node \($0.name) is \(DurationText.of(abs($0.seconds - median))) \($0.seconds < median ? "behind" : "ahead of") the other clocks. \(remedy)"
+            let span = DurationText.of(abs($0.seconds - median))
+            let direction = $0.seconds < median ? "behind" : "ahead of"
+            return "The clock of node \($0.name) is \(span) \(direction) the other clocks. \(remedy)"
         }
     }
 

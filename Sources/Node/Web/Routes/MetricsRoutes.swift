@@ -112,7 +112,7 @@ enum Metrics {
     private static func addMosaics(_ node: NodeFigures, to page: inout PrometheusText) {
         page.add(
             "arbutus_mosaics", .gauge,
-            "Mosaics and sheets by their number of replicas on sound disks of live nodes; 2 means two or more.",
+            "Mosaics and sheets by their replicas on sound disks of live nodes; 2 means two or more.",
             by: "copies", ["0": node.mosaics[0], "1": node.mosaics[1], "2": node.mosaics[2]])
         page.add(
             "arbutus_checked_bytes_total", .counter,

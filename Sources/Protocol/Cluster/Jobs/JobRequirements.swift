@@ -20,15 +20,6 @@ public struct JobRequirements: Hashable, Sendable {
         self.readers = readers
     }
 
-    init(of plan: JobPlan) {
-        let groups = Set(plan.inputs.map { Array($0.readers.sorted().prefix(Self.maxReaders)) }).sorted {
-            $0.count == $1.count ? $0.lexicographicallyPrecedes($1) : $0.count < $1.count
-        }
-        self.init(
-            memory: max(plan.largestMemory, plan.assemblyMemory, plan.sheetNeed.memory), python: plan.python,
-            readers: Array(groups.prefix(Self.maxGroups)))
-    }
-
     /// An upper estimate of the encoded size in bytes.
     var encodedSize: Int { readers.reduce(24) { $0 + 4 + 8 * $1.count } }
 

@@ -34,7 +34,6 @@ extension JobTable {
     }
 
     /// Handles a message of the exchange.
-
     public mutating func received(
         _ message: JobTableMessage, from peer: NodeID, in dialect: Dialect = .current, now: Instant
     ) -> [Action] {

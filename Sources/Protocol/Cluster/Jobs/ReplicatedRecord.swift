@@ -107,7 +107,7 @@ struct ReplicatedRecord: Sendable {
         if let offlineRun, outcome.outputs == nil, !note.isEmpty {
             note = JobReason(
                 note.cut(toBytes: JobHeader.noteLimit - 150).text
-                    + ". The files of \(offlineRun) are offline, and come back with any node that stores them",
+                    + ". The files of \(offlineRun) are offline, and return with any node that stores them",
                 code: note.code, tally: note.tally, nodes: note.nodes)
         }
         let actions = change {

@@ -116,3 +116,14 @@ extension Node {
             view: view, fault: membership.configuration.fault)
     }
 }
+
+extension JobRequirements {
+    init(of plan: JobPlan) {
+        let groups = Set(plan.inputs.map { Array($0.readers.sorted().prefix(Self.maxReaders)) }).sorted {
+            $0.count == $1.count ? $0.lexicographicallyPrecedes($1) : $0.count < $1.count
+        }
+        self.init(
+            memory: max(plan.largestMemory, plan.assemblyMemory, plan.sheetNeed.memory), python: plan.python,
+            readers: Array(groups.prefix(Self.maxGroups)))
+    }
+}

@@ -90,8 +90,7 @@ extension Checks {
                     sound.contains { knows($0, [part], in: children) }
                 }
                 if isWhole == true || !header.isLive && header.files?.outputs == nil {
-                    return
-                        "node \(machine.identity.id) has the files of job \(id), which is \(header.state.outcome)"
+                    return "node \(machine.identity.id) has job \(id), which is \(header.state.outcome)"
                 }
             }
         }
@@ -113,8 +112,8 @@ extension Checks {
                     && !$0.executor.unknownOutputs.contains(header.id)
             }
             if !holders.isEmpty, holders.count != min(2, regular.count) {
-                return
-                    "job \(header.id) has replicas on \(holders.map(\.identity.id)), and lists \(header.outputReplicas)"
+                let nodes = holders.map(\.identity.id)
+                return "job \(header.id) has replicas on \(nodes), and lists \(header.outputReplicas)"
             }
         }
         return nil

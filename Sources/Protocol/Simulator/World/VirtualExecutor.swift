@@ -33,7 +33,7 @@ struct VirtualExecutor {
     /// Outputs on their way from another node; the node may ask for them again meanwhile.
     var copying: Set<Digest> = []
     /// The writes that wait for a hung folder.
-    var blockedWrites: [DiskFolder: [(World) -> Void]] = [:]
+    var blockedWrites: [DiskFolder: [() -> Void]] = [:]
     /// The jobs with outputs on the disk that this process does not know of.
     var unknownOutputs: Set<JobID> = []
     /// Whether the cache was deleted while this process ran, so that an assembly may find blobs missing.

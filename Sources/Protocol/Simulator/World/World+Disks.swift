@@ -38,7 +38,7 @@ extension World {
         if folder == .journal { machine.disk.isFaulty = fault != nil }
         if fault != .hung {
             for write in machine.executor.blockedWrites.removeValue(forKey: folder) ?? [] {
-                scheduleWork(machine, after: VirtualDisk.writeSpan) { world, _ in write(world) }
+                scheduleWork(machine, after: VirtualDisk.writeSpan) { _, _ in write() }
             }
         }
         noticeDiskFault(in: folder, of: machine)
@@ -63,8 +63,8 @@ extension World {
     /// Ends a write to a folder now, or when the folder no longer hangs. `done` learns whether it succeeded.
     func write(to folder: DiskFolder, on machine: Machine, _ done: @escaping (World, Bool) -> Void) {
         guard machine.diskFaults[folder] == .hung else { return done(self, machine.canWrite(folder)) }
-        machine.executor.blockedWrites[folder, default: []].append { [unowned machine] world in
-            world.write(to: folder, on: machine, done)
+        machine.executor.blockedWrites[folder, default: []].append { [unowned self, unowned machine] in
+            write(to: folder, on: machine, done)
         }
     }
 
