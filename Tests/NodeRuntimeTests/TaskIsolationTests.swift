@@ -8,6 +8,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
 @testable import Transfers

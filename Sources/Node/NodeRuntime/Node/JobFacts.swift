@@ -2,6 +2,7 @@ public import API
 public import Cluster
 import Foundation
 public import NodeState
+import Transfers
 
 /// Looks up the start and end times of jobs and the sizes of their outputs.
 public struct JobFacts: Sendable {

@@ -1,14 +1,13 @@
-import Cluster
+package import Cluster
 import Engine
 import Foundation
-import NodeDisk
-import NodeState
+package import NodeDisk
+package import NodeState
 import Synchronization
-import Transfers
 import Wire
 
 /// Caches the total size of each job's outputs by digest, so that a replica node is queried only once.
-final class OutputSizes: Sendable {
+package final class OutputSizes: Sendable {
     private struct State {
         var sizes: [Digest: Int] = [:]
         /// The nodes with a query in progress.
@@ -20,14 +19,14 @@ final class OutputSizes: Sendable {
     private let peers: any PeerFiles
     private let state = Mutex(State())
 
-    init(localID: NodeID, outputs: OutputStore, peers: any PeerFiles) {
+    package init(localID: NodeID, outputs: OutputStore, peers: any PeerFiles) {
         (self.localID, self.outputs, self.peers) = (localID, outputs, peers)
     }
 
-    subscript(outputs: Digest) -> Int? { state.withLock { $0.sizes[outputs] } }
+    package subscript(outputs: Digest) -> Int? { state.withLock { $0.sizes[outputs] } }
 
     /// Assigns the unknown sizes to nodes to query. Those nodes count as busy until `learn` returns.
-    func assignQueries(about jobs: [JobView]) -> [(node: NodeID, outputs: [Digest])] {
+    package func assignQueries(about jobs: [JobView]) -> [(node: NodeID, outputs: [Digest])] {
         state.withLock { state in
             var questions: [NodeID: [Digest]] = [:]
             for job in jobs {
@@ -45,7 +44,7 @@ final class OutputSizes: Sendable {
     }
 
     /// Fetches sizes from a replica node, and stops at the first failure. Blocks.
-    func learn(_ wanted: [Digest], from node: NodeID) {
+    package func learn(_ wanted: [Digest], from node: NodeID) {
         defer { state.withLock { _ = $0.busy.remove(node) } }
         for outputs in wanted {
             do {

@@ -1,5 +1,5 @@
 import Blobs
-import Cluster
+package import Cluster
 import Foundation
 import NodeState
 
@@ -7,16 +7,16 @@ import NodeState
 /// (Stealing.md, Failures). A running task has an empty marker file, and each crash adds a byte to another.
 ///
 /// The files are not synced: the page cache survives a crash, and a power cut is not a task's fault.
-struct TaskCrashLog: Sendable {
+package struct TaskCrashLog: Sendable {
     /// Identifies a task, and gives the name of its marker file.
-    struct Name: Hashable {
+    package struct Name: Hashable {
         let job: JobID
         let plan: Digest
         let task: TaskID
 
         var text: String { "\(job)-\(plan.hash)-\(task.index)" }
 
-        init(_ job: JobID, _ plan: Digest, _ task: TaskID) {
+        package init(_ job: JobID, _ plan: Digest, _ task: TaskID) {
             (self.job, self.plan, self.task) = (job, plan, task)
         }
 
@@ -32,16 +32,16 @@ struct TaskCrashLog: Sendable {
     }
 
     /// The number of crashes during each task of one plan.
-    struct Crashes: Equatable {
-        let job: JobID
-        let plan: Digest
-        var tasks: [TaskID: Int]
+    package struct Crashes: Equatable {
+        package let job: JobID
+        package let plan: Digest
+        package var tasks: [TaskID: Int]
     }
 
     private let runningFolder: String
     private let crashFolder: String
 
-    init(folder: String) throws {
+    package init(folder: String) throws {
         (runningFolder, crashFolder) = ("\(folder)/at-work", "\(folder)/died")
         for path in [runningFolder, crashFolder] {
             do {
@@ -55,16 +55,16 @@ struct TaskCrashLog: Sendable {
     }
 
     /// Marks a task as running. The task proceeds even if the marker cannot be written.
-    func begin(_ name: Name) {
+    package func begin(_ name: Name) {
         let file = open("\(runningFolder)/\(name.text)", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         if file >= 0 { close(file) }
     }
 
     /// Removes a task's marker, whatever its outcome.
-    func end(_ name: Name) { unlink("\(runningFolder)/\(name.text)") }
+    package func end(_ name: Name) { unlink("\(runningFolder)/\(name.text)") }
 
     /// Counts each marker left from before this start as a crash, and returns all crashes by job and plan.
-    func count() -> [Crashes] {
+    package func count() -> [Crashes] {
         for name in names(in: runningFolder) {
             let file = open("\(crashFolder)/\(name.text)", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
             if file >= 0 {
@@ -89,7 +89,7 @@ struct TaskCrashLog: Sendable {
     }
 
     /// Removes the crash counts of an ended job.
-    func forget(_ job: JobID) {
+    package func forget(_ job: JobID) {
         for name in names(in: crashFolder) where name.job == job { unlink("\(crashFolder)/\(name.text)") }
     }
 
