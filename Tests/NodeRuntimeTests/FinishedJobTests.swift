@@ -13,13 +13,13 @@ import Wire
 /// Tests that the files of a finished job return after a later run has failed.
 @Suite(.tags(.sockets)) struct FinishedJobTests {
     /// Release 0.6.0 also overwrote the header beside the files with that of the failed run.
-    @Test(.timeLimit(.minutes(2)), arguments: [false, true])
-    func aJobWhoseSecondRunFailedGetsItsFilesBack(isSpoiledByFormerRelease: Bool) async throws {
+    @Test(.timeLimit(.minutes(2)), arguments: [false, true], [nil, 256])
+    func aJobWhoseSecondRunFailedGetsItsFilesBack(isSpoiledByFormerRelease: Bool, sheets: Int?) async throws {
         let group = try NodeGroup()
         let first = try await group.start("a")
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(group.folder + "/s", columns: 300, rows: 200)]
-        request.indices = ["ndvi"]
+        (request.indices, request.sheets) = (["ndvi"], sheets)
         let (job, _) = try await first.submit(request)
         let before = try await first.outputs(of: first.end(of: job)).map(\.digest).sorted()
         try await eventually("the header is beside the files") {
@@ -31,13 +31,15 @@ import Wire
 
         var termState = TermState(term: complete.term.next(for: NodeID(short: 9), start: 1))
         termState.phase = .ended
+        termState.plan = complete.termState.plan
+        termState.sheets = complete.termState.sheets
         let failed = WireHeader.encode(
             JobHeader(
                 id: job, title: complete.title, request: complete.request, termState: termState,
                 state: RunState(
                     run: RunID(2), outcome: .partial(done: 0, outputs: nil), author: termState.term)))
         let journal = try Journal(path: group.folder + "/a/journal.sqlite")
-        let row = try #require(try journal.jobs().first)
+        let row = try #require(try journal.jobs().first { $0.id == job.bytes })
         try journal.setJob(Journal.Job(id: row.id, header: failed, finished: row.finished))
         try journal.close()
         if isSpoiledByFormerRelease {

@@ -19,7 +19,8 @@ def examine_copies(cluster: Cluster, checks: Checks) -> None:
         counts = {name: len(cluster.holders(digest)) for name, digest in files.items()}
         return {name: count for name, count in counts.items() if not 2 <= count <= 2 * uses[files[name]]}
 
-    is_right = wait_for(lambda: not wrong(), min(150, cluster.timeout), 1)
+    # A node confirms no replica for ten minutes after a fault of its folder of mosaics.
+    is_right = wait_for(lambda: not wrong(), 600 + min(150, cluster.timeout), 1)
     checks.expect("every file has exactly two copies in the end", is_right, list(wrong().items())[:5])
 
 

@@ -20,18 +20,16 @@ extension OutputStore {
     }
 
     /// Rebuilds the header of an earlier, complete run from its summary. Release 0.6.0 overwrote the stored
-    /// header with that of any later run. The summary of an overview does not tell whether sheets are
-    /// missing.
+    /// header with that of any later run.
     private func completeRun(before header: JobHeader, among stored: [Digest]) -> JobHeader? {
-        guard !header.isComplete, header.state.run > .first, header.termState.sheets == nil else {
+        guard !header.isComplete, header.state.run > .first else {
             return nil
         }
         for outputs in stored where outputs != header.state.outcome.outputs {
             guard let manifest = manifest(outputs.hash), let summary = try? manifest.decodedSummary(),
                 summary.failures.isEmpty
             else { continue }
-            // The lowest term lets any other complete run take precedence.
-            let author = Term(counter: 0, node: header.term.node, start: 0)
+            let author = PublishedRun.unknownAuthor(of: header)
             var termState = header.termState
             termState.phase = .ended
             return JobHeader(

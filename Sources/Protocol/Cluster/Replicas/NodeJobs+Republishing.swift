@@ -33,7 +33,9 @@ extension NodeJobs {
         eclipsedJobs.insert(id)
         let term = (coordinators[id]?.header ?? header).term.next(for: me, start: start)
         let new = published.header(replacing: header, term: term)
-        guard canPublish(new, over: header) else { return [] }
+        guard canPublish(new, over: header), !published.isReconstructed || !lacksSheets(new) else {
+            return []
+        }
         var coordinator = Coordinator(accepting: new, hasObjectStore: hasObjectStore, now: now)
         coordinator.fault = fault
         coordinators[id] = coordinator

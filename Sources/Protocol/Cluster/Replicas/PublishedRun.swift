@@ -23,6 +23,15 @@ public struct PublishedRun: Equatable, Sendable {
         isPlanCertain = header.term == header.state.author
     }
 
+    /// Returns the author for a run that is known only from its files. It is the lowest term, so that any
+    /// other complete run takes precedence.
+    public static func unknownAuthor(of header: JobHeader) -> Term {
+        Term(counter: 0, node: header.term.node, start: 0)
+    }
+
+    /// Whether the run is known only from its files, which do not tell whether its sheets were complete.
+    var isReconstructed: Bool { state.author.counter == 0 }
+
     var isComplete: Bool { state.outcome == .complete(outputs: outputs) }
 
     /// Returns whether `other` takes this run's place. Complete outputs give way only to complete ones.
