@@ -46,5 +46,8 @@ def deal(options: argparse.Namespace) -> list[Round]:
         if (fault, folder) == ("missing", "journal"):
             # A journal does not vanish under a running node, which keeps it open.
             folder = "mosaics"
+        if (kind, phase) == ("function", "planning"):
+            # Pausing the planning would also pause the sample on which submit tries the function.
+            phase = "rendering"
         rounds.append(Round(number, kind, "complete" if fault == "holders-away" else phase, fault, folder))
     return rounds[options.first_round - 1 :]
