@@ -106,6 +106,8 @@ import Testing
         #expect(
             warnings.count == 1
                 && warnings[0].hasPrefix("The clock of node a is 3 h behind the other clocks."))
+        let tie = ClusterWarning.clocks([("a", 0), ("b", 1), ("c", 10_800), ("d", 10_801)])
+        #expect(tie.count == 1 && tie[0].hasPrefix("The clock of node a is 3 h behind that of node d."))
     }
 
     @Test func guestsDoNotReplaceTheLastRegularNode() {

@@ -100,6 +100,26 @@ import Testing
             reports.withLock { $0.map(\.journal) } == [.hung, .ok] && log.count("node", "disk hung") == 1)
     }
 
+    @Test func aLackOfFileDescriptorsIsNoFaultOfTheDisk() {
+        let failure = error(EMFILE)
+        pass(20, monitor([.cache: FolderProbe(path: store.folder) { throw failure }]))
+        #expect(reports.withLock { $0 } == [])
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async {
+        let measurement = DiskMeasurement<Int>(life: .zero, timeout: .milliseconds(50))
+        while await measurement.value({ 1 }) == nil {}
+        let gate = DispatchSemaphore(value: 0)
+        for _ in 0..<3 {
+            let value = await measurement.value {
+                gate.wait()
+                return 2
+            }
+            #expect(value == 1)
+        }
+        gate.signal()
+    }
+
     @Test func aDeletedCacheIsCreatedAgain() throws {
         let monitor = monitor([.cache: .cache(store)])
         try FileManager.default.removeItem(atPath: store.folder)
@@ -110,7 +130,7 @@ import Testing
 
     @Test func nothingIsWrittenIntoAnEmptyMountPoint() throws {
         let outputs = try OutputStore(folder: folder + "/mosaics", node: "a")
-        let id = outputs.folderID()
+        let id = try #require(outputs.folderID())
         let monitor = monitor([.mosaics: .mosaics(outputs)], folderID: id)
         try FileManager.default.moveItem(atPath: outputs.folder, toPath: folder + "/away")
         try FileManager.default.createDirectory(atPath: outputs.folder, withIntermediateDirectories: false)

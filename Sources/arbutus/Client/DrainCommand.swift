@@ -13,7 +13,8 @@ struct DrainCommand: ParsableCommand {
             tasks, leaves the cluster and exits. You can drain several nodes at once; the last node that \
             stores a mosaic waits and reports why. The command fails if no other node can take over the \
             node's jobs and mosaics, or if no other node confirms the handover. A dead node is removed \
-            immediately. To stop a node temporarily, press Ctrl-C or send SIGTERM instead.
+            immediately, unless it has the last replica of a result. \
+            To stop a node temporarily, press Ctrl-C or send SIGTERM instead.
             """)
 
     @Argument(help: "Name, id or id prefix of the node, as listed by arbutus members.")
@@ -39,9 +40,17 @@ struct DrainCommand: ParsableCommand {
                 try await client.cancelDrain(of: id)
                 return "node \(id) stays in the cluster"
             }
+            let member = try await client.members().members.members.first { $0.node == id }
+            let lost = member?.state == "dead" ? member?.responsibilities?.resultsOffline ?? 0 : 0
+            guard lost == 0 || forced else {
+                throw ClientError.refused(
+                    status: 409,
+                    detail:
+                        "node \(id) is dead, and no live node has \(lost) of its finished results; start it and "
+                        + "drain it again, or add --force to remove it anyway")
+            }
             if try await client.drain(id, forced: forced) {
-                let member = try await client.members().members.members.first { $0.node == id }
-                Self.warn(ofOfflineResults: member?.responsibilities?.resultsOffline ?? 0, on: id)
+                Self.warn(ofOfflineResults: lost, on: id)
                 return "node \(id) was dead and has been removed"
             }
             Terminal.say("arbutus: node \(id) is moving its work to other nodes")

@@ -21,16 +21,22 @@ struct NodeRunner {
     /// - Returns: whether the caller should start again with a new node identity.
     /// - Throws: `RuntimeError` if an address is in use, or the cluster told this node to stop.
     func run(until stop: DispatchSemaphore) throws -> Bool {
+        let stopping = DispatchSemaphore(value: 0)
         let ended = DispatchSemaphore(value: 0)
         let outcome = Outcome()
         Task {
             do { try await serve(until: stop, outcome) } catch { outcome.fail("\(error)") }
             let departure = outcome.departure
             logger.info("shutting down", metadata: departure == .left ? ["for": "good"] : nil)
+            stopping.signal()
             await node.shutDown(departure)
             ended.signal()
         }
-        ended.wait()
+        stopping.wait()
+        // A write to a hung disk never returns, and the journal needs no clean end.
+        if ended.wait(timeout: .now() + (node.hasHungDisk ? 5 : 60)) == .timedOut {
+            logger.warning("stopping without waiting for a read or write that hangs")
+        }
         if let reason = outcome.failure { throw RuntimeError(reason) }
         return outcome.needsNewIdentity
     }

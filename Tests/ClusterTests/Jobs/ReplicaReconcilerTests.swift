@@ -118,6 +118,24 @@ import Testing
         #expect(trimmers([1, 2, 4], share) == [])
     }
 
+    @Test func aFullListOfOneFolderMakesRoomForAnotherFolder() {
+        let all = view(5, alive: [1, 2, 3, 4, 5, 6]) { if $0.id != node(5) { $0.disks?.folderID = 7 } }
+        #expect(
+            ended(on: [1, 2, 3, 4]).addingReplicaNode(node(5), all)?.outputReplicas == [1, 2, 3, 5].map(node))
+        #expect(ended(on: [1, 2, 3, 4]).addingReplicaNode(node(6), all) == nil)
+    }
+
+    @Test func aNodeWithoutItsFolderAsksNoNodeOfTheFormerRelease() {
+        let mixed = view(1, alive: [1, 2, 3, 4]) { peer in
+            if peer.id == node(1) {
+                peer.disks?.mosaics = .missing
+            } else if peer.id != node(4) {
+                peer.disks = nil
+            }
+        }
+        #expect(replicas([1, 2]).verdict(mixed) == .copy && replicas([1, 2]).candidates(mixed) == [node(4)])
+    }
+
     @Test func supersededFilesAreNotCopied() {
         #expect(replicas([1], .superseded).verdict(view(1, alive: [1, 2])) == .forget)
     }
@@ -158,6 +176,9 @@ import Testing
         local.disks?.mosaics = .ok
         probation.note(local, now: at(100))
         #expect(!probation.isOver(now: at(699)) && probation.isOver(now: at(700)))
+        local.disks?.folderID = 9
+        probation.note(local, now: at(800))
+        #expect(!probation.isFolderKnown(now: at(829)) && probation.isFolderKnown(now: at(830)))
     }
 
     @Test func aFullReplicaListDropsADeadNode() throws {

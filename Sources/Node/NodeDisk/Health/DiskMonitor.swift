@@ -135,7 +135,8 @@ package final class DiskMonitor: Sendable {
                     $0.probed(isFull ? .full : .ok)
                 }
             } catch {
-                let found = probe.state(after: error) ?? .failing
+                let found =
+                    FolderProbe.isInconclusive(error) ? before[folder] : probe.state(after: error) ?? .failing
                 change(folder, because: "\(error)") { $0.probed(found) }
             }
         }

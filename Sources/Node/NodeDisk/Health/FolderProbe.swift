@@ -42,7 +42,7 @@ package struct FolderProbe: Sendable {
                 _ = try BlobStore(folder: store.folder, limit: store.limit)
                 finding.wasRecreated = true
             }
-            try writeAndRead(in: store.folder + "/tasks")
+            try writeAndRead(in: store.folder + "/tasks", movedTo: store.folder + "/tasks")
             return finding
         }
     }
@@ -50,9 +50,12 @@ package struct FolderProbe: Sendable {
     /// A missing folder of mosaics is not created again, because its path may be an empty mount point.
     package static func mosaics(_ outputs: OutputStore) -> FolderProbe {
         FolderProbe(path: outputs.folder) {
-            do { try outputs.checkIsThere() } catch { throw Fault(state: .missing, description: "\(error)") }
+            do { try outputs.checkIsThere() } catch {
+                throw Fault(state: outputs.isGone ? .missing : .failing, description: "\(error)")
+            }
             try outputs.makeSubfolders()
             try writeAndRead(in: outputs.work)
+            try writeAndRead(in: outputs.work, movedTo: "\(outputs.folder)/files")
             try outputs.sync("\(outputs.folder)/files")
             var finding = Finding()
             finding.folderID = outputs.folderID()
@@ -74,6 +77,11 @@ package struct FolderProbe: Sendable {
         }
     }
 
+    /// Returns whether the process lacked file descriptors, which says nothing about the disk.
+    static func isInconclusive(_ error: any Error) -> Bool {
+        [EMFILE, ENFILE].contains { "\(error)".contains(String(cString: strerror($0))) }
+    }
+
     /// Returns the state that an error of a real operation shows, or nil if the disk may not be at fault.
     func state(after error: any Error) -> DiskState? {
         if let fault = error as? Fault { return fault.state }
@@ -91,19 +99,23 @@ package struct FolderProbe: Sendable {
         return mentions(ENOSPC, EDQUOT) ? .full : mentions(EIO, EROFS, EACCES, ESTALE) ? .failing : nil
     }
 
-    private static func writeAndRead(in folder: String) throws {
-        let path = "\(folder)/.probe-\(ContentHash.random().description.prefix(16))"
+    /// - Parameter target: the folder into which the file is renamed first, as real files are.
+    private static func writeAndRead(in folder: String, movedTo target: String? = nil) throws {
+        let name = ".probe-\(ContentHash.random().description.prefix(16))"
+        let path = "\(folder)/\(name)"
         func fault(_ code: Int32 = errno) -> Fault {
             Fault(
                 state: code == ENOSPC || code == EDQUOT ? .full : .failing,
                 description: "cannot write to \(folder): \(String(cString: strerror(code)))")
         }
         let file = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        // A process without free file descriptors learns nothing about its disk.
-        if file < 0, errno == EMFILE || errno == ENFILE { return }
+
         guard file >= 0 else { throw fault() }
         defer { close(file) }
-        unlink(path)
+        let moved = target.map { "\($0)/\(name)-moved" }
+        let renameError = moved.flatMap { rename(path, $0) == 0 ? nil : errno }
+        unlink(renameError == nil ? moved ?? path : path)
+        if let renameError { throw fault(renameError) }
         let written = ContentHash.random().bytes
         var read = [UInt8](repeating: 0, count: written.count)
         guard pwrite(file, written, written.count, 0) == written.count, fsync(file) == 0 else {

@@ -61,14 +61,18 @@ extension OutputStore {
         }
     }
 
-    /// Removes a surplus replica of one run's outputs, apart from files that other outputs have, too.
+    /// Removes surplus replicas, apart from files that other outputs have, too.
     ///
+    /// - Parameter surplus: returns one run's outputs for each job. It is called once the folder is locked.
     /// - Throws: an error if a file operation fails.
-    package func remove(_ outputs: ContentHash, of job: JobID) throws {
+    package func remove(surplus: () -> [JobID: ContentHash]) throws {
         try checkIsThere()
         try withFolderLock {
-            if records.header(of: job)?.files?.outputs?.hash == outputs { try records.remove(job) }
-            try removeReferences { $0 == job && $1 == outputs }
+            let surplus = surplus()
+            for (job, outputs) in surplus where records.header(of: job)?.files?.outputs?.hash == outputs {
+                try records.remove(job)
+            }
+            try removeReferences { surplus[$0] == $1 }
         }
     }
 

@@ -41,8 +41,15 @@ package struct OutputStore {
     ///   network share may disappear while the node runs.
     package func checkIsThere() throws {
         guard access("\(folder)/manifests", F_OK) != 0 else { return }
-        throw RuntimeError("the folder of mosaics \(folder) is gone; mount its disk or share")
+        let reason = String(cString: strerror(errno))
+        throw RuntimeError(
+            isGone
+                ? "the folder of mosaics \(folder) is gone; mount its disk or share"
+                : "cannot open the folder of mosaics \(folder): \(reason); check its disk and permissions")
     }
+
+    /// Whether the folder does not exist, which is not the case if it only cannot be opened.
+    var isGone: Bool { access("\(folder)/manifests", F_OK) != 0 && [ENOENT, ENOTDIR].contains(errno) }
 
     /// Creates the subfolders that an operator or a cleaner of old files may have removed.
     func makeSubfolders() throws {
@@ -53,8 +60,8 @@ package struct OutputStore {
     }
 
     /// Returns the random number in the file `id`, by which nodes that share the folder recognise it. The
-    /// file is written if it is missing. If that fails the id is 0, so such folders all count as one.
-    package func folderID() -> UInt64 {
+    /// file is written if it is missing. The result is nil if it can be neither read nor written.
+    package func folderID() -> UInt64? {
         let path = "\(folder)/id"
         func stored() -> UInt64? {
             FileManager.default.contents(atPath: path).flatMap {
@@ -62,14 +69,16 @@ package struct OutputStore {
             }
         }
         if let id = stored() { return id }
+        // A file that cannot be read just now must keep its number.
+        guard access(path, F_OK) != 0 || FileManager.default.contents(atPath: path) != nil else { return nil }
         let file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
-        guard file >= 0 else { return 0 }
+        guard file >= 0 else { return nil }
         let text = Array("\(ContentHash.random().description.prefix(16))\n".utf8)
         _ = write(file, text, text.count)
         close(file)
         ExternalFolder.inheritReadAccess(path, as: folder)
         // Another node may have written the file at the same time.
-        return stored() ?? 0
+        return stored()
     }
 
     /// Makes the folder differ from the one that it was cloned from.

@@ -97,8 +97,11 @@ extension JobShell {
         }
         formerPlans.withLock { $0[job] = nil }
         dependencies.crashLog.forget(job)
-        keys = keys.filter { dependencies.store.find($0, verify: false) != nil }
-        if !keys.isEmpty { dependencies.store.removeUnused(keys.subtracting(resultKeysInUse(besides: job))) }
+        cacheUpkeep.async { [self, keys] in
+            let stored = keys.filter { dependencies.store.find($0, verify: false) != nil }
+            guard !stored.isEmpty else { return }
+            dependencies.store.removeUnused(stored.subtracting(resultKeysInUse(besides: job)))
+        }
         removeOutputs(of: job)
     }
 
@@ -115,25 +118,45 @@ extension JobShell {
         }
     }
 
-    /// Deletes a surplus replica. Files that cannot be deleted now are found again at the next start.
+    /// Deletes a surplus replica, in a batch with others. It is kept if the deletion cannot begin soon, since
+    /// the other replicas may be gone by then. Files that cannot be deleted are found at the next start.
     func trim(_ outputs: Digest, of job: JobID) {
+        pendingTrims.withLock { $0[job] = (outputs, .now + .seconds(15)) }
         removals.async { [self] in
+            let batch = pendingTrims.withLock { exchange(&$0, with: [:]) }
+            guard !batch.isEmpty, !isClosing.isSet else { return }
+            var hasFailed = false
             do {
-                try dependencies.outputs.remove(outputs.hash, of: job)
-                dependencies.logger.info("removed a surplus replica", metadata: ["job": "\(job)"])
+                try dependencies.outputs.remove {
+                    batch.filter { .now < $0.value.deadline }.mapValues(\.outputs.hash)
+                }
             } catch {
+                hasFailed = true
                 if !dependencies.disks.noteFailure(error, in: .mosaics) {
-                    log("cannot remove a surplus replica of job \(job): \(error)")
+                    log("cannot remove \(batch.count) surplus replicas: \(error)")
                 }
             }
-            postEvent(.outputsRemoved(job))
+            for (job, trim) in batch {
+                postEvent(.outputsRemoved(job))
+                guard !hasFailed else { continue }
+                if dependencies.outputs.hasReference(job, trim.outputs.hash) {
+                    postEvent(.outputsFound(job, [trim.outputs], nil))
+                } else {
+                    dependencies.logger.info("removed a surplus replica", metadata: ["job": "\(job)"])
+                    // A resumed run may have written the same files just before.
+                    postEvent(.outputsLost(job, outputs: trim.outputs))
+                }
+            }
         }
     }
 
     /// Waits until the deletions requested so far are complete.
     func waitForDeletions(of job: JobID) async {
         await withCheckedContinuation { continuation in
-            disk(of: job).async { self.removals.async { continuation.resume() } }
+            disk(of: job).async { [self] in
+                let first = dependencies.disks.disks.cache == .hung ? removals : cacheUpkeep
+                first.async { self.removals.async { continuation.resume() } }
+            }
         }
     }
 

@@ -18,12 +18,14 @@ extension JobShell {
     ///
     /// - Parameter isolated: whether to use a child process, because the task has caused crashes.
     func start(_ task: TaskID, _ job: JobID, _ plan: Digest, isolated: Bool) {
-        guard contents.plan(inMemory: plan) == nil, state.withLock({ $0[job]?.open?.plan }) != plan else {
-            return startNow(task, job, plan, isolated: isolated)
-        }
-        // Reading the plan again may wait for memory, which the protocol's thread must never do.
         let signal = stopSignal(of: job)
-        transfers.add { if !signal.isSet { self.startNow(task, job, plan, isolated: isolated) } }
+        let begin = { @Sendable in if !signal.isSet { self.startNow(task, job, plan, isolated: isolated) } }
+        taskControl.async { [self] in
+            let isLoaded =
+                contents.plan(inMemory: plan) != nil || state.withLock { $0[job]?.open?.plan } == plan
+            // Reading the plan again may wait for memory, which must not delay the tasks of other jobs.
+            if isLoaded { begin() } else { transfers.add(begin) }
+        }
     }
 
     private func startNow(_ task: TaskID, _ job: JobID, _ plan: Digest, isolated: Bool) {

@@ -76,7 +76,13 @@ final class JobShell: Sendable {
     let needs = Mutex(DiskNeeds())
     /// Deleted jobs whose outputs are still here.
     let pendingRemovals = Mutex<Set<JobID>>([])
+    /// Surplus replicas, each with the time until which its deletion may begin.
+    let pendingTrims = Mutex<[JobID: (outputs: Digest, deadline: ContinuousClock.Instant)]>([:])
     let removals = DispatchQueue(label: "arbutus removals")
+    /// Pins and deletes blobs, so that a hung cache blocks no journal queue.
+    let cacheUpkeep = DispatchQueue(label: "arbutus cache")
+    /// Starts and stops tasks in order. That touches the disk, which the protocol's thread must never do.
+    let taskControl = DispatchQueue(label: "arbutus tasks")
     /// Each job uses one of these queues, which keeps its writes in order. Writes on different queues can
     /// share a disk sync.
     private let journalQueues = (0..<16).map { DispatchQueue(label: "arbutus journal \($0)") }
@@ -142,11 +148,14 @@ final class JobShell: Sendable {
             planning.start(job) { self.plan(job, run, fingerprint, number: number, isolated: isolated) }
         case .fetchPlan(let job, let digest, let nodes): fetchPlan(digest, job, nodes, attempt: 0)
         case .start(let job, let task, let plan, let isolated): start(task, job, plan, isolated: isolated)
-        case .stop(let job, let task): stop(task, job)
+        case .stop(let job, let task): taskControl.async { self.stop(task, job) }
         case .pull(let job, let plan, let result, let nodes):
-            resultTransfers.add { self.pull(result, job, plan, nodes) }
+            // The pull must follow an earlier order to discard the blob.
+            taskControl.async { self.resultTransfers.add { self.pull(result, job, plan, nodes) } }
         case .discard(let job, let plan, let task):
-            if let key = key(of: task, plan, job) { dependencies.store.remove(key) }
+            taskControl.async { [self] in
+                if let key = key(of: task, plan, job) { dependencies.store.remove(key) }
+            }
         case .assemblePartition(let origin, let order):
             let signal = stopSignal(of: origin.whole)
             assembling.async { self.assemble(order, as: origin, signal) }
@@ -161,7 +170,7 @@ final class JobShell: Sendable {
             contentTransfers.add { self.keepContents(of: header, from: nodes) }
         case .prepareSheet(let job, let sheet, let plan, let node):
             contentTransfers.add { self.prepare(sheet, as: job, plan: plan, from: node) }
-        case .pin(let job, let plan, let isPinned): disk(of: job).async { self.pin(job, plan, isPinned) }
+        case .pin(let job, let plan, let isPinned): cacheUpkeep.async { self.pin(job, plan, isPinned) }
         case .erase(let header):
             note(header)
             disk(of: header.id).async { self.erase(header.id, header: header) }
@@ -177,6 +186,7 @@ final class JobShell: Sendable {
         isClosing.set()
         for work in state.withLock({ Array($0.values) }) { work.stop.set() }
         dependencies.disks.shutDown()
+        taskControl.sync {}
         pool.shutDown()
         transfers.shutDown()
         resultTransfers.shutDown()
@@ -186,6 +196,7 @@ final class JobShell: Sendable {
         planning.shutDown()
         assembling.sync {}
         for disk in journalQueues { disk.sync {} }
+        cacheUpkeep.sync {}
         removals.sync {}
     }
 
@@ -318,12 +329,12 @@ final class JobShell: Sendable {
     private func releaseWork(_ job: JobID) {
         guard let work = state.withLock({ $0.removeValue(forKey: job) }) else { return }
         work.stop.set()
-        for job in work.opened { pool.stop(of: job) }
-        disk(of: job).async {
+        taskControl.async { for job in work.opened { self.pool.stop(of: job) } }
+        cacheUpkeep.async {
             self.pinLock.withLock { for plan in work.pins.sorted() { self.setPins(plan, job, false) } }
             if !work.pins.isEmpty { self.dependencies.store.collect() }
-            self.dependencies.crashLog.forget(job)
         }
+        disk(of: job).async { self.dependencies.crashLog.forget(job) }
     }
 
     private func pin(_ job: JobID, _ plan: Digest, _ isPinned: Bool) {

@@ -1,3 +1,6 @@
+import Cluster
+import NodeDisk
+
 /// Exposes the node's operations to the web server and the commands, grouped into one type per topic.
 extension ClusterNode {
     /// Sends queries to this node and its peers.
@@ -71,4 +74,11 @@ extension ClusterNode {
     }
 
     var orders: PeerOrders { PeerOrders(bulk: bulk, operations: operations) }
+}
+
+extension ClusterNode {
+    /// Whether one of the node's disks does not answer.
+    public var hasHungDisk: Bool {
+        DiskFolder.allCases.contains { shell.dependencies.disks.disks[$0] == .hung }
+    }
 }

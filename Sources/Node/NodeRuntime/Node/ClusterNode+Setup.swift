@@ -91,7 +91,8 @@ extension ClusterNode.Setup {
         engine.supportsPartitions = delegate == nil
         if delegate == nil {
             engine.freeBytes = min(DiskSpace.free(data), DiskSpace.free(outputs))
-            engine.disks = DiskStates(folderID: storage.outputs.folderID())
+            // Folders without an id all count as one.
+            engine.disks = DiskStates(folderID: storage.outputs.folderID() ?? 0)
         }
         if roots.roots.count <= EngineState.maxSceneRoots {
             engine.sceneRoots = roots.roots.map(OfflineProviders.hash)

@@ -132,8 +132,9 @@ public final class ClusterNode: Sendable {
     private let keyAtStart: KeyRequest?
     /// Whether every seed has been tried.
     let readiness = Mutex(false)
-    /// The latest measurement of the blob store's size, which the metrics cache.
-    let cachedStoreUsage = Mutex<(usage: BlobStore.Usage, at: ContinuousClock.Instant)?>(nil)
+    /// The measurements of the disks for the metrics.
+    let storeUsage = DiskMeasurement<BlobStore.Usage>(life: .seconds(15))
+    let diskFigures = DiskMeasurement<[DiskFigures]>(life: .zero)
     /// The protocol has said that this node is being drained.
     let isLeaving = Mutex(false)
     /// Threads that wait for what other nodes do.
@@ -201,8 +202,8 @@ public final class ClusterNode: Sendable {
         }
         self.computedTasks = computedTasks
         recomputations = Recomputations(shell, folder: storage.folder.path("verify"))
-        scrubber = Scrubber(shell) { job in
-            loop.readStateBlocking(within: .seconds(30)) { $0.jobs?.jobTable[job] } ?? nil
+        scrubber = Scrubber(shell) {
+            loop.readStateBlocking(within: .seconds(30)) { $0.jobs?.jobTable } ?? nil
         }
         let queryHandler = try setup.makeQueryHandler(localID: localID, shell, scenes, endpoints, loop, tally)
         self.queryHandler = queryHandler

@@ -52,6 +52,11 @@ public struct NodeMeter: Sendable {
         let network = await node.transport.counts()
         let (counts, checks) = (node.tally.counts, node.scrubber.findings)
         let states = node.shell.dependencies.disks.disks
+        let (folders, cache) = (
+            [("data", node.dataFolder), ("mosaics", node.outputs.folder)], node.shell.dependencies.store
+        )
+        async let disks = node.diskFigures.value { folders.compactMap { DiskFigures($0, $1) } }
+        async let usage = node.storeUsage.value { cache.usage() }
         let isolation = await node.cluster.isolationReason()
         let warnings = await node.loop.readState { [missed = node.links.missed] in
             ClusterMembers.warnings(of: $0.membership, missed)
@@ -67,11 +72,7 @@ public struct NodeMeter: Sendable {
             isReady: node.isReady && isolation?.isShutOut != true, isLeaving: node.isLeaving.withLock { $0 },
             isolationReason: isolation, warnings: warnings + [expiring].compactMap(\.self),
             certificateExpiry: node.certificateExpiry,
-            // Measuring a hung disk would block this request too.
-            disks: [
-                states.journal == .hung ? nil : DiskFigures("data", node.dataFolder),
-                states.mosaics == .hung ? nil : DiskFigures("mosaics", node.outputs.folder),
-            ].compactMap(\.self), diskStates: states,
+            disks: await disks ?? [], diskStates: states,
             members: snapshot.members, jobs: snapshot.jobs, waiting: snapshot.waiting,
             mosaics: snapshot.mosaics,
             checkedBytes: checks.bytes,
@@ -94,21 +95,6 @@ public struct NodeMeter: Sendable {
             ], handshakesFailed: network.handshakesFailed,
             connectionsTurnedAway: network.connectionsTurnedAway,
             inputsDropped: node.loop.droppedInputs, isUplinkFull: node.uplink.isFull,
-            store: await storeUsage())
-    }
-
-    private func storeUsage() async -> BlobStore.Usage? {
-        guard node.shell.dependencies.disks.disks.cache != .hung else { return nil }
-        return await withCheckedContinuation { continuation in
-            node.operations.async(flags: .barrier) { [self] in
-                let known = node.cachedStoreUsage.withLock { $0 }
-                if let known, ContinuousClock.now - known.at < .seconds(15) {
-                    return continuation.resume(returning: known.usage)
-                }
-                let usage = node.shell.dependencies.store.usage()
-                node.cachedStoreUsage.withLock { $0 = (usage, .now) }
-                continuation.resume(returning: usage)
-            }
-        }
+            store: await usage)
     }
 }

@@ -47,6 +47,7 @@ struct OutputRepair {
             "this node's replica of a mosaic is damaged; check its disk", metadata: metadata)
         do {
             try replace(damaged, in: manifest)
+            try checkReadable()
             shell.dependencies.logger.notice("repaired this node's replica of a mosaic", metadata: metadata)
             shell.postEvent(.outputsStored(header.id, outputs: outputs))
             return CheckedCopy(node: node, .repaired, files: names)
@@ -58,6 +59,18 @@ struct OutputRepair {
                 "cannot repair this node's replica of a mosaic: \(error)", metadata: metadata)
             shell.postEvent(.outputsLost(header.id, outputs: outputs))
             return CheckedCopy(node: node, .damaged, files: names, reason: "\(error)")
+        }
+    }
+
+    /// Reads the repaired files, because a disk that fails every read would otherwise be repaired for ever.
+    private func checkReadable() throws {
+        guard let manifest = store.uncheckedManifest(outputs.hash),
+            try store.damagedFiles(of: manifest).isEmpty
+        else {
+            let error = RuntimeError(
+                "cannot read back the files in \(store.folder): \(String(cString: strerror(EIO)))")
+            shell.dependencies.disks.noteFailure(error, in: .mosaics)
+            throw error
         }
     }
 

@@ -47,16 +47,16 @@ final class Scrubber: Sendable {
     private static let cursor = "checked"
 
     private let shell: JobShell
-    private let header: @Sendable (JobID) -> JobHeader?
+    private let table: @Sendable () -> JobTable?
     private let state = Monitor(State())
     private let urgent = TransferQueue(atOnce: 1)
     /// A draining node's questions need no reading, so they do not wait behind the checks.
     private let lookups = TransferQueue(atOnce: 1)
     private let running = DispatchGroup()
 
-    /// - Parameter header: looks a job up; may block.
-    init(_ shell: JobShell, header: @escaping @Sendable (JobID) -> JobHeader?) {
-        (self.shell, self.header) = (shell, header)
+    /// - Parameter table: returns the job table; may block.
+    init(_ shell: JobShell, table: @escaping @Sendable () -> JobTable?) {
+        (self.shell, self.table) = (shell, table)
     }
 
     var findings: Findings { state.withLock { $0.findings } }
@@ -149,6 +149,14 @@ final class Scrubber: Sendable {
         where shouldContinue(after: .zero) && digests.contains(where: { store.manifest($0) == nil }) {
             _ = check(job, isThrottled: true)
         }
+        // A node that shares the folder may have deleted a replica for which this node is listed too.
+        let referenced = Set(owned.map(\.key))
+        for header in table()?.headers ?? []
+        where header.files?.outputs != nil && header.outputReplicas.contains(shell.dependencies.localID)
+            && !referenced.contains(header.id)
+        {
+            _ = check(header.id, isThrottled: true)
+        }
         // Without a saved cursor, a round begins with the first job.
         let last = (try? journal.value(Self.cursor)).flatMap { JobID(bytes: $0) }
         let begin = last.flatMap { last in owned.firstIndex { $0.key > last } } ?? 0
@@ -167,7 +175,7 @@ final class Scrubber: Sendable {
         if case let folder = shell.dependencies.disks.disks.mosaics, folder == .hung || folder == .missing {
             return CheckedCopy(node: node, .unchecked, reason: "its folder of mosaics is \(folder)")
         }
-        guard let header = header(job), let outputs = header.files?.outputs else {
+        guard let header = table()?[job], let outputs = header.files?.outputs else {
             return CheckedCopy(node: node, .unchecked, reason: "it has no replica")
         }
         // A replica whose reference is gone too cannot be repaired, and must no longer be counted.

@@ -81,14 +81,16 @@ extension ClusterWarning {
         let remedy =
             "The dates of jobs, and lists such as jobs of the last hour, may be wrong. "
             + "Set the clock, for example with: timedatectl set-ntp true"
-        guard sorted.count > 2 else {
+        let median = sorted[sorted.count / 2].seconds
+        let wrong = sorted.filter { abs($0.seconds - median) > 60 }
+        // Without a majority, nobody can tell which clocks are right.
+        guard 2 * wrong.count < sorted.count else {
             let span = DurationText.of(last.seconds - first.seconds)
             return [
                 "The clock of node \(first.name) is \(span) behind that of node \(last.name). \(remedy)"
             ]
         }
-        let median = sorted[sorted.count / 2].seconds
-        return sorted.filter { abs($0.seconds - median) > 60 }.map {
+        return wrong.map {
             let span = DurationText.of(abs($0.seconds - median))
             let direction = $0.seconds < median ? "behind" : "ahead of"
             return "The clock of node \($0.name) is \(span) \(direction) the other clocks. \(remedy)"

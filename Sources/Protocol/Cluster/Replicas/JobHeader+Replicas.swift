@@ -9,10 +9,14 @@ extension JobHeader {
         guard !outputReplicas.contains(node) else { return nil }
         var new = self
         if outputReplicas.count == Self.maxOutputReplicas {
+            let folders = outputReplicas.map { view[$0]?.folderID }
             let removableIndex =
                 outputReplicas.firstIndex { !view.isAliveOrSuspect($0) }
                 ?? outputReplicas.lastIndex {
                     view[$0]?.hasLastingReplicas == false && view[node]?.hasLastingReplicas == true
+                }
+                ?? folders.indices.last {
+                    folders[..<$0].contains(folders[$0]) && !folders.contains(view[node]?.folderID)
                 }
             guard let gone = removableIndex else { return nil }
             new.outputReplicas.remove(at: gone)

@@ -168,7 +168,9 @@ extension NodeJobs {
     }
 
     private mutating func trim(_ outputs: Digest, of id: JobID, _ now: Instant) -> [JobAction] {
-        guard let header = jobTable[id], stores(outputs, of: id) else { return [] }
+        guard let header = jobTable[id], stores(outputs, of: id), probation.isFolderKnown(now: now) else {
+            return []
+        }
         invariant(drain == nil, "node \(me) trims job \(id) while it is drained")
         records[id]?.removeOutputs(outputs)
         records[id]?.isTrimming = true

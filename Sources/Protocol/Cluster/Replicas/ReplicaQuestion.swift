@@ -23,12 +23,15 @@ struct DiskProbation: Sendable {
     let afterFault: Span
     private var end: Instant?
     private var folderID: UInt64?
+    /// Until then, nodes that share the folder may still announce its former id.
+    private var newIDUntil: Instant?
 
     init(afterFault: Span) { self.afterFault = afterFault }
 
     /// Records the present state of this node.
     mutating func note(_ local: Peer, now: Instant) {
         defer { folderID = local.folderID }
+        if let folderID, folderID != local.folderID { newIDUntil = now + Self.afterStart }
         if !local.state(of: .mosaics).keepsData {
             end = .never
         } else if end == nil {
@@ -37,6 +40,9 @@ struct DiskProbation: Sendable {
             end = now + afterFault
         }
     }
+
+    /// Returns whether this node can tell its own folder from those of other nodes.
+    func isFolderKnown(now: Instant) -> Bool { newIDUntil.map { $0 <= now } ?? true }
 
     func isOver(now: Instant) -> Bool { end.map { $0 <= now } ?? false }
 }

@@ -65,8 +65,11 @@ struct ReplicaSet: Equatable, Sendable {
         let usedFolders = Set(lasting.map(folder))
         // Older releases replicate only outputs, and do not support draining.
         let excludesLegacy = view.localPeer.isDraining || kind == .contents
-        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int) {
+        // Releases up to 0.6.0 copy only from the node that asks, and do not report a failure.
+        let source = kind == .contents ? .ok : view.localPeer.state(of: .mosaics)
+        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int, Int) {
             (
+                peer.disks == nil && !source.keepsData ? 1 : 0,
                 usedFolders.contains(folder(peer)) ? 1 : 0, peer.freeBytes < bytes ?? 0 ? 1 : 0,
                 preferred.firstIndex(of: peer.id) ?? .max,
                 peer.isLegacy ? 2 : peer.supportsPartitions ? 0 : 1,
@@ -76,6 +79,7 @@ struct ReplicaSet: Equatable, Sendable {
         // A second node of a shared folder adds no replica, but can serve the files while the first is away.
         return view.ranked(for: job).filter {
             $0.canCoordinateAndStore && !nodes.contains($0.id) && !($0.isLegacy && excludesLegacy)
+                && ($0.disks != nil || source != .missing && source != .hung)
                 && (lasting.count < Self.wanted || !usedFolders.contains(folder($0)))
         }.sorted { order($0) < order($1) }.map(\.id)
     }
