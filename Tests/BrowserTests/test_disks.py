@@ -31,7 +31,7 @@ def test_a_missing_folder_is_shown_until_it_returns(page, start_nodes, sample, s
     folders[0][0].rename(folders[0][1])
     expect(page.locator(".resilience")).to_contain_text("All replicas of 1 finished result are offline")
     page.goto(f"{home.address}/#/job/{job}")
-    expect(page.locator(".downloads .notice").first).to_contain_text("unreachable (n1, n2)")
+    expect(page.locator(".downloads .notice").first).to_contain_text("They are stored on n1, n2.")
     shoot(page, shots, "job-offline")
 
     for folder, away in folders:

@@ -12,14 +12,14 @@ import { mayChange } from './session.js';
  */
 function offlineText(storage) {
   const nodes = [...new Set(storage?.offline.flatMap((part) => part.nodes))].map(called).sort();
-  const where = nodes.length ? ` (${nodes.join(', ')})` : '';
+  const where = nodes.length ? ` They are stored on ${nodes.join(', ')}.` : '';
   if (!storage || storage.partsOffline === storage.parts) {
-    return `All nodes with a replica of the files are unreachable${where}.`;
+    return `The files are offline.${where}`;
   }
   const names = storage.offline.slice(0, 5).map((part) => part.name);
   const rest = storage.partsOffline - names.length;
   if (rest > 0) names.push(names.length ? `${rest} more` : `${rest} of ${storage.parts} parts`);
-  return `Some files are on nodes that are unreachable${where}: ${names.join(', ')}.`;
+  return `Some files are offline: ${names.join(', ')}.${where}`;
 }
 
 /**
@@ -47,7 +47,7 @@ export async function offerRebuild(job) {
   };
   const button = h('button', { type: 'button', class: 'small', onclick: rebuild }, 'Rebuild the files');
   const remedy = mayChange(report)
-    ? 'Wait until one of these nodes returns, or compute the files again from the scenes.'
+    ? 'Wait until their node or disk returns, or compute the files again from the scenes.'
     : 'The owner of the job or an administrator can rebuild the files.';
   const text = h('p', { class: 'small' }, `${offlineText(report.storage)} ${remedy}`);
   return h('div', { class: 'notice' }, text, mayChange(report) && button, problem);
