@@ -13,12 +13,12 @@ import Wire
 /// Tests that the files of a finished job return after a later run has failed.
 @Suite(.tags(.sockets)) struct FinishedJobTests {
     /// Release 0.6.0 also overwrote the header beside the files with that of the failed run.
-    @Test(.timeLimit(.minutes(2)), arguments: [false, true], [nil, 256])
+    @Test(.timeLimit(.minutes(2)), arguments: [false, true], [nil, 512])
     func aJobWhoseSecondRunFailedGetsItsFilesBack(isSpoiledByFormerRelease: Bool, sheets: Int?) async throws {
         let group = try NodeGroup()
         let first = try await group.start("a")
         var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/s", columns: 300, rows: 200)]
+        request.scenes = [try TestScene.write(group.folder + "/s", columns: 700, rows: 200)]
         (request.indices, request.sheets) = (["ndvi"], sheets)
         let (job, _) = try await first.submit(request)
         let before = try await first.outputs(of: first.end(of: job)).map(\.digest).sorted()

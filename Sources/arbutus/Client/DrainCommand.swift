@@ -46,8 +46,8 @@ struct DrainCommand: ParsableCommand {
                 throw ClientError.refused(
                     status: 409,
                     detail:
-                        "node \(id) is dead, and no live node has \(lost) of its finished results; start it and "
-                        + "drain it again, or add --force to remove it anyway")
+                        "node \(id) is dead, and no live node has \(lost) of its finished results; "
+                        + "start it and drain it again, or add --force to remove it anyway")
             }
             if try await client.drain(id, forced: forced) {
                 Self.warn(ofOfflineResults: lost, on: id)
