@@ -86,6 +86,12 @@ extension Checks {
             // While regular nodes are alive, an engine that only guests have counts as missing.
             if localNode.isRenderOnlyGuest, header.termState.phase == .waitingForEngine { continue }
             let host = world.machines[leader.machine]
+            // A guest does not run a job itself, so the job waits until a regular node has room (S16).
+            if host.node.jobs?.view.localPeer.isRenderOnlyGuest == true,
+                header.termState.phase == .waitingForRoom
+            {
+                continue
+            }
             var ask = jobs.question(about: id, now: machine.localTime(world.time))
             if let leaderJobs = host.node.jobs, let coordinator = leaderJobs.coordinators[id],
                 leaderJobs.view.localPeer.hasRoom
