@@ -12,12 +12,15 @@ from .system import wait_for
 def examine_copies(cluster: Cluster, checks: Checks) -> None:
     """Waits until the nodes have made the missing copies and removed the surplus ones."""
     files = cluster.files(*cluster.jobs.values())
-    # Equal files of different jobs or sheets have one digest, but may have different holders.
-    uses = Counter(files.values())
 
     def wrong() -> dict[str, int]:
         counts = {name: len(cluster.holders(digest)) for name, digest in files.items()}
-        return {name: count for name, count in counts.items() if not 2 <= count <= 2 * uses[files[name]]}
+        # Superseded partitions stay on the disks, and may contain the same files as the ones in use. Surplus
+        # copies are therefore counted by the references of jobs, sheets and partitions to their files.
+        folders = [node.data / "mosaics/jobs" for node in cluster.live]
+        references = Counter(path.name for folder in folders for path in folder.glob("*-*"))
+        missing = {name: count for name, count in counts.items() if count < 2}
+        return missing | {name: count for name, count in references.items() if count > 2}
 
     # A node confirms no replica for ten minutes after a fault of its folder of mosaics.
     is_right = wait_for(lambda: not wrong(), 600 + min(150, cluster.timeout), 1)
