@@ -204,7 +204,11 @@ extension World {
 
     /// The machine that runs a node, if bulk data can be had from it.
     func reachableMachine(_ id: NodeID, from machine: Machine) -> Machine? {
-        machines.first { $0.identity.id == id && reaches($0, from: machine) }
+        let hosts = machines.filter { $0.identity.id == id && reaches($0, from: machine) }
+        guard hosts.count > 1 else { return hosts.first }
+        // Of a node and its clone, the connection goes to the one whose address the caller knows.
+        let address = machine.node.membership.table.rows.first { $0.id == id }?.record.claim.address
+        return hosts.first { $0.index == address.flatMap(Machine.index(of:)) } ?? hosts.first
     }
 
     private func fetch(_ digest: Digest, _ id: JobID, _ machine: Machine) {
