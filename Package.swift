@@ -230,9 +230,10 @@ let package = Package(
             exclude: [hasShare ? "Shareless" : "Share"]),
         .target(name: "Fuzzing", path: "Tests/Fuzzing"),
         .target(name: "TestSupport", path: "Tests/TestSupport"),
+        .target(name: "TestClock", dependencies: ["Threads"], path: "Tests/TestClock"),
         .target(name: "CDiskFaults", path: "Tests/CDiskFaults"),
         .target(name: "RealData", path: "Tests/RealData"),
-        .testTarget(name: "ThreadsTests", dependencies: ["Threads"]),
+        .testTarget(name: "ThreadsTests", dependencies: ["TestClock", "Threads"]),
         .testTarget(
             name: "LanguageTests",
             dependencies: ["Basics", "CKernels", "Fuzzing", "Models", "Plans", "Requests"]),
