@@ -50,7 +50,7 @@ extension TestWorld {
             violations.append("conflict at \(id) in \(job): \(task) \(a) \(b)")
         case .drop(let peer, let reason): violations.append("\(id) drops \(peer): \(reason)")
         case .erase(let header): disks[id]?.headers[header.id] = header
-        case .pin, .stop, .refused, .prepareSheet, .drained: break
+        case .pin, .stop, .refused, .prepareSheet, .drained, .progress: break
         }
     }
 

@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeState
 
-/// Tests that job histories are built from job headers and progress snapshots, merge in any order, and stay
+/// Tests that job histories are built from job headers and task events, merge in any order, and stay
 /// bounded in size.
 @Suite struct JobHistoryTests {
     private let a = NodeID(short: 0xa)
@@ -24,19 +24,9 @@ import Testing
             state: RunState(run: .first, outcome: manifest, author: term), note: note)
     }
 
-    private func snapshot(
-        done: TaskSet = TaskSet(), fresh: [TaskID: NodeID] = [:], took: [TaskID: Span] = [:],
-        attempts: [FailedAttempt] = [], running: [(NodeID, Int)] = []
-    ) -> JobSnapshot {
-        let shares = [a, b].map { node in
-            let tasks = running.filter { $0.0 == node }.map { $0.1 }
-            return JobSnapshot.Share(
-                node: node, claimedTasks: TaskSet(tasks.map { TaskID($0) }),
-                running: tasks.map { RunningTask(task: TaskID($0), progress: 1, isCopy: false) })
-        }
-        return JobSnapshot(
-            header: header(.running), count: 4, done: done, fresh: fresh, shares: shares, took: took,
-            attempts: attempts)
+    private func record(_ events: [TaskEvent], in writer: inout HistoryWriter, at time: Double) {
+        _ = writer.record(
+            TaskReport(job: job, run: .first, plan: Digest(1, 2, 3, 4), events: events), at: time)
     }
 
     private func writer() -> HistoryWriter {
@@ -49,30 +39,33 @@ import Testing
     /// A task that finished on the other node counts as a speculative copy, and a cached one takes no time.
     @Test func workIsClassifiedByItsOutcome() {
         var writer = writer()
-        writer.record(snapshot(running: [(a, 0), (b, 1), (b, 0)]), slots: [a: 1, b: 2], at: 102)
-        let failure = FailedAttempt(number: 1, task: TaskID(1), node: b, reason: "no such file")
-        writer.record(
-            snapshot(
-                done: TaskSet([TaskID(0), TaskID(2)]), fresh: [TaskID(0): a, TaskID(2): b],
-                took: [TaskID(0): .seconds(3)], attempts: [failure]),
-            slots: [a: 1, b: 2], at: 106)
+        record(
+            [
+                .joined(a, slots: 1), .joined(b, slots: 2), .started(TaskID(0), on: a, isCopy: false),
+                .started(TaskID(1), on: b, isCopy: false), .started(TaskID(0), on: b, isCopy: true),
+            ], in: &writer, at: 102)
+        record(
+            [
+                .finished(TaskID(0), on: a, took: .seconds(3)), .finished(TaskID(2), on: b, took: nil),
+                .failed(TaskID(1), on: b, "no such file"), .stopped(TaskID(1), on: b),
+            ], in: &writer, at: 106)
         let work = writer.chapter.work.map { "\($0.kind) \($0.task) \($0.begin)-\($0.end)" }.sorted()
         #expect(
             work == ["copy 0 2000-6000", "failed 1 2000-6000", "rendered 0 3000-6000", "reused 2 6000-6000"])
     }
 
-    /// A slot may finish several tasks between two snapshots, and their bars must not overlap.
+    /// Three short tasks end on one slot while a long one runs on the other.
     @Test func tasksOfOneSlotFollowEachOther() {
         var writer = writer()
-        writer.record(
-            snapshot(
-                done: TaskSet(0, 3), fresh: [TaskID(0): a, TaskID(1): a, TaskID(2): a],
-                took: [TaskID(0): .seconds(1), TaskID(1): .seconds(1), TaskID(2): .seconds(1)]),
-            slots: [a: 1], at: 105)
-        let bars = writer.chapter.work.sorted { $0.begin < $1.begin }
-        #expect(bars.map(\.begin) == [2000, 3000, 4000])
-        #expect(bars.map(\.end) == [3000, 4000, 5000])
-        #expect(bars.allSatisfy { $0.lane == 0 })
+        record([.joined(a, slots: 2)], in: &writer, at: 102)
+        for task in 0..<3 {
+            record([.finished(TaskID(task), on: a, took: .seconds(1))], in: &writer, at: 103 + Double(task))
+        }
+        record([.finished(TaskID(3), on: a, took: .seconds(4))], in: &writer, at: 106)
+        let bars = writer.chapter.work
+        #expect(bars.map(\.begin) == [2000, 3000, 4000, 2000])
+        #expect(bars.map(\.end) == [3000, 4000, 5000, 6000])
+        #expect(bars.map { $0.lane == bars[0].lane } == [true, true, true, false])
     }
 
     /// Merges the parts from two successive coordinators and from the node that accepted the request.
@@ -123,13 +116,13 @@ import Testing
             let time = 110 + Double(round) * 70
             _ = writer.record(header(.waitingForInput), at: time)
             let attempts = [0, 1].map { file in
-                FailedAttempt(
-                    number: round * 2 + file + 1, task: TaskID(file), node: a,
-                    reason: JobReason(
+                TaskEvent.failed(
+                    TaskID(file), on: a,
+                    JobReason(
                         "cannot read /s/B0\(file).tif of node \(b): the node cannot be reached",
                         code: .unreadable))
             }
-            writer.record(snapshot(attempts: attempts), slots: [:], at: time)
+            record(attempts, in: &writer, at: time)
             _ = writer.record(header(.running), at: time + 5)
         }
         writer.recordNames(["\(a)": "vm1", "\(b)": "vm2"])
@@ -182,9 +175,10 @@ import Testing
     /// A million tasks and a thousand reasons stay below a megabyte, and the time is still covered.
     @Test func aLongHistoryIsBounded() throws {
         var chapter = HistoryChapter(term: 1, node: "\(a)", begin: 0)
-        chapter.places = [.init(node: "\(a)", slots: 1)]
+        chapter.participants = [.init(node: "\(a)", slots: 1)]
         for task in 0..<100_000 {
-            chapter.add(HistoryWork(.rendered, place: 0, task: task, begin: task * 10, end: task * 10 + 10))
+            chapter.add(
+                HistoryWork(.rendered, participant: 0, task: task, begin: task * 10, end: task * 10 + 10))
         }
         for task in 0..<2000 {
             var step = HistoryStep(time: Double(task), kind: .failed, run: 1)
@@ -194,7 +188,7 @@ import Testing
         var history = JobHistory()
         for term in 1...60 {
             var copy = HistoryChapter(term: UInt64(term), node: "\(a)", begin: 0)
-            (copy.steps, copy.work, copy.places) = (chapter.steps, chapter.work, chapter.places)
+            (copy.steps, copy.work, copy.participants) = (chapter.steps, chapter.work, chapter.participants)
             history.merge(copy)
         }
         #expect(try JSONEncoder().encode(history).count < 1_000_000)
@@ -203,14 +197,11 @@ import Testing
         #expect((work.first?.begin, work.last?.end) == (0, 1_000_000))
     }
 
-    /// A task keeps its measured duration, even if the snapshot that shows it comes late.
+    /// A task keeps its measured duration, even if the previous result was reported late.
     @Test func aTaskIsAsLongAsItTook() {
         var writer = writer()
         for (task, time) in [(0, 103.0), (1, 103.3)] {
-            writer.record(
-                snapshot(
-                    done: TaskSet(0, task + 1), fresh: [TaskID(task): a],
-                    took: [TaskID(task): .seconds(0.6)]), slots: [a: 1], at: time)
+            record([.finished(TaskID(task), on: a, took: .seconds(0.6))], in: &writer, at: time)
         }
         #expect(writer.chapter.work.map { $0.end - $0.begin } == [600, 600])
     }

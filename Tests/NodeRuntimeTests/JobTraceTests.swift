@@ -4,40 +4,29 @@ import Testing
 
 @testable import NodeState
 
-/// Tests how successive snapshots of a job's tasks become live events and progress figures. The expected
-/// values are computed by hand.
+/// Tests how the events of a job's tasks become live events and progress figures. The expected values are
+/// computed by hand.
 @Suite struct JobTraceTests {
     private let a = NodeID(short: 0xa)
     private let b = NodeID(short: 0xb)
-    private let plan = Digest(1, 2, 3, 4)
 
-    private func snapshot(
-        done: TaskSet = TaskSet(), fresh: [TaskID: NodeID] = [:], waiting: TaskSet = TaskSet(),
-        givenUp: TaskSet = TaskSet(), reasons: [TaskID: JobReason] = [:], took: [TaskID: Span] = [:],
-        _ shares: JobSnapshot.Share...
-    ) -> JobSnapshot {
-        var header = JobHeader(
-            id: JobID(high: 1, low: 2), title: "test", request: Digest(9, 9, 9, 9),
-            term: Term(counter: 1, node: a, start: 1))
-        var termState = header.termState
-        (termState.plan, termState.phase) = (plan, .running)
-        header = JobHeader(
-            id: header.id, title: header.title, request: header.request, termState: termState,
-            state: header.state
-        )
-        return JobSnapshot(
-            header: header, count: 4, done: done, fresh: fresh, waiting: waiting, givenUp: givenUp,
-            reasons: reasons, shares: shares, took: took)
+    private func header(_ phase: JobPhase = .running, _ outcome: RunOutcome = .running) -> JobHeader {
+        let term = Term(counter: 1, node: a, start: 1)
+        var termState = TermState(term: term)
+        termState.plan = Digest(1, 2, 3, 4)
+        termState.phase = phase
+        return JobHeader(
+            id: JobID(high: 1, low: 2), title: "test", request: Digest(9, 9, 9, 9), termState: termState,
+            state: RunState(run: .first, outcome: outcome, author: term))
     }
 
-    private func trace(_ first: JobSnapshot) -> JobTrace {
-        JobTrace(
-            first, plan: plan,
-            sizes: (0..<4).map { _ in JobTrace.TaskSize(pixels: 100, bytes: 40, cost: 2) })
-    }
-
-    private func running(_ task: Int, isCopy: Bool = false) -> RunningTask {
-        RunningTask(task: TaskID(task), progress: 1, isCopy: isCopy)
+    /// Returns the trace of a run of four tasks that was planned at the time 0.
+    private func trace(former: [TaskID: TaskExecution] = [:]) -> JobTrace {
+        var trace = JobTrace(header())
+        trace.load(
+            sizes: (0..<4).map { _ in JobTrace.TaskSize(pixels: 100, bytes: 40, cost: 2) }, former: former)
+        _ = trace.record([.planned(count: 4)], at: 0)
+        return trace
     }
 
     /// Filters out the progress events.
@@ -46,134 +35,102 @@ import Testing
     }
 
     @Test func aTaskBeginsAndEnds() {
-        let begin = snapshot(.init(node: a, claimedTasks: TaskSet(0, 2), running: [running(0)]))
-        var trace = trace(begin)
+        var trace = trace()
+        let begin: [TaskEvent] = [.started(TaskID(0), on: a, isCopy: false), .claimed(TaskSet(0, 3), by: a)]
         #expect(
-            withoutProgress(trace.update(begin, at: 10)) == [
+            withoutProgress(trace.record(begin, at: 10)) == [
                 .task(TaskUpdate(task: 0, state: "running", node: "\(a)", attempts: 1))
             ])
-        let end = snapshot(
-            done: TaskSet(0, 1), fresh: [TaskID(0): a], took: [TaskID(0): .seconds(1.5)],
-            .init(node: a, claimedTasks: TaskSet(1, 2), running: [running(1)]))
+        let end: [TaskEvent] = [
+            .finished(TaskID(0), on: a, took: .seconds(1.5)), .started(TaskID(1), on: a, isCopy: false),
+        ]
         #expect(
-            withoutProgress(trace.update(end, at: 12)) == [
-                .task(TaskUpdate(task: 1, state: "running", node: "\(a)", attempts: 1)),
+            withoutProgress(trace.record(end, at: 12)) == [
                 .task(TaskUpdate(task: 0, state: "done", node: "\(a)", attempts: 1, seconds: 1.5)),
+                .task(TaskUpdate(task: 1, state: "running", node: "\(a)", attempts: 1)),
             ])
         let progress = trace.progress()
-        #expect((progress.done, progress.running, progress.queued) == (1, 1, 0))
+        #expect((progress.done, progress.running, progress.queued) == (1, 1, 1))
         #expect(progress.slowest == [.init(task: 0, node: "\(a)", seconds: 1.5)])
+        #expect(TaskStates(trace, .none).tasks.map(\.state) == ["done", "running", "queued", "waiting"])
     }
 
-    /// The worker reports a task's duration, even if no snapshot showed the task running.
+    /// The worker reports a task's duration, even if no heartbeat showed the task running.
     @Test func aShortTaskHasItsTime() {
-        var trace = trace(snapshot())
-        _ = trace.update(snapshot(), at: 0)
-        let done = snapshot(
-            done: TaskSet(0, 2), fresh: [TaskID(0): a, TaskID(1): b], took: [TaskID(0): .seconds(0.2)])
-        _ = trace.update(done, at: 0.3)
+        var trace = trace()
+        _ = trace.record(
+            [.finished(TaskID(0), on: a, took: .seconds(0.2)), .finished(TaskID(1), on: b, took: nil)],
+            at: 0.3)
         // The other task's result was cached.
         #expect(trace.tasks.prefix(2).map(\.seconds) == [0.2, nil])
         #expect(trace.progress().slowest == [.init(task: 0, node: "\(a)", seconds: 0.2)])
     }
 
-    /// A new coordinator only knows where a result is stored, and learns from the history who rendered it.
+    /// A new coordinator only learns where a result is stored, and from the history who rendered it.
     @Test func earlierResultsKeepTheirWorker() {
-        var trace = JobTrace(
-            snapshot(), plan: plan, sizes: [JobTrace.TaskSize(pixels: 100, bytes: 40, cost: 2)],
-            former: [TaskID(0): TaskExecution(node: b, took: .seconds(3))])
-        _ = trace.update(snapshot(done: TaskSet(0, 1), fresh: [TaskID(0): a]), at: 0)
+        var trace = trace(former: [TaskID(0): TaskExecution(node: b, took: .seconds(3))])
+        for holder in [nil, a] {
+            let results = [0, 1].map { InheritedResult(task: TaskID($0), node: holder, took: nil) }
+            _ = trace.record([.inherited(results)], at: 0)
+            #expect(trace.progress().done == 2)
+        }
         #expect(trace.progress().slowest == [.init(task: 0, node: "\(b)", seconds: 3)])
+        #expect(trace.progress().nodes.map(\.done) == [1, 1])
+        #expect(trace.progress().pixelsPerSecond == 0)
     }
 
     @Test func theNodeThatFinishesATaskIsCredited() {
-        let begin = snapshot(.init(node: a, claimedTasks: TaskSet(0, 1), running: [running(0)]))
-        var trace = trace(begin)
-        _ = trace.update(begin, at: 0)
-        _ = trace.update(snapshot(done: TaskSet(0, 1), fresh: [TaskID(0): b]), at: 1)
+        var trace = trace()
+        _ = trace.record([.started(TaskID(0), on: a, isCopy: false)], at: 0)
+        #expect(
+            withoutProgress(trace.record([.started(TaskID(0), on: b, isCopy: true)], at: 1)) == [
+                .task(TaskUpdate(task: 0, state: "running", node: "\(b)", attempts: 2))
+            ])
+        #expect(trace.tasks[0].node == a)
+        _ = trace.record([.finished(TaskID(0), on: b, took: .seconds(1))], at: 2)
         #expect(trace.tasks[0].node == b)
     }
 
-    @Test func tasksThatMoveBetweenLivingNodesAreASteal() {
-        let before = snapshot(
-            .init(node: a, claimedTasks: TaskSet(0, 4), running: [running(0)]),
-            .init(node: b, claimedTasks: TaskSet(), running: []))
-        var trace = trace(before)
-        _ = trace.update(before, at: 0)
-        // While both list them, nothing has moved.
-        let between = snapshot(
-            .init(node: a, claimedTasks: TaskSet(0, 4), running: [running(0)]),
-            .init(node: b, claimedTasks: TaskSet(2, 4), running: []))
-        #expect(withoutProgress(trace.update(between, at: 1)) == [])
-        let after = snapshot(
-            .init(node: a, claimedTasks: TaskSet(0, 2), running: [running(0)]),
-            .init(node: b, claimedTasks: TaskSet(2, 4), running: []))
-        let moved = withoutProgress(trace.update(after, at: 2))
-        // Tasks that both nodes listed briefly count once, and only if one node alone had claimed them
-        // before.
+    @Test func stealsAreCounted() {
+        var trace = trace()
+        let moved = withoutProgress(trace.record([.stolen(TaskSet(2, 4), from: a, by: b)], at: 2))
         #expect(moved == [.steal(StealUpdate(victim: "\(a)", thief: "\(b)", tasks: [[2, 4]], count: 2))])
         #expect(trace.steals == [a: [b: 2]])
+        #expect(trace.progress().nodes.map { [$0.stolenIn, $0.stolenOut] } == [[0, 2], [2, 0]])
     }
 
-    @Test func tasksOfADeadNodeAreNoSteal() {
-        let before = snapshot(.init(node: b, claimedTasks: TaskSet(0, 4), running: []))
-        var trace = trace(before)
-        _ = trace.update(before, at: 0)
-        #expect(withoutProgress(trace.update(snapshot(), at: 4)) == [])
-        let after = snapshot(.init(node: a, claimedTasks: TaskSet(0, 4), running: []))
-        #expect(withoutProgress(trace.update(after, at: 5)) == [])
-        #expect(trace.steals.isEmpty)
-    }
-
-    @Test func aCopyIsNoSteal() {
-        let before = snapshot(
-            .init(node: a, claimedTasks: TaskSet(0, 1), running: [running(0)]),
-            .init(node: b, claimedTasks: TaskSet(), running: []))
-        var trace = trace(before)
-        _ = trace.update(before, at: 0)
-        let after = snapshot(
-            .init(node: a, claimedTasks: TaskSet(0, 1), running: [running(0)]),
-            .init(node: b, claimedTasks: TaskSet(0, 1), running: [running(0, isCopy: true)]))
-        #expect(
-            withoutProgress(trace.update(after, at: 1)) == [
-                .task(TaskUpdate(task: 0, state: "running", node: "\(b)", attempts: 2))
-            ])
-        #expect(trace.steals.isEmpty)
+    @Test func aSilentNodeHasNoTasks() {
+        var trace = trace()
+        _ = trace.record([.started(TaskID(0), on: b, isCopy: false), .claimed(TaskSet(0, 4), by: b)], at: 0)
+        _ = trace.record([.fellSilent(b)], at: 4)
+        #expect((trace.progress().running, trace.progress().queued) == (0, 0))
     }
 
     @Test func waitsAndFailuresCarryTheirReasons() {
-        var trace = trace(snapshot())
-        _ = trace.update(snapshot(), at: 0)
-        let events = trace.update(
-            snapshot(
-                waiting: TaskSet(1, 2), givenUp: TaskSet(3, 4),
-                reasons: [TaskID(1): "no such file", TaskID(3): "three failed"]), at: 1)
+        var trace = trace()
+        let events = trace.record(
+            [.waits(TaskID(1), "no such file"), .givenUp(TaskID(3), "three failed")], at: 1)
         let other = CauseReport(code: "other")
         #expect(
             withoutProgress(events) == [
                 .task(
                     TaskUpdate(task: 1, state: "waiting", attempts: 0, reason: "no such file", cause: other)),
                 .task(
-                    TaskUpdate(
-                        task: 3, state: "failed", attempts: 0, reason: "three failed", cause: other)),
+                    TaskUpdate(task: 3, state: "failed", attempts: 0, reason: "three failed", cause: other)),
             ])
         #expect(trace.progress().note == "no such file")
         // The task is being retried, so the job still waits for it.
-        _ = trace.update(
-            snapshot(givenUp: TaskSet(0, 1), reasons: [TaskID(0): "bad", TaskID(1): "away"]), at: 2)
-        #expect(trace.progress().note == "away")
+        _ = trace.record([.retried(TaskSet(1, 2))], at: 2)
+        #expect((trace.progress().waiting, trace.progress().note) == (0, "no such file"))
+        _ = trace.record([.recovered(TaskSet(1, 2))], at: 3)
+        #expect(trace.progress().note == "")
     }
 
     @Test func progressIsToldOnceASecondAndSaysHowLong() throws {
-        let begin = snapshot(.init(node: a, claimedTasks: TaskSet(0, 4), running: [running(0)]))
-        var trace = trace(begin)
-        _ = trace.update(begin, at: 0)
-        _ = trace.update(
-            snapshot(
-                done: TaskSet(0, 1), took: [TaskID(0): .seconds(0.5)],
-                .init(node: a, claimedTasks: TaskSet(1, 4), running: [])), at: 0.5)
-        let late = trace.update(
-            snapshot(done: TaskSet(0, 2), .init(node: a, claimedTasks: TaskSet(2, 4), running: [])), at: 2)
+        var trace = trace()
+        let early = trace.record([.finished(TaskID(0), on: a, took: .seconds(0.5))], at: 0.5)
+        #expect(early == withoutProgress(early))
+        let late = trace.record([.finished(TaskID(1), on: a, took: nil)], at: 2)
         guard case .state(let progress)? = late.last else {
             Issue.record("no progress after two seconds")
             return
@@ -185,6 +142,23 @@ import Testing
         // worst.
         let left = try #require(progress.secondsLeft)
         #expect(abs(left[0] - 1.6) < 1e-9 && abs(left[1] - (4 / 1.5 + 0.5)) < 1e-9)
+    }
+
+    /// A job without further events needs a timer only until its rate has fallen to zero.
+    @Test func aStalledJobSettles() {
+        var trace = trace()
+        #expect(trace.isSettled)
+        _ = trace.record([.finished(TaskID(0), on: a, took: .seconds(0.5))], at: 0.5)
+        #expect(!trace.isSettled)
+        #expect(trace.progress(at: 30).count == 1)
+        #expect(trace.isSettled && trace.progress().pixelsPerSecond == 0)
+    }
+
+    @Test func theEndIsToldAtOnce() {
+        var trace = trace()
+        let news = trace.record(header(.ended, .complete(outputs: Digest(5, 5, 5, 5))), at: 0.1)
+        #expect(news == [.state(trace.progress())])
+        #expect((trace.progress().state, trace.progress().done) == ("complete", 4))
     }
 
     @Test func idsOfEventsCompareByTermThenNumber() {

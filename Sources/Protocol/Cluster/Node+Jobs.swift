@@ -152,7 +152,7 @@ extension Node {
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble,
             .assemblePartition, .replicateOutputs, .checkOutputs, .removeOutputs, .keepContents,
             .prepareSheet, .drained, .pin,
-            .acknowledged, .refused, .answered, .changed, .erase, .conflict, .drop:
+            .acknowledged, .refused, .answered, .progress, .changed, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))
         }
     }

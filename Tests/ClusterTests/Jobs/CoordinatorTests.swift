@@ -28,6 +28,14 @@ import Testing
         }
     }
 
+    /// Returns the task events that the actions report.
+    func events(_ actions: [JobAction]) -> [TaskEvent] {
+        actions.flatMap { action -> [TaskEvent] in
+            guard case .progress(let report) = action else { return [] }
+            return report.events
+        }
+    }
+
     /// Returns a coordinator that has planned the job and granted the first tasks.
     func running() -> NodeJobs {
         var (machine, generator) = (NodeJobs(view: threeNodes, slots: 1), TestGenerator(1))
@@ -162,13 +170,60 @@ import Testing
     /// The coordinator renders a task itself, and another node copies the blob.
     @Test func aTaskIsCreditedToTheNodeThatRenderedIt() throws {
         var machine = running()
-        _ = machine.finished(job(1), plan: plan.digest, result(0), now: at(2))
+        let made = machine.finished(job(1), plan: plan.digest, result(0), now: at(2))
+        #expect(events(made) == [.finished(TaskID(0), on: node(1), took: at(2) - at(0.4))])
         let copied = message(
             .report(.finished(plan: plan.digest, result(0), took: nil, start: 1, holdSequence: 1)))
-        _ = machine.received(copied, from: node(2), now: at(3))
+        #expect(events(machine.received(copied, from: node(2), now: at(3))) == [])
         let coordinator = try #require(machine.coordinators[job(1)])
         #expect(coordinator.blobLocations?.nodesWithBlob(of: TaskID(0)) == [node(1), node(2)])
-        #expect(coordinator.progressSnapshot(knowing: TaskSet()).fresh == [TaskID(0): node(1)])
+    }
+
+    @Test func heartbeatsBecomeTaskEvents() {
+        var machine = running()
+        func beat(_ sequence: UInt64, _ claimed: TaskSet, runs task: Int, gave: [Transfer] = [])
+            -> [TaskEvent]
+        {
+            let beat = Heartbeat(
+                start: 1, sequence: sequence, claimedTasks: claimed,
+                running: [RunningTask(task: TaskID(task), progress: 0, isCopy: false)], recentTransfers: gave)
+            let report = message(.report(.heartbeat(plan: plan.digest, beat)))
+            return events(machine.received(report, from: node(2), now: at(1)))
+        }
+        #expect(
+            beat(1, TaskSet(3, 6), runs: 3) == [
+                .joined(node(2), slots: threeNodes[node(2)]?.slots ?? 0),
+                .started(TaskID(3), on: node(2), isCopy: false), .claimed(TaskSet(3, 6), by: node(2)),
+            ])
+        #expect(beat(2, TaskSet(3, 6), runs: 3) == [])
+        let transfer = Transfer(request: 1, thief: node(3), tasks: TaskSet(5, 6))
+        #expect(
+            beat(3, TaskSet(3, 5), runs: 4, gave: [transfer]) == [
+                .stopped(TaskID(3), on: node(2)), .started(TaskID(4), on: node(2), isCopy: false),
+                .stolen(TaskSet(5, 6), from: node(2), by: node(3)), .released(TaskSet(5, 6), by: node(2)),
+            ])
+        // Heartbeats repeat a transfer for two seconds, but it is one steal.
+        #expect(beat(4, TaskSet(3, 5), runs: 4, gave: [transfer]) == [])
+        var generator = TestGenerator(1)
+        #expect(events(machine.advance(now: at(4.5), using: &generator)).contains(.fellSilent(node(2))))
+    }
+
+    @Test func aMissingInputIsReportedUntilItsTaskSucceeds() {
+        var machine = running()
+        let (task, reason) = (TaskID(6), JobReason("the server is away"))
+        let failed = message(.report(.failed(plan: plan.digest, task, .input(reason: reason))))
+        #expect(
+            events(machine.received(failed, from: node(2), now: at(1))) == [
+                .failed(task, on: node(2), reason), .waits(task, reason),
+            ])
+        var generator = TestGenerator(1)
+        #expect(events(machine.advance(now: at(2), using: &generator)).contains(.retried(TaskSet([task]))))
+        let finished = message(
+            .report(.finished(plan: plan.digest, result(6), took: .seconds(1), start: 1, holdSequence: 1)))
+        #expect(
+            events(machine.received(finished, from: node(2), now: at(3))) == [
+                .finished(task, on: node(2), took: .seconds(1)), .recovered(TaskSet([task])),
+            ])
     }
 
     @Test func twoDigestsOfATaskFailTheJobLoudly() {

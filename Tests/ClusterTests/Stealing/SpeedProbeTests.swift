@@ -63,7 +63,7 @@ import Testing
         _ = scheduler.offer(record, view(3), now: at(0))
         for number in 1...2 as ClosedRange<UInt64> {
             let beat = Heartbeat(start: 1, sequence: 1, claimedTasks: TaskSet(), secondsPerCost: 1)
-            _ = scheduler.handleHeartbeat(beat, from: node(number), now: at(1))
+            _ = scheduler.handleHeartbeat(beat, from: node(number), slots: 1, now: at(1))
         }
         let dealt = scheduler.advance(record, view(3, noRoom: [2]), now: at(3))
         let takers = dealt.map { if case .send(_, let taker) = $0 { taker } else { node(0) } }

@@ -85,7 +85,7 @@ final class JobHistories: @unchecked Sendable {
             var recording = open[header.id] ?? begin(header, at: time)
             let hasChanged = recording.writer.record(header, at: time)
             for loss in recentLosses where isSuccessor { recording.writer.record(loss.member, at: loss.time) }
-            // A short job may end before its scenes have been recorded.
+
             if recording.writer.chapter.sceneCount == 0 { recording.writer.recordScenes(scenes(of: header)) }
             open[header.id] = recording
             if hasChanged {
@@ -102,23 +102,12 @@ final class JobHistories: @unchecked Sendable {
         return Recording(history: history, writer: HistoryWriter(header, known: known, at: time))
     }
 
-    /// Records a snapshot of a job that this node coordinates.
-    func record(_ snapshot: JobSnapshot, slots: [NodeID: Int], _ news: [LiveEventPayload]) {
+    /// Records the task events of a job that this node coordinates.
+    func record(_ report: TaskReport) {
         let time = Self.now
-        let job = snapshot.header.id
         queue.async { [self] in
-            guard var recording = open[job] else { return }
-            open[job] = nil
-            let steps = (recording.writer.chapter.steps.count, recording.writer.chapter.work.count)
-            if recording.writer.chapter.sceneCount == 0, snapshot.count > 0 {
-                recording.writer.recordScenes(scenes(of: snapshot.header))
-            }
-            recording.writer.record(snapshot, slots: slots, at: time)
-            for case .steal(let steal) in news { recording.writer.record(steal, at: time) }
-            let hasChanged =
-                steps != (recording.writer.chapter.steps.count, recording.writer.chapter.work.count)
-            open[job] = recording
-            if hasChanged { scheduleWrite(job, after: Self.writeInterval) }
+            guard open[report.job]?.writer.record(report, at: time) == true else { return }
+            scheduleWrite(report.job, after: Self.writeInterval)
         }
     }
 
@@ -148,10 +137,7 @@ final class JobHistories: @unchecked Sendable {
         switch action {
         case .pull(let job, _, let result, _):
             queue.async { self.open[job]?.writer.recordDownloadStart(result.task, at: time) }
-        case .assemble(let job, _, let assembly):
-            queue.async {
-                self.open[job]?.writer.assembles(assembly.executions, missing: assembly.missing, at: time)
-            }
+        case .progress(let report): record(report)
         case .changed(let header): changed(header)
         default: break
         }
@@ -286,8 +272,8 @@ final class JobHistories: @unchecked Sendable {
     /// Writes a history and sends it to the job's replica nodes.
     private func write(_ job: JobID) {
         guard !isClosed, unsaved.remove(job) != nil, replicaNodes[job] != nil else { return }
-        for place in open[job]?.writer.chapter.places ?? [] {
-            if let node = NodeID(hexadecimal: place.node) { learnName(of: node, for: job) }
+        for participant in open[job]?.writer.chapter.participants ?? [] {
+            if let node = NodeID(hexadecimal: participant.node) { learnName(of: node, for: job) }
         }
         var history = open[job]?.history ?? stored(job)
         if open[job] != nil {
@@ -300,7 +286,7 @@ final class JobHistories: @unchecked Sendable {
         if open[job]?.writer.isOver == true { closeLater(job) }
     }
 
-    /// Closes a history after a delay, because snapshots may arrive after the job has ended.
+    /// Closes a history after a delay, because the names of nodes may arrive after the job has ended.
     private func closeLater(_ job: JobID) {
         queue.asyncAfter(deadline: .now() + 10) { [weak self] in
             guard let self, !unsaved.contains(job), open[job]?.writer.isOver == true else { return }

@@ -176,7 +176,7 @@ final class JobShell: Sendable {
             disk(of: header.id).async { self.erase(header.id, header: header) }
         case .changed(let header): note(header)
         case .send, .exchange, .rumour, .acknowledged, .refused, .answered, .drained, .conflict, .drop,
-            .checkOutputs:
+            .checkOutputs, .progress:
             break
         }
     }

@@ -136,7 +136,7 @@ extension ClusterNode.Setup {
         let (name, limits) = (self.name, self.limits)
         let histories = JobHistories(shell.dependencies, contents: shell.contents, name: name)
         shell.histories.withLock { $0 = histories }
-        let live = LiveJobs(contents: shell.contents, histories: histories) { loop.ask($0) }
+        let live = LiveJobs(localID: localID, contents: shell.contents, histories: histories, clock: .system)
         let images = MosaicImages(
             contents: shell.contents, store: shell.dependencies.store, outputs: shell.dependencies.outputs,
             scenes: shell.dependencies.scenes,

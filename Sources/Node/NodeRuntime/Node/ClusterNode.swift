@@ -246,7 +246,7 @@ public final class ClusterNode: Sendable {
         }
         loop.start(setup.node(id, startID, at: address, engine, storage.persisted), first: restored)
         if !setup.seeds.isEmpty { lookUp(SeedNames(setup.seeds), after: .zero) }
-        queryHandler.live.wake()
+
         queryHandler.nodeExtension?.start()
         queryHandler.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
         if let keyAtStart { loop.post(.keys(keyAtStart)) }
@@ -273,10 +273,11 @@ public final class ClusterNode: Sendable {
         loop.post(.shutDown(setup.isGuest ? .left : farewell))
         await waiters.ended(within: .seconds(3))
         await queryHandler.copies?.shutDown()
-        queryHandler.live.stop()
+
         scrubber.stop()
         loop.stop()
         bulk.shutDown()
+        queryHandler.live.flush()
         queryHandler.histories.shutDown()
         queryHandler.images.shutDown()
         queryHandler.nodeExtension?.shutDown()

@@ -73,9 +73,8 @@ final class NodeQueryHandler: Sendable {
     func note(_ action: JobAction) {
         histories.note(action)
         switch action {
-        case .assemble(let job, _, let assembly):
-            live.assembles(job, missing: assembly.missing, makers: assembly.executions)
-        case .changed, .persist, .erase: live.wake()
+        case .progress(let report): live.record(report)
+        case .changed(let header), .erase(let header): live.changed(header)
         default: break
         }
     }

@@ -1,16 +1,15 @@
 package import Cluster
 
-/// Builds one coordinator's part of a job's history (a `HistoryChapter`) from job headers and snapshots of
-/// the tasks. It is pure: each call passes the time, in seconds since 1970.
+/// Builds one coordinator's part of a job's history (a `HistoryChapter`) from job headers and task
+/// events. It is pure: each call passes the time, in seconds since 1970.
 package struct HistoryWriter: Sendable {
     private struct Running: Hashable {
         let task: Int
         let node: NodeID
     }
 
-    /// The end of the unfilled time on each slot, by node index. Several tasks may have ended on a slot since
-    /// the last snapshot, so they are placed on the timeline backwards from the present.
-    private typealias FreeUntil = [Int: [Int]]
+    /// Results reach the coordinator with varying delays, so the bars on one slot may overlap by this much.
+    private static let jitterMilliseconds = 50
 
     package private(set) var chapter: HistoryChapter
     private var header: JobHeader?
@@ -18,14 +17,13 @@ package struct HistoryWriter: Sendable {
     private var run: UInt32 = 0
     /// The start times of the running tasks.
     private var runningSince: [Running: Double] = [:]
-    private var lastAttempt = 0
-    private var (waiting, givenUp) = (TaskSet(), TaskSet())
+
     /// The start times of the result downloads in progress.
     private var downloadStarts: [TaskID: Double] = [:]
     /// The time until which each slot is busy, by node index, in milliseconds since the chapter began.
     private var slotsBusyUntil: [Int: [Int]] = [:]
-    /// The index of each node in `chapter.places`. Parameters named `place` are such indices.
-    private var places: [NodeID: Int] = [:]
+    /// The index of each node in `chapter.participants`.
+    private var participants: [NodeID: Int] = [:]
     private var lost: Set<String> = []
 
     /// - Parameter known: the chapter that was stored before a restart, if any.
@@ -33,8 +31,8 @@ package struct HistoryWriter: Sendable {
         chapter =
             known ?? HistoryChapter(term: header.term.counter, node: "\(header.term.node)", begin: time)
         run = known?.steps.last?.run ?? 0
-        for (number, place) in chapter.places.enumerated() {
-            if let id = NodeID(hexadecimal: place.node) { places[id] = number }
+        for (number, participant) in chapter.participants.enumerated() {
+            if let id = NodeID(hexadecimal: participant.node) { participants[id] = number }
         }
     }
 
@@ -54,7 +52,7 @@ package struct HistoryWriter: Sendable {
         if chapter.steps.isEmpty { chapter.add(step(.begin)) }
         if number != run, run != 0 {
             chapter.add(step(.run))
-            (done, waiting, givenUp) = (TaskSet(), TaskSet(), TaskSet())
+            done = TaskSet()
         }
         run = number
         if new.isLive {
@@ -82,12 +80,6 @@ package struct HistoryWriter: Sendable {
             HistoryStep(time: time, kind: .member, run: run, node: member.node, text: member.state))
     }
 
-    package mutating func record(_ news: StealUpdate, at time: Double) {
-        chapter.add(
-            HistoryStep(
-                time: time, kind: .steal, run: run, node: news.thief, other: news.victim, count: news.count))
-    }
-
     package mutating func recordScenes(_ scenes: [HistoryChapter.SceneName]) {
         chapter.sceneCount = scenes.count
         chapter.scenes = Array(scenes.prefix(HistoryChapter.maxScenes))
@@ -95,7 +87,7 @@ package struct HistoryWriter: Sendable {
 
     /// Records the names of the nodes that the chapter mentions.
     package mutating func recordNames(_ names: [String: String]) {
-        var mentioned = Set(chapter.places.map(\.node))
+        var mentioned = Set(chapter.participants.map(\.node))
         mentioned.insert(chapter.node)
         for step in chapter.steps {
             mentioned.formUnion([step.node, step.other].compactMap(\.self))
@@ -110,135 +102,105 @@ package struct HistoryWriter: Sendable {
 
     // MARK: Tasks
 
-    /// Records a snapshot of the tasks. `slots` has the slot count of each participating node.
-    package mutating func record(_ snapshot: JobSnapshot, slots: [NodeID: Int], at time: Double) {
-        guard snapshot.header.state.run.number == run else { return }
-        chapter.tasks = max(chapter.tasks, snapshot.count)
-        for (node, count) in slots.sorted(by: { $0.key < $1.key }) {
-            let number = place(node)
-            chapter.places[number].slots = max(1, count)
-        }
-        var freeUntil: FreeUntil = [:]
-        let new = snapshot.done.subtracting(done)
-        finished(new, makers: snapshot.fresh, took: snapshot.took, at: time, &freeUntil)
-        failed(snapshot.attempts, at: time, &freeUntil)
-        recordFailures(snapshot, at: time)
-        let running = Set(
-            snapshot.shares.flatMap { share in
-                share.running.filter { !snapshot.done.contains($0.task) }.map {
-                    Running(task: $0.task.index, node: share.node)
-                }
-            })
-        for key in running where runningSince[key] == nil { runningSince[key] = time }
-        for key in runningSince.keys.filter({ !running.contains($0) }).sorted(by: Self.isBefore) {
-            end(key, as: .unfinished, at: time, &freeUntil)
-        }
-        markSlotsBusy(freeUntil, at: time)
-    }
-
-    /// Records the start of the assembly, with the finished tasks that no snapshot showed.
-    package mutating func assembles(_ makers: [TaskID: TaskExecution], missing: TaskSet, at time: Double) {
-        let all = TaskSet(0, chapter.tasks).subtracting(missing).subtracting(done)
-            .union(TaskSet(makers.keys.sorted()).subtracting(done))
-        var freeUntil: FreeUntil = [:]
-        finished(
-            all, makers: makers.mapValues(\.node), took: makers.mapValues(\.took), at: time, &freeUntil)
-        markSlotsBusy(freeUntil, at: time)
-    }
-
-    private mutating func finished(
-        _ tasks: TaskSet, makers: [TaskID: NodeID], took: [TaskID: Span], at time: Double,
-        _ freeUntil: inout FreeUntil
-    ) {
-        // After a takeover, the coordinator knows only that these results exist.
-        let isInherited = done.isEmpty && chapter.term > 1 && run == 1
-        done = done.union(tasks)
-        for task in tasks.tasks {
-            let worker = makers[task]
-            if let worker { runningSince[Running(task: task.index, node: worker)] = nil }
-            for key in runningSince.keys.filter({ $0.task == task.index }).sorted(by: Self.isBefore) {
-                end(key, as: worker == nil ? .rendered : .copy, at: time, &freeUntil)
-            }
-            guard let worker else { continue }
-            let place = place(worker)
-            if let took = took[task] {
-                addWork(.rendered, task, place, for: took.seconds, until: time, &freeUntil)
-            } else if !isInherited {
-                let now = milliseconds(time)
-                chapter.add(HistoryWork(.reused, place: place, task: task.index, begin: now, end: now))
+    /// Records what has happened to the tasks, and returns whether that added a step or work.
+    package mutating func record(_ report: TaskReport, at time: Double) -> Bool {
+        guard report.run.number == run else { return false }
+        let before = (chapter.steps.count, chapter.work.count)
+        for event in report.events {
+            switch event {
+            case .planned(let count): chapter.tasks = max(chapter.tasks, count)
+            case .inherited(let results): recordReuse(results, at: time)
+            case .joined(let node, let slots):
+                let participant = participant(node)
+                chapter.participants[participant].slots = max(1, slots)
+            case .fellSilent(let node): end(as: .unfinished, at: time) { $0.node == node }
+            case .stolen(let tasks, let victim, let thief):
+                chapter.add(
+                    HistoryStep(
+                        time: time, kind: .steal, run: run, node: "\(thief)", other: "\(victim)",
+                        count: tasks.count))
+            case .started(let task, let node, _):
+                if !done.contains(task) { runningSince[Running(task: task.index, node: node)] = time }
+            case .stopped(let task, let node):
+                end(Running(task: task.index, node: node), as: .unfinished, at: time)
+            case .finished(let task, let node, let took): finished(task, on: node, took: took, at: time)
+            case .failed(let task, let node, let reason):
+                end(Running(task: task.index, node: node), as: .failed, at: time)
+                let step = HistoryStep(
+                    time: time, kind: .attempt, run: run, node: "\(node)", task: task.index)
+                chapter.add(step.with(reason))
+            case .waits(let task, let reason):
+                chapter.add(HistoryStep(time: time, kind: .input, run: run, task: task.index).with(reason))
+            case .givenUp(let task, let reason):
+                chapter.add(HistoryStep(time: time, kind: .failed, run: run, task: task.index).with(reason))
+            case .claimed, .released, .retried, .recovered: break
             }
         }
+        return before != (chapter.steps.count, chapter.work.count)
     }
 
-    /// Places work on the slot with the longest free interval before `time`.
-    private mutating func addWork(
-        _ kind: HistoryWork.Kind, _ task: TaskID, _ place: Int, for seconds: Double, until time: Double,
-        _ freeUntil: inout FreeUntil
-    ) {
-        let busyUntil = busyUntil(place)
-        var freeEnds = freeUntil[place] ?? []
-        while freeEnds.count < busyUntil.count { freeEnds.append(milliseconds(time)) }
-        let lane = busyUntil.indices.max { freeEnds[$0] - busyUntil[$0] < freeEnds[$1] - busyUntil[$1] } ?? 0
-        // The end of a task is observed late, so it may overlap earlier work. Its duration is kept.
-        let end = freeEnds[lane]
-        let begin = end - Int(min(seconds, 1e9) * 1000)
+    private mutating func finished(_ task: TaskID, on node: NodeID, took: Span?, at time: Double) {
+        done.insert(task)
+        let began = runningSince.removeValue(forKey: Running(task: task.index, node: node))
+        end(as: .copy, at: time) { $0.task == task.index }
+        if let seconds = took?.seconds ?? began.map({ time - $0 }) {
+            addWork(.rendered, task, on: node, for: seconds, until: time)
+        } else {
+            addReuse(task, on: node, at: time)
+        }
+    }
+
+    /// Records the results that a resumed job reuses. Those of an earlier coordinator are in its own chapter.
+    private mutating func recordReuse(_ results: [InheritedResult], at time: Double) {
+        let isTakeover = chapter.term > 1 && run == 1
+        for result in results where !done.contains(result.task) {
+            guard let node = result.node else { continue }
+            done.insert(result.task)
+            if !isTakeover { addReuse(result.task, on: node, at: time) }
+        }
+    }
+
+    private mutating func addReuse(_ task: TaskID, on node: NodeID, at time: Double) {
+        let now = milliseconds(time)
         chapter.add(
-            HistoryWork(kind, place: place, lane: lane, task: task.index, begin: begin, end: end))
-        freeEnds[lane] = begin
-        freeUntil[place] = freeEnds
+            HistoryWork(.reused, participant: participant(node), task: task.index, begin: now, end: now))
+    }
+
+    /// Adds work that ends now to the slot that became free last before it began, or else became free first.
+    private mutating func addWork(
+        _ kind: HistoryWork.Kind, _ task: TaskID, on node: NodeID, for seconds: Double, until time: Double
+    ) {
+        let participant = participant(node)
+        let end = milliseconds(time)
+        let begin = end - Int(min(seconds, 1e9) * 1000)
+        var busyUntil = busyUntil(participant)
+        let isEarlier = { [busyUntil] (one: Int, other: Int) in busyUntil[one] < busyUntil[other] }
+        let free = busyUntil.indices.filter { busyUntil[$0] <= begin + Self.jitterMilliseconds }
+        let lane = free.max(by: isEarlier) ?? busyUntil.indices.min(by: isEarlier) ?? 0
+        chapter.add(
+            HistoryWork(kind, participant: participant, lane: lane, task: task.index, begin: begin, end: end))
+        busyUntil[lane] = end
+        slotsBusyUntil[participant] = busyUntil
     }
 
     /// Returns the time until which each slot of a node is busy.
-    private func busyUntil(_ place: Int) -> [Int] {
-        let known = slotsBusyUntil[place] ?? []
-        return known + Array(repeating: 0, count: max(0, chapter.places[place].slots - known.count))
+    private func busyUntil(_ participant: Int) -> [Int] {
+        let known = slotsBusyUntil[participant] ?? []
+        let missing = chapter.participants[participant].slots - known.count
+        return known + Array(repeating: 0, count: max(0, missing))
     }
 
-    /// Marks the slots that have just received work as busy until `time`.
-    private mutating func markSlotsBusy(_ freeUntil: FreeUntil, at time: Double) {
-        let now = milliseconds(time)
-        for (place, freeEnds) in freeUntil {
-            slotsBusyUntil[place] = zip(freeEnds, busyUntil(place)).map { freeEnd, busyEnd in
-                freeEnd < now ? now : busyEnd
-            }
-        }
-    }
-
-    private mutating func failed(_ attempts: [FailedAttempt], at time: Double, _ freeUntil: inout FreeUntil) {
-        for attempt in attempts where attempt.number > lastAttempt {
-            lastAttempt = attempt.number
-            end(Running(task: attempt.task.index, node: attempt.node), as: .failed, at: time, &freeUntil)
-            var step = HistoryStep(time: time, kind: .attempt, run: run, node: "\(attempt.node)")
-            step.task = attempt.task.index
-            chapter.add(step.with(attempt.reason))
-        }
-    }
-
-    private mutating func recordFailures(_ snapshot: JobSnapshot, at time: Double) {
-        func add(_ tasks: TaskSet, _ kind: HistoryStep.Kind) {
-            for task in tasks.tasks.prefix(1000) {
-                let step = HistoryStep(time: time, kind: kind, run: run, task: task.index)
-                chapter.add(snapshot.reasons[task].map(step.with) ?? step)
-            }
-        }
-        add(snapshot.waiting.subtracting(waiting), .input)
-        add(snapshot.givenUp.subtracting(givenUp), .failed)
-        (waiting, givenUp) = (snapshot.waiting, snapshot.givenUp)
-    }
-
-    private mutating func end(
-        _ key: Running, as kind: HistoryWork.Kind, at time: Double, _ freeUntil: inout FreeUntil
-    ) {
+    private mutating func end(_ key: Running, as kind: HistoryWork.Kind, at time: Double) {
         guard let began = runningSince.removeValue(forKey: key) else { return }
-        addWork(kind, TaskID(key.task), place(key.node), for: time - began, until: time, &freeUntil)
+        addWork(kind, TaskID(key.task), on: key.node, for: time - began, until: time)
+    }
+
+    private mutating func end(as kind: HistoryWork.Kind, at time: Double, where isOver: (Running) -> Bool) {
+        for key in runningSince.keys.filter(isOver).sorted(by: Self.isBefore) { end(key, as: kind, at: time) }
     }
 
     private mutating func close(at time: Double) {
-        var freeUntil: FreeUntil = [:]
-        for key in runningSince.keys.sorted(by: Self.isBefore) {
-            end(key, as: .unfinished, at: time, &freeUntil)
-        }
-        markSlotsBusy(freeUntil, at: time)
+        end(as: .unfinished, at: time) { _ in true }
         downloadStarts = [:]
     }
 
@@ -253,7 +215,7 @@ package struct HistoryWriter: Sendable {
         guard let began = downloadStarts.removeValue(forKey: task) else { return }
         chapter.add(
             HistoryWork(
-                .transfer, place: place(node), task: task.index, begin: milliseconds(began),
+                .transfer, participant: participant(node), task: task.index, begin: milliseconds(began),
                 end: milliseconds(time)))
     }
 
@@ -264,14 +226,15 @@ package struct HistoryWriter: Sendable {
         var copy = chapter
         var free: [Int: [Int]] = [:]
         for (key, began) in runningSince.sorted(by: { Self.isBefore($0.key, $1.key) }) {
-            guard let place = places[key.node] else { continue }
-            let busyUntil = busyUntil(place)
-            var lanes = free[place] ?? busyUntil.indices.sorted { (busyUntil[$0], $0) < (busyUntil[$1], $1) }
+            guard let participant = participants[key.node] else { continue }
+            let busyUntil = busyUntil(participant)
+            var lanes =
+                free[participant] ?? busyUntil.indices.sorted { (busyUntil[$0], $0) < (busyUntil[$1], $1) }
             let lane = lanes.isEmpty ? 0 : lanes.removeFirst()
-            free[place] = lanes
+            free[participant] = lanes
             copy.add(
                 HistoryWork(
-                    .running, place: place, lane: lane, task: key.task,
+                    .running, participant: participant, lane: lane, task: key.task,
                     begin: max(busyUntil[lane], milliseconds(began)), end: milliseconds(time)))
         }
         return copy
@@ -284,11 +247,11 @@ package struct HistoryWriter: Sendable {
         return chapter
     }
 
-    private mutating func place(_ node: NodeID) -> Int {
-        if let place = places[node] { return place }
-        places[node] = chapter.places.count
-        chapter.places.append(HistoryChapter.Participant(node: "\(node)", slots: 1))
-        return chapter.places.count - 1
+    private mutating func participant(_ node: NodeID) -> Int {
+        if let participant = participants[node] { return participant }
+        participants[node] = chapter.participants.count
+        chapter.participants.append(HistoryChapter.Participant(node: "\(node)", slots: 1))
+        return chapter.participants.count - 1
     }
 
     private func milliseconds(_ time: Double) -> Int { Int(max(0, min(time - chapter.begin, 1e9)) * 1000) }

@@ -74,8 +74,8 @@ public struct JobHistory: Codable, Equatable, Sendable {
     }
 
     private mutating func add(_ chapter: HistoryChapter) {
-        if let place = chapters.firstIndex(where: { $0.id == chapter.id }) {
-            if chapters[place].revision < chapter.revision { chapters[place] = chapter }
+        if let index = chapters.firstIndex(where: { $0.id == chapter.id }) {
+            if chapters[index].revision < chapter.revision { chapters[index] = chapter }
         } else {
             chapters.append(chapter)
             chapters.sort { ($0.term, $0.node) < ($1.term, $1.node) }
@@ -133,8 +133,8 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
     /// The version of the chapter. A higher revision replaces a lower one entirely.
     public package(set) var revision: UInt64 = 0
     public internal(set) var steps: [HistoryStep] = []
-    /// The nodes that worked on the job. `HistoryWork.place` is an index into this list.
-    public internal(set) var places: [Participant] = []
+    /// The nodes that worked on the job. `HistoryWork.participant` is an index into this list.
+    public internal(set) var participants: [Participant] = []
     /// The known names of the nodes that the chapter mentions, by id.
     public internal(set) var names: [String: String] = [:]
     public internal(set) var work: [HistoryWork] = []
@@ -143,6 +143,11 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
     public internal(set) var sceneCount = 0
     /// The number of tasks in the plan.
     public internal(set) var tasks = 0
+
+    private enum CodingKeys: String, CodingKey {
+        case term, node, begin, revision, steps, names, work, scenes, sceneCount, tasks
+        case participants = "places"
+    }
 
     static let maxScenes = 300
     private static let maxSteps = 400
@@ -153,7 +158,7 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
     /// The approximate size as JSON.
     package var bytes: Int {
         200 + steps.reduce(0) { $0 + 150 + ($1.text?.utf8.count ?? 0) } + work.count * 32 + scenes.count * 90
-            + (places.count + names.count) * 80
+            + (participants.count + names.count) * 80
     }
 
     init(term: UInt64, node: String, begin: Double) {
@@ -193,15 +198,15 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
 
     /// Merges pairs of consecutive work intervals on each slot.
     private mutating func coarsenWork() {
-        let lanes = Dictionary(grouping: work) { [$0.place, $0.lane, $0.kind.rawValue] }
+        let lanes = Dictionary(grouping: work) { [$0.participant, $0.lane, $0.kind.rawValue] }
         let joined = lanes.values.flatMap { lane -> [HistoryWork] in
             let inOrder = lane.sorted { ($0.begin, $0.task) < ($1.begin, $1.task) }
-            return stride(from: 0, to: lane.count, by: 2).map { place in
-                place + 1 < lane.count ? inOrder[place].joined(with: inOrder[place + 1]) : inOrder[place]
+            return stride(from: 0, to: lane.count, by: 2).map { first in
+                first + 1 < lane.count ? inOrder[first].joined(with: inOrder[first + 1]) : inOrder[first]
             }
         }
         work = joined.sorted {
-            ($0.begin, $0.place, $0.lane, $0.task) < ($1.begin, $1.place, $1.lane, $1.task)
+            ($0.begin, $0.participant, $0.lane, $0.task) < ($1.begin, $1.participant, $1.lane, $1.task)
         }
     }
 }
@@ -291,8 +296,8 @@ public struct HistoryWork: Codable, Equatable, Sendable {
     }
 
     public let kind: Kind
-    /// The index of the node in the chapter's `places`.
-    public let place: Int
+    /// The index of the node in the chapter's `participants`.
+    public let participant: Int
     /// The zero-based slot of the node.
     public let lane: Int
     /// The first task of the interval.
@@ -303,14 +308,14 @@ public struct HistoryWork: Codable, Equatable, Sendable {
     public let begin: Int
     public let end: Int
 
-    init(_ kind: Kind, place: Int, lane: Int = 0, task: Int, count: Int = 1, begin: Int, end: Int) {
-        (self.kind, self.place, self.lane, self.task) = (kind, place, lane, task)
+    init(_ kind: Kind, participant: Int, lane: Int = 0, task: Int, count: Int = 1, begin: Int, end: Int) {
+        (self.kind, self.participant, self.lane, self.task) = (kind, participant, lane, task)
         (self.count, self.begin, self.end) = (count, begin, max(begin, end))
     }
 
     func joined(with next: HistoryWork) -> HistoryWork {
         HistoryWork(
-            kind, place: place, lane: lane, task: task, count: count + next.count, begin: begin,
+            kind, participant: participant, lane: lane, task: task, count: count + next.count, begin: begin,
             end: max(end, next.end))
     }
 
@@ -319,7 +324,7 @@ public struct HistoryWork: Codable, Equatable, Sendable {
         let kind = try numbers.decode(Int.self)
         // An unknown kind from a later release counts as work without a result.
         self.kind = Kind(rawValue: kind) ?? .unfinished
-        place = try numbers.decode(Int.self)
+        participant = try numbers.decode(Int.self)
         lane = try numbers.decode(Int.self)
         task = try numbers.decode(Int.self)
         count = try numbers.decode(Int.self)
@@ -329,6 +334,8 @@ public struct HistoryWork: Codable, Equatable, Sendable {
 
     public func encode(to encoder: any Encoder) throws {
         var numbers = encoder.unkeyedContainer()
-        for number in [kind.rawValue, place, lane, task, count, begin, end] { try numbers.encode(number) }
+        for number in [kind.rawValue, participant, lane, task, count, begin, end] {
+            try numbers.encode(number)
+        }
     }
 }

@@ -53,9 +53,9 @@ public struct JobTimeline: Codable, Equatable, Sendable {
         let duration = Self.rounded(end - begin)
         (self.begin, seconds) = (begin, duration)
         let phaseChanges = steps.filter { $0.kind == .phase }
-        phases = phaseChanges.enumerated().compactMap { place, step in
+        phases = phaseChanges.enumerated().compactMap { index, step in
             let name = step.text ?? ""
-            let next = place + 1 < phaseChanges.count ? phaseChanges[place + 1].time : end
+            let next = index + 1 < phaseChanges.count ? phaseChanges[index + 1].time : end
             guard name != "ended", next > step.time, step.time < end else { return nil }
             return Phase(
                 name: name, text: HistoryFormatter.phase(name), begin: Self.rounded(step.time - begin),
@@ -63,8 +63,8 @@ public struct JobTimeline: Codable, Equatable, Sendable {
         }
         var all: [String: (slots: Int, work: [Bar])] = [:]
         for chapter in history.chapters {
-            for (number, place) in chapter.places.enumerated() {
-                let work = chapter.work.filter { $0.place == number }.compactMap { work -> Bar? in
+            for (number, participant) in chapter.participants.enumerated() {
+                let work = chapter.work.filter { $0.participant == number }.compactMap { work -> Bar? in
                     let from = chapter.begin + Double(work.begin) / 1000 - begin
                     let to = chapter.begin + Double(work.end) / 1000 - begin
                     guard to >= 0, from <= end - begin + 1 else { return nil }
@@ -72,8 +72,8 @@ public struct JobTimeline: Codable, Equatable, Sendable {
                         kind: "\(work.kind)", lane: work.lane, begin: Self.rounded(max(0, from)),
                         end: Self.rounded(min(to, end - begin)), task: work.task, count: work.count)
                 }
-                let known = all[place.node] ?? (1, [])
-                all[place.node] = (max(known.slots, place.slots), known.work + work)
+                let known = all[participant.node] ?? (1, [])
+                all[participant.node] = (max(known.slots, participant.slots), known.work + work)
             }
         }
         rows = all.map { node, part in

@@ -1,8 +1,8 @@
 import API
 package import Cluster
 
-/// Derives progress events from successive snapshots of a job: started, finished and stolen tasks, and
-/// throughput. It is pure, so the caller passes the time with each snapshot.
+/// Follows the events of a run's tasks, and derives what clients see: the state of each task, progress
+/// figures and throughput. It is pure, so the caller passes the time, in seconds that never go back.
 package struct JobTrace: Sendable {
     /// The size and estimated cost of a task.
     package struct TaskSize: Sendable {
@@ -24,78 +24,222 @@ package struct JobTrace: Sendable {
         var seconds: Double?
     }
 
-    let plan: Digest?
-    let run: UInt32
-    private let sizes: [TaskSize]
-    /// The nodes and durations that earlier coordinators of the run recorded.
-    private let former: [TaskID: TaskExecution]
-    private(set) var tasks: [TaskState]
-    package private(set) var snapshot: JobSnapshot
+    /// The tasks of one node.
+    struct Share: Sendable {
+        var claimed = TaskSet()
+        var running: Set<TaskID> = []
+    }
+
+    /// The interval between progress events, in seconds.
+    package static let progressEvery = 1.0
+
+    package private(set) var header: JobHeader
+    private(set) var tasks: [TaskState] = []
+    private(set) var done = TaskSet()
+    private(set) var givenUp = TaskSet()
+    private(set) var shares: [NodeID: Share] = [:]
     /// The number of stolen tasks, by victim and then by thief.
     package private(set) var steals: [NodeID: [NodeID: Int]] = [:]
+    private var sizes: [TaskSize] = []
+    /// The nodes and durations that earlier coordinators of the run recorded.
+    private var former: [TaskID: TaskExecution] = [:]
+    /// Whether the tasks show the progress of the job. Those of a mosaic in sheets do so only at its end.
+    private var isPlanned = false
+    private var waiting = TaskSet()
+    /// The reasons of the tasks that wait for their input or are being retried.
+    private var waitReasons: [TaskID: JobReason] = [:]
     private var doneBy: [NodeID: Int] = [:]
-    /// The tasks that are attributed to each node. A task that moves between these sets was stolen.
-    private var assignedTasks: [NodeID: TaskSet] = [:]
     private var rate = WorkRate()
     private var slowest: [JobProgress.SlowTask] = []
     private var lastReport: (progress: JobProgress, time: Double)?
 
-    /// The interval between progress events, in seconds.
-    static let progressEvery = 1.0
+    package init(_ header: JobHeader) { self.header = header }
 
-    /// - Parameter sizes: the size of each task, which is empty until the job has a plan.
-    package init(
-        _ snapshot: JobSnapshot, plan: Digest?, sizes: [TaskSize], former: [TaskID: TaskExecution] = [:]
-    ) {
-        (self.plan, self.former) = (plan, former)
-        run = snapshot.header.state.run.number
+    /// Whether `load` has to be called before the first task event.
+    package var needsPlan: Bool { sizes.isEmpty }
+
+    /// The number of tasks that clients see.
+    var count: Int { isPlanned && !header.waitsForSheets ? tasks.count : 0 }
+
+    /// Returns whether a header belongs to the same run, plan and coordinator. Otherwise it needs a new
+    /// trace.
+    package func continues(with new: JobHeader) -> Bool {
+        new.state.run == header.state.run && (needsPlan || new.termState.plan == header.termState.plan)
+            && (new.term == header.term || !new.isLive)
+    }
+
+    /// Stores the sizes of the plan's tasks, and what earlier coordinators recorded of them.
+    package mutating func load(sizes: [TaskSize], former: [TaskID: TaskExecution] = [:]) {
         self.sizes = sizes
+        self.former = former
         tasks = Array(repeating: TaskState(), count: sizes.count)
-        self.snapshot = JobSnapshot(header: snapshot.header, count: snapshot.count)
     }
 
-    /// Returns whether a snapshot has the same plan and run. Otherwise it needs a new trace.
-    package func continues(with snapshot: JobSnapshot) -> Bool {
-        snapshot.header.termState.plan == plan && snapshot.header.state.run.number == run
+    // MARK: Events
+
+    /// Records a changed header, and returns the events for clients.
+    package mutating func record(_ new: JobHeader, at time: Double) -> [LiveEventPayload] {
+        precondition(continues(with: new), "a header of another plan or run of job \(new.id)")
+        let isTransition =
+            new.jobState != header.jobState || new.termState.phase != header.termState.phase
+            || new.term.node != header.term.node
+        header = new
+        // The tasks of partitions from an earlier run are never computed, so no event names them.
+        if new.isComplete { done = TaskSet(0, tasks.count) }
+        // Nothing is known yet of a job that has only been accepted.
+        guard lastReport != nil || new.termState.phase != .accepted else { return [] }
+        return progress(at: time, isUrgent: isTransition || !new.isLive)
     }
 
-    /// Returns the events since the previous snapshot. `time` is in seconds, and must be monotonic.
-    package mutating func update(_ new: JobSnapshot, at time: Double) -> [LiveEventPayload] {
-        precondition(continues(with: new), "a status of another plan or run of job \(new.header.id)")
-        var news: [LiveEventPayload] = []
-        news += steals(in: new)
-        news += starts(in: new)
-        news += ends(in: new, time)
-        news += failures(in: new)
-        snapshot = new
-        return news + progressIfDue(time)
+    /// Records task events, and returns the events for clients.
+    package mutating func record(_ events: [TaskEvent], at time: Double) -> [LiveEventPayload] {
+        guard !needsPlan else { return [] }
+        let wasPlanned = isPlanned
+        let news = events.flatMap { record($0, at: time) }
+        return news + progress(at: time, isUrgent: isPlanned != wasPlanned)
     }
+
+    /// Returns a progress event if the figures have changed, and the last one is old enough or this one is
+    /// urgent.
+    package mutating func progress(at time: Double, isUrgent: Bool = false) -> [LiveEventPayload] {
+        guard isUrgent || lastReport.map({ time - $0.time >= Self.progressEvery }) ?? true else { return [] }
+        rate.advance(to: time)
+        let now = progress()
+        guard now != lastReport?.progress else { return [] }
+        lastReport = (now, time)
+        return [.state(now)]
+    }
+
+    /// Whether clients have been sent the present figures, and these will not change with time alone.
+    package var isSettled: Bool {
+        guard header.isLive, let lastReport else { return true }
+        return rate.isIdle && progress() == lastReport.progress
+    }
+
+    private mutating func record(_ event: TaskEvent, at time: Double) -> [LiveEventPayload] {
+        switch event {
+        case .planned: isPlanned = true
+        case .inherited(let results): return results.compactMap { inherit($0) }
+        case .joined(let node, _): shares[node] = Share()
+        case .fellSilent(let node): shares[node] = nil
+        case .claimed(let claimed, let node):
+            shares[node, default: Share()].claimed.formUnion(claimed)
+            for task in claimed.subtracting(done).tasks where !isRunning(task) {
+                tasks[task.index].node = node
+            }
+        case .released(let released, let node): shares[node]?.claimed.subtract(released)
+        case .stolen(let stolen, let victim, let thief):
+            steals[victim, default: [:]][thief, default: 0] += stolen.count
+            let ranges = stolen.ranges.map { [$0.lower, $0.upper] }
+            return [
+                .steal(
+                    StealUpdate(victim: "\(victim)", thief: "\(thief)", tasks: ranges, count: stolen.count))
+            ]
+        case .started(let task, let node, let isCopy):
+            shares[node, default: Share()].running.insert(task)
+            guard !done.contains(task) else { break }
+            tasks[task.index].attempts += 1
+            if !isCopy || tasks[task.index].node == nil { tasks[task.index].node = node }
+            let attempts = tasks[task.index].attempts
+            return [
+                .task(TaskUpdate(task: task.index, state: "running", node: "\(node)", attempts: attempts))
+            ]
+        case .stopped(let task, let node): shares[node]?.running.remove(task)
+        case .finished(let task, let node, let took):
+            rate.add(sizes[task.index], at: time)
+            return [finish(task, on: node, took: took)]
+        case .failed(let task, _, _): if !waiting.contains(task) { waitReasons[task] = nil }
+        case .waits(let task, let reason):
+            waiting.insert(task)
+            waitReasons[task] = reason
+            return [update(task, "waiting", reason)]
+        case .retried(let retried): waiting.subtract(retried)
+        case .givenUp(let task, let reason):
+            givenUp.insert(task)
+            waiting.remove(task)
+            waitReasons[task] = nil
+            return [update(task, "failed", reason)]
+        case .recovered(let recovered):
+            waiting.subtract(recovered)
+            givenUp.subtract(recovered)
+            for task in recovered.tasks { waitReasons[task] = nil }
+        }
+        return []
+    }
+
+    func isRunning(_ task: TaskID) -> Bool { shares.values.contains { $0.running.contains(task) } }
+
+    /// Credits an earlier result to the node that computed it, or else to one that stores it.
+    private mutating func inherit(_ result: InheritedResult) -> LiveEventPayload? {
+        let earlier = result.took == nil ? former[result.task] : nil
+        let node = earlier?.node ?? result.node
+        guard !done.contains(result.task) || tasks[result.task.index].node == nil && node != nil else {
+            return nil
+        }
+        return finish(result.task, on: node, took: earlier?.took ?? result.took)
+    }
+
+    private mutating func finish(_ task: TaskID, on node: NodeID?, took: Span?) -> LiveEventPayload {
+        done.insert(task)
+        let state = TaskState(
+            node: node, attempts: max(1, tasks[task.index].attempts), seconds: took?.seconds)
+        tasks[task.index] = state
+        if let node { doneBy[node, default: 0] += 1 }
+        if let node, let seconds = state.seconds {
+            slowest.append(JobProgress.SlowTask(task: task.index, node: "\(node)", seconds: seconds))
+            slowest.sort { ($0.seconds, $1.task) > ($1.seconds, $0.task) }
+            slowest = Array(slowest.prefix(5))
+        }
+        return .task(
+            TaskUpdate(
+                task: task.index, state: "done", node: node.map { "\($0)" }, attempts: state.attempts,
+                seconds: state.seconds))
+    }
+
+    private func update(_ task: TaskID, _ state: String, _ reason: JobReason) -> LiveEventPayload {
+        .task(
+            TaskUpdate(
+                task: task.index, state: state, node: nil, attempts: tasks[task.index].attempts,
+                reason: reason.text, cause: CauseReport(reason)))
+    }
+
+    // MARK: Figures
 
     func progress() -> JobProgress {
-        let troubled = snapshot.reasons.filter { !snapshot.givenUp.contains($0.key) }
-        let waitsFor = snapshot.header.isLive ? troubled.min { $0.key < $1.key }?.value : nil
-        let note = snapshot.header.reason.isEmpty ? waitsFor ?? .none : snapshot.header.reason
+        let waitsFor = header.isLive ? waitReasons.min { $0.key < $1.key }?.value : nil
+        let note = header.reason.isEmpty ? waitsFor ?? .none : header.reason
         var progress = JobProgress(
-            state: snapshot.header.jobState.rawValue, phase: "\(snapshot.header.termState.phase)",
-            note: note.text,
-            run: run, coordinator: "\(snapshot.header.term.node)")
+            state: header.jobState.rawValue, phase: "\(header.termState.phase)", note: note.text,
+            run: header.state.run.number, coordinator: "\(header.term.node)")
         progress.cause = CauseReport(note)
-        progress.count = snapshot.count
-        progress.done = snapshot.done.count
-        progress.givenUp = snapshot.givenUp.count
-        progress.waiting = snapshot.waiting.count
+        guard count > 0 else { return progress }
+        progress.count = count
+        progress.done = done.count
+        progress.givenUp = givenUp.count
+        progress.waiting = waiting.count
+        progress.nodes = nodeShares
+        progress.running = progress.nodes.reduce(0) { $0 + $1.running }
+        progress.queued = progress.nodes.reduce(0) { $0 + $1.queued }
+        progress.slowest = slowest
+        guard header.isLive else { return progress }
+        progress.pixelsPerSecond = rate.pixels
+        progress.bytesPerSecond = rate.bytes
+        progress.secondsLeft = secondsLeft
+        return progress
+    }
+
+    private var nodeShares: [JobProgress.NodeShare] {
         var nodes: [NodeID: JobProgress.NodeShare] = [:]
         func edit(_ node: NodeID, _ change: (inout JobProgress.NodeShare) -> Void) {
             change(&nodes[node, default: JobProgress.NodeShare(node: "\(node)")])
         }
         for (node, count) in doneBy { edit(node) { $0.done = count } }
-        for share in snapshot.shares where snapshot.header.isLive {
-            // A node's report may be a second old, so tasks that have finished since are not counted.
-            let running = share.running.count { !snapshot.done.contains($0.task) }
-            progress.running += running
-            let queued = max(0, share.claimedTasks.subtracting(snapshot.done).count - running)
-            progress.queued += queued
-            edit(share.node) { ($0.running, $0.queued) = (running, queued) }
+        for (node, share) in shares where header.isLive {
+            // A node's heartbeat may be a second old, so tasks that have finished since are not counted.
+            edit(node) {
+                $0.running = share.running.count { !done.contains($0) }
+                $0.queued = max(0, share.claimed.subtracting(done).count - $0.running)
+            }
         }
         for (victim, thieves) in steals {
             for (thief, count) in thieves {
@@ -103,143 +247,17 @@ package struct JobTrace: Sendable {
                 edit(thief) { $0.stolenIn += count }
             }
         }
-        progress.nodes = nodes.sorted { $0.key < $1.key }.map(\.value)
-        progress.slowest = slowest
-        guard snapshot.header.isLive else { return progress }
-        progress.pixelsPerSecond = rate.pixels
-        progress.bytesPerSecond = rate.bytes
-        progress.secondsLeft = secondsLeft
-        return progress
+        return nodes.sorted { $0.key < $1.key }.map(\.value)
     }
 
     /// The range of the remaining time: at 125 % of the recent rate, and at 75 % plus one task.
     private var secondsLeft: [Double]? {
-        guard rate.cost > 0, !sizes.isEmpty else { return nil }
-        let ended = snapshot.done.union(snapshot.givenUp)
-        let left = sizes.indices.reduce(0.0) { $0 + (ended.contains(TaskID($1)) ? 0 : sizes[$1].cost) }
+        guard rate.cost > 0 else { return nil }
+        let open = TaskSet(0, sizes.count).subtracting(done).subtracting(givenUp)
+        let left = open.tasks.reduce(0.0) { $0 + sizes[$1.index].cost }
         let slowTaskSeconds =
             slowest.isEmpty ? 0 : slowest.map(\.seconds).reduce(0, +) / Double(slowest.count)
         return [left / (rate.cost * 1.25), left / (rate.cost * 0.75) + (left > 0 ? slowTaskSeconds : 0)]
-    }
-
-    // MARK: Comparing snapshots
-
-    /// Finds the tasks that moved between live nodes. Speculative copies, and tasks that two nodes claim
-    /// during a handover, are left for the next snapshot.
-    private mutating func steals(in new: JobSnapshot) -> [LiveEventPayload] {
-        var moves: [[NodeID]: [TaskID]] = [:]
-        let liveNodes = Set(new.shares.map(\.node))
-        let old = assignedTasks
-        for share in new.shares {
-            let copies = TaskSet(share.running.filter(\.isCopy).map(\.task))
-            let others = new.shares.filter { $0.node != share.node }.reduce(TaskSet()) {
-                $0.union($1.claimedTasks)
-            }
-            let claimed = share.claimedTasks.subtracting(copies).subtracting(others)
-            for task in claimed.subtracting(old[share.node] ?? TaskSet()).tasks
-            where tasks.indices.contains(task.index) {
-                if let before = tasks[task.index].node, before != share.node, liveNodes.contains(before),
-                    old[before]?.contains(task) == true
-                {
-                    moves[[before, share.node], default: []].append(task)
-                }
-                tasks[task.index].node = share.node
-            }
-            for node in assignedTasks.keys where node != share.node { assignedTasks[node]?.subtract(claimed) }
-            // A task that two nodes claim stays with the earlier one, until either releases it.
-            let kept = (old[share.node] ?? TaskSet()).intersection(share.claimedTasks)
-            assignedTasks[share.node] = kept.union(claimed)
-        }
-        for node in assignedTasks.keys where !liveNodes.contains(node) { assignedTasks[node] = nil }
-        return moves.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map { pair, moved in
-            steals[pair[0], default: [:]][pair[1], default: 0] += moved.count
-            return .steal(
-                StealUpdate(
-                    victim: "\(pair[0])", thief: "\(pair[1])",
-                    tasks: TaskSet(moved).ranges.map { [$0.lower, $0.upper] }, count: moved.count))
-        }
-    }
-
-    private mutating func starts(in new: JobSnapshot) -> [LiveEventPayload] {
-        var news: [LiveEventPayload] = []
-        for share in new.shares {
-            let before = Set(snapshot.shares.first { $0.node == share.node }?.running.map(\.task) ?? [])
-            for work in share.running
-            where !before.contains(work.task) && tasks.indices.contains(work.task.index)
-                && !new.done.contains(work.task)
-            {
-                tasks[work.task.index].attempts += 1
-                if !work.isCopy || tasks[work.task.index].node == nil {
-                    tasks[work.task.index].node = share.node
-                }
-                news.append(
-                    .task(
-                        TaskUpdate(
-                            task: work.task.index, state: "running", node: "\(share.node)",
-                            attempts: tasks[work.task.index].attempts)))
-            }
-        }
-        return news
-    }
-
-    private mutating func ends(in new: JobSnapshot, _ time: Double) -> [LiveEventPayload] {
-        var news: [LiveEventPayload] = []
-        let isFirst = lastReport == nil
-        for task in new.done.subtracting(snapshot.done).tasks where tasks.indices.contains(task.index) {
-            // A speculative copy or a stealing node may have finished before the node that started the task.
-            let earlier = new.took[task] == nil ? former[task] : nil
-            let node = earlier?.node ?? new.fresh[task] ?? tasks[task.index].node
-            tasks[task.index].node = node
-            tasks[task.index].seconds = (earlier?.took ?? new.took[task])?.seconds
-            if tasks[task.index].attempts == 0 { tasks[task.index].attempts = 1 }
-            if let node { doneBy[node, default: 0] += 1 }
-            if !isFirst { rate.add(sizes[task.index], at: time) }
-            recordIfSlow(task, node)
-            news.append(
-                .task(
-                    TaskUpdate(
-                        task: task.index, state: "done", node: node.map { "\($0)" },
-                        attempts: tasks[task.index].attempts, seconds: tasks[task.index].seconds)))
-        }
-        rate.advance(to: time)
-        return news
-    }
-
-    private mutating func recordIfSlow(_ task: TaskID, _ node: NodeID?) {
-        guard let seconds = tasks[task.index].seconds, let node else { return }
-        slowest.append(JobProgress.SlowTask(task: task.index, node: "\(node)", seconds: seconds))
-        slowest.sort { ($0.seconds, $1.task) > ($1.seconds, $0.task) }
-        slowest = Array(slowest.prefix(5))
-    }
-
-    private func failures(in new: JobSnapshot) -> [LiveEventPayload] {
-        func news(_ set: TaskSet, _ state: String) -> [LiveEventPayload] {
-            set.tasks.map {
-                .task(
-                    TaskUpdate(
-                        task: $0.index, state: state, node: nil,
-                        attempts: tasks.indices.contains($0.index) ? tasks[$0.index].attempts : nil,
-                        reason: new.reasons[$0]?.text, cause: new.reasons[$0].flatMap(CauseReport.init)))
-            }
-        }
-        return news(new.waiting.subtracting(snapshot.waiting), "waiting")
-            + news(new.givenUp.subtracting(snapshot.givenUp), "failed")
-    }
-
-    private mutating func progressIfDue(_ time: Double) -> [LiveEventPayload] {
-        let now = progress()
-        guard let lastReport else {
-            self.lastReport = (now, time)
-            return [.state(now)]
-        }
-        let isTransition =
-            (now.state, now.phase, now.coordinator) != (
-                lastReport.progress.state, lastReport.progress.phase, lastReport.progress.coordinator
-            )
-        guard isTransition || (now != lastReport.progress && time - lastReport.time >= Self.progressEvery)
-        else { return [] }
-        self.lastReport = (now, time)
-        return [.state(now)]
     }
 }
 
@@ -250,6 +268,9 @@ struct WorkRate: Sendable {
     private var done: [(size: JobTrace.TaskSize, time: Double)] = []
     private var since: Double?
     private var now = 0.0
+
+    /// Whether no task has finished within the window.
+    var isIdle: Bool { done.isEmpty }
 
     mutating func add(_ size: JobTrace.TaskSize, at time: Double) {
         if since == nil { since = max(now, time - 1) }

@@ -20,24 +20,23 @@ public struct TaskStates: Codable, Equatable, Sendable {
     package init(_ trace: JobTrace, _ last: LiveEventID) {
         self.last = last
         progress = trace.progress()
-        let snapshot = trace.snapshot
-        let running = Set(snapshot.shares.flatMap { $0.running.map(\.task) })
-        let claimed = snapshot.shares.reduce(TaskSet()) { $0.union($1.claimedTasks) }
+        let running = Set(trace.shares.values.flatMap(\.running))
+        let claimed = trace.shares.values.reduce(TaskSet()) { $0.union($1.claimed) }
         let ids = Set(trace.tasks.compactMap(\.node)).sorted()
         nodes = ids.map { "\($0)" }
-        let places = Dictionary(uniqueKeysWithValues: ids.enumerated().map { ($1, $0) })
-        tasks = trace.tasks.enumerated().map { index, task in
+        let positions = Dictionary(uniqueKeysWithValues: ids.enumerated().map { ($1, $0) })
+        tasks = trace.tasks.prefix(trace.count).enumerated().map { index, task in
             let id = TaskID(index)
             let state =
-                if snapshot.done.contains(id) { "done" } else if snapshot.givenUp.contains(id) {
+                if trace.done.contains(id) { "done" } else if trace.givenUp.contains(id) {
                     "failed"
-                } else if !snapshot.header.isLive { "waiting" } else if running.contains(id) {
+                } else if !trace.header.isLive { "waiting" } else if running.contains(id) {
                     "running"
                 } else if claimed.contains(id) {
                     "queued"
                 } else { "waiting" }
             return State(
-                state: state, node: task.node.flatMap { places[$0] } ?? -1, attempts: task.attempts,
+                state: state, node: task.node.flatMap { positions[$0] } ?? -1, attempts: task.attempts,
                 seconds: task.seconds.map { ($0 * 100).rounded() / 100 } ?? -1)
         }
     }

@@ -41,6 +41,8 @@ struct ActiveRun: Sendable {
         (self.stage, self.results, isInherited) = (stage, results, inherited.isInherited)
         scheduler = Scheduler(of: results.plan, inherited.speeds, fault: record.fault)
         self.results.staysInPlace = false
+        if plan.sheets.isEmpty { scheduler.emit(.planned(count: plan.count)) }
+        emitInherited(results.done.done)
     }
 
     var plan: JobPlan { results.plan }
@@ -67,6 +69,12 @@ struct ActiveRun: Sendable {
 
         partitions?.stalled(length)
         if case .gathering(let until) = stage { stage = .gathering(until: until + length) }
+    }
+
+    /// Reports results that were not computed in this run, with what is known of their origin.
+    private mutating func emitInherited(_ tasks: TaskSet) {
+        guard !tasks.isEmpty else { return }
+        scheduler.emit(.inherited(tasks.tasks.map(results.inherited)))
     }
 
     // MARK: Time
@@ -111,6 +119,9 @@ struct ActiveRun: Sendable {
         let isFresh = !isInherited && !scheduler.hasBegun
         stage = .granting
         scheduler.begin(done: results.done.done, fault: record.fault)
+        if !plan.sheets.isEmpty { scheduler.emit(.planned(count: plan.count)) }
+        // The nodes have reported by now where the results are.
+        emitInherited(results.done.done)
         if !record.fault.isInjected.lostBlobsIgnored { scheduler.claims.reopen(results.lost) }
         scheduler.claims.close(partitions?.assembledTasks ?? TaskSet())
         var actions = record.enter(.running)
@@ -154,11 +165,11 @@ struct ActiveRun: Sendable {
         var actions: [JobAction] = []
         for result in beat.unconfirmed {
             actions += accept(
-                result, from: node, start: beat.start, sequence: nil, &record, view, now: now)
+                result, took: nil, from: node, start: beat.start, sequence: nil, &record, view, now: now)
         }
-        guard stage != .over, let answer = scheduler.handleHeartbeat(beat, from: node, now: now) else {
-            return actions
-        }
+        let slots = view[node]?.slots ?? 1
+        guard stage != .over, let answer = scheduler.handleHeartbeat(beat, from: node, slots: slots, now: now)
+        else { return actions }
         let reply = results.reply(to: beat, of: node, over: answer.over, elsewhere: answer.elsewhere)
         actions.append(record.send(.order(.reply(reply)), to: node))
         if stage == .granting { actions += scheduler.recall(to: node, record, view, now: now) }
@@ -183,7 +194,8 @@ struct ActiveRun: Sendable {
         _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         let isNew = results.done[result.task] == nil
-        let actions = accept(result, from: node, start: start, sequence: sequence, &record, view, now: now)
+        let actions = accept(
+            result, took: took, from: node, start: start, sequence: sequence, &record, view, now: now)
         if stage != .over, let took, plan.all.contains(result.task) {
             results.made(result.task, by: node, took: took)
             scheduler.finished(result.task, on: node, took: took, isNew: isNew)
@@ -208,7 +220,7 @@ struct ActiveRun: Sendable {
 
     /// Records a worker's result. `sequence` is the change counter of the sender's `StoredBlobs`.
     private mutating func accept(
-        _ result: TaskResult, from node: NodeID, start: UInt64, sequence: UInt64?,
+        _ result: TaskResult, took: Span?, from node: NodeID, start: UInt64, sequence: UInt64?,
         _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         let (task, outcome) = (result.task, results.add(result))
@@ -240,6 +252,7 @@ struct ActiveRun: Sendable {
         scheduler.failures.succeeded(task)
         var actions: [JobAction] = []
         if outcome == .new {
+            scheduler.emit(.finished(task, on: node, took: took))
             actions.append(.persistResults(record.header.id, plan: plan.digest, [result]))
             actions += record.recordReplicas.confirmed.filter { $0.plan == plan.digest && $0.id != node }
                 .map { record.send(.peer(.results(plan: plan.digest, [result])), to: $0.id) }
@@ -266,6 +279,7 @@ struct ActiveRun: Sendable {
         }
         guard !new.isEmpty else { return [] }
         let tasks = TaskSet(new.map(\.task))
+        emitInherited(tasks)
         for task in tasks.tasks { scheduler.failures.succeeded(task) }
         scheduler.claims.close(tasks.intersection(results.blobLocations.held))
         return [.persistResults(record.header.id, plan: plan.digest, new)]

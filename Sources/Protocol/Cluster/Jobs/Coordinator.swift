@@ -121,9 +121,9 @@ public struct Coordinator: Sendable {
             inherited.planMissing = inherited.planMissing.map { $0 + length }
             phase = .accepted(inherited)
         }
-        _ = work { work, _ in
+        if case .working(var work) = phase {
             work.stalled(length)
-            return []
+            phase = .working(work)
         }
     }
 
@@ -147,13 +147,18 @@ public struct Coordinator: Sendable {
     ) -> [JobAction] { event(&self, view) }
 
     /// Applies an event to the work on `plan`, if there is any. The value is moved out of `phase` meanwhile,
-    /// to avoid a copy.
+    /// to avoid a copy. The report on the tasks comes first, so that it precedes the end of the run.
     mutating func work(
         on plan: Digest? = nil, _ event: (inout ActiveRun, inout ReplicatedRecord) -> [JobAction]
     ) -> [JobAction] {
         guard case .working(var work) = phase, plan == nil || plan == work.plan.digest else { return [] }
         phase = .storing(InheritedState())
-        let actions = event(&work, &record)
+        var actions = event(&work, &record)
+        let events = work.scheduler.takeEvents()
+        if !events.isEmpty {
+            let report = TaskReport(job: job, run: header.state.run, plan: work.plan.digest, events: events)
+            actions.insert(.progress(report), at: 0)
+        }
         phase = .working(work)
         if work.stage == .over { stop() }
         return actions

@@ -18,19 +18,6 @@ public enum FailureKind: Hashable, Sendable {
     }
 }
 
-/// An attempt at a task that failed.
-public struct FailedAttempt: Hashable, Sendable {
-    /// Counts the failures of a coordinator, from 1.
-    public let number: Int
-    public let task: TaskID
-    public let node: NodeID
-    public let reason: JobReason
-
-    public init(number: Int, task: TaskID, node: NodeID, reason: JobReason) {
-        (self.number, self.task, self.node, self.reason) = (number, task, node, reason)
-    }
-}
-
 /// An exponential backoff of 1, 2, 4 … 60 s between attempts, for 15 minutes in all.
 public struct BackOff: Equatable, Sendable {
     static let shortest = Span.seconds(1)
@@ -64,16 +51,13 @@ public struct BackOff: Equatable, Sendable {
     }
 }
 
-/// The failed attempts at the tasks of one run, at the coordinator. Equality ignores `attempts`, which is
-/// only for display.
+/// The failed attempts at the tasks of one run, at the coordinator. Equality ignores the pending events.
 public struct Failures: Equatable, Sendable {
     /// A task is given up after it has failed on this many nodes.
     static let nodesBeforeGivingUp = 3
     static let crashesBeforeIsolation = 2
     /// The maximum bytes of a reason, chosen so that two fit into a job's note.
     static let reasonLimit = 480
-    /// The number of failed attempts that are kept for display.
-    static let attemptLimit = 64
 
     /// What happens to a task after a failure.
     public enum Outcome: Equatable, Sendable {
@@ -100,8 +84,7 @@ public struct Failures: Equatable, Sendable {
     public private(set) var waiting = TaskSet()
     /// The tasks that are being retried to find out whether their input is available again.
     public private(set) var retried = TaskSet()
-    /// The latest attempts that failed, whatever came of their tasks.
-    public private(set) var attempts: [FailedAttempt] = []
+    private var events: [TaskEvent] = []
 
     init() {}
 
@@ -109,6 +92,9 @@ public struct Failures: Equatable, Sendable {
         one.histories == other.histories && one.avoided == other.avoided && one.poison == other.poison
             && one.waiting == other.waiting && one.retried == other.retried
     }
+
+    /// Returns what has happened since the last call.
+    mutating func takeEvents() -> [TaskEvent] { exchange(&events, with: []) }
 
     /// The number of tasks with a failure history.
     public var count: Int { histories.count }
@@ -150,35 +136,28 @@ public struct Failures: Equatable, Sendable {
         var history = histories[task] ?? History()
         defer { histories[task] = history }
         retried.remove(task)
-        note(task, node, kind)
+        history.reason = kind.reason.cut(toBytes: Self.reasonLimit)
+        events.append(.failed(task, on: node, history.reason))
         switch kind {
-        case .input(let reason):
-            history.reason = reason.cut(toBytes: Self.reasonLimit)
+        case .input:
             let keepsWaiting = history.waiting?.failedAgain(now: now) ?? true
             history.waiting = history.waiting ?? BackOff(now: now)
+            let isNewWait = !waiting.contains(task)
             waiting.insert(task)
             guard keepsWaiting else {
-                giveUp(task)
+                giveUp(task, history.reason)
                 return .poison
             }
+            if isNewWait { events.append(.waits(task, history.reason)) }
             return .wait
-        case .error(let reason):
-            history.reason = reason.cut(toBytes: Self.reasonLimit)
+        case .error:
             let shouldRecordNode = history.nodes.count < Self.nodesBeforeGivingUp || providers.contains(node)
             if shouldRecordNode, !history.nodes.contains(node) { history.nodes.append(node) }
             avoided[node, default: TaskSet()].insert(task)
             guard isHopeless(history, live, providers) else { return .elsewhere }
-            giveUp(task)
+            giveUp(task, history.reason)
             return .poison
         }
-    }
-
-    private mutating func note(_ task: TaskID, _ node: NodeID, _ kind: FailureKind) {
-        let last = attempts.last?.number ?? 0
-        attempts.append(
-            FailedAttempt(
-                number: last + 1, task: task, node: node, reason: kind.reason.cut(toBytes: Self.reasonLimit)))
-        if attempts.count > Self.attemptLimit { attempts.removeFirst() }
     }
 
     /// Records that a process died while it ran the task. `start` identifies the process, so that a
@@ -193,7 +172,9 @@ public struct Failures: Equatable, Sendable {
     /// Records that a task succeeded after all. If it waited for its input, other inputs may be back too.
     mutating func succeeded(_ task: TaskID) {
         guard let history = histories[task] else { return }
-        if history.waiting != nil { retried = TaskSet() }
+        var recovered = TaskSet([task])
+        if history.waiting != nil { recovered.formUnion(exchange(&retried, with: TaskSet())) }
+        events.append(.recovered(recovered))
         for node in history.nodes { avoided[node]?.remove(task) }
         histories[task] = nil
         waiting.remove(task)
@@ -211,11 +192,12 @@ public struct Failures: Equatable, Sendable {
             retry.insert(task)
         }
         retried.formUnion(retry)
+        if !retry.isEmpty { events.append(.retried(retry)) }
         for (task, history) in histories.sorted(by: { $0.key < $1.key }) {
             guard !poison.contains(task), !history.nodes.isEmpty, isHopeless(history, live, providers) else {
                 continue
             }
-            giveUp(task)
+            giveUp(task, history.reason)
             poisoned.insert(task)
         }
         return (retry, poisoned)
@@ -232,7 +214,8 @@ public struct Failures: Equatable, Sendable {
         return haveEnoughFailed || (!live.isEmpty && live.allSatisfy(history.nodes.contains))
     }
 
-    private mutating func giveUp(_ task: TaskID) {
+    private mutating func giveUp(_ task: TaskID, _ reason: JobReason) {
+        events.append(.givenUp(task, reason))
         poison.insert(task)
         waiting.remove(task)
         retried.remove(task)

@@ -57,6 +57,8 @@ public enum JobAction: Equatable, Sendable {
     case refused(JobID, request: Digest, JobRefusal)
     /// The answer to a user's request that was made here.
     case answered(JobID, number: UInt64, UserAnswer)
+    /// Tasks of a job that this node coordinates have made progress. No event follows.
+    case progress(TaskReport)
     /// A header is new or changed.
     case changed(JobHeader)
     /// The job is deleted: replace all that is stored for it by this header, and delete its outputs and the

@@ -335,7 +335,8 @@ public struct NodeJobs: Sendable {
             case .send, .exchange, .rumour, .persist, .persistResults, .fetchPlan, .start, .stop,
                 .pull, .discard, .assemble, .assemblePartition, .replicateOutputs, .checkOutputs,
                 .removeOutputs, .keepContents,
-                .prepareSheet, .drained, .acknowledged, .refused, .answered, .erase, .conflict, .drop:
+                .prepareSheet, .drained, .acknowledged, .refused, .answered, .progress, .erase, .conflict,
+                .drop:
                 result += deliverLocally([action], now)
             }
         }

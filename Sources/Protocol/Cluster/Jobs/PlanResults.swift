@@ -60,6 +60,12 @@ struct PlanResults: Sendable {
         if executions[task] == nil { executions[task] = TaskExecution(node: node, took: took) }
     }
 
+    /// Returns the origin of a finished task's result, as far as it is known.
+    func inherited(_ task: TaskID) -> InheritedResult {
+        let node = executions[task]?.node ?? blobLocations.nodesWithBlob(of: task).first
+        return InheritedResult(task: task, node: node, took: executions[task]?.took)
+    }
+
     /// Requests the digests that we lack, or all if the checksums differ. An empty request is an
     /// acknowledgement.
     func question(about known: TaskSet, checksum: UInt64?) -> JobMessage.Body {

@@ -102,6 +102,7 @@ public struct Claims: Sendable {
     /// For each thief, the victims that it was sent to, and when. A victim that refused a thief for its slow
     /// link would refuse it again.
     private var tried: [NodeID: [NodeID: Instant]] = [:]
+    private var events: [TaskEvent] = []
 
     /// Creates a table in which all `open` tasks are free.
     init(open: TaskSet, count: Int, fault: DeliberateFault? = nil) {
@@ -120,6 +121,9 @@ public struct Claims: Sendable {
     /// Returns the tasks in the last heartbeat of `node`, unless its claims have expired.
     public func claimedTasks(by node: NodeID) -> TaskSet { nodes[node]?.claimedTasks ?? TaskSet() }
 
+    /// Returns what has happened since the last call.
+    mutating func takeEvents() -> [TaskEvent] { exchange(&events, with: []) }
+
     // MARK: Events
 
     /// Handles a heartbeat, and returns the listed tasks that are no longer open (`over`) and those that
@@ -130,6 +134,7 @@ public struct Claims: Sendable {
         if isOutdated(beat, from: node), !fault.isInjected.oldHeartbeatObeyed { return nil }
         let before = nodes[node]?.claimedTasks ?? TaskSet()
         var entry = nodes[node] ?? Node(start: beat.start, sequence: 0, heard: now, expires: now)
+        noteRunning(beat, on: node)
         if entry.start != beat.start { entry.running = [:] }
         silent[node] = nil
         entry.start = beat.start
@@ -153,12 +158,18 @@ public struct Claims: Sendable {
         nodes[node] = entry
         noteLoad(node)
         for transfer in transfers where transfer.thief != node {
+            events.append(.stolen(transfer.tasks, from: node, by: transfer.thief))
             promise(transfer.tasks.intersection(open), to: transfer.thief, now: now)
         }
         let new = beat.claimedTasks.subtracting(before)
-        if !new.isEmpty { tried[node] = nil }
+        let dropped = before.subtracting(beat.claimedTasks)
+        if !new.isEmpty {
+            tried[node] = nil
+            events.append(.claimed(new, by: node))
+        }
+        if !dropped.isEmpty { events.append(.released(dropped, by: node)) }
         recordListed(new, node, now)
-        release(before.subtracting(beat.claimedTasks), node)
+        release(dropped, node)
         earliestExpiry = min(earliestExpiry ?? entry.expires, entry.expires)
         let elsewhere = tasksWonByOthers(node, beat.claimedTasks.intersection(open), plan)
         return (beat.claimedTasks.subtracting(open), elsewhere)
@@ -200,8 +211,9 @@ public struct Claims: Sendable {
 
     /// Ends a node's claim on a task that failed there.
     mutating func withdraw(_ task: TaskID, from node: NodeID) {
+        if nodes[node]?.running.removeValue(forKey: task) != nil { events.append(.stopped(task, on: node)) }
+        if claimedTasks(by: node).contains(task) { events.append(.released(TaskSet([task]), by: node)) }
         nodes[node]?.claimedTasks.remove(task)
-        nodes[node]?.running[task] = nil
         for at in promises.indices where promises[at].node == node { promises[at].tasks.remove(task) }
         release(TaskSet([task]), node)
     }
@@ -217,6 +229,7 @@ public struct Claims: Sendable {
         for (id, node) in nodes.sorted(by: { $0.key < $1.key }) where node.expires <= now {
             nodes[id] = nil
             possibleVictims.remove(id)
+            events.append(.fellSilent(id))
             silent[id] = Silent(start: node.start, sequence: node.sequence, ran: node.running.keys.sorted())
             release(node.claimedTasks, id)
         }
@@ -266,6 +279,17 @@ public struct Claims: Sendable {
     private func isOutdated(_ beat: Heartbeat, from node: NodeID) -> Bool {
         if let known = nodes[node] { return known.start == beat.start && known.sequence >= beat.sequence }
         return silent[node].map { $0.start == beat.start && $0.sequence >= beat.sequence } ?? false
+    }
+
+    /// Records which tasks have stopped and started since the node's last heartbeat.
+    private mutating func noteRunning(_ beat: Heartbeat, on node: NodeID) {
+        let before = nodes[node]?.running ?? [:]
+        let isSameProcess = nodes[node]?.start == beat.start
+        let continuing = Set(beat.running.map(\.task).filter { isSameProcess && before[$0] != nil })
+        events += before.keys.filter { !continuing.contains($0) }.sorted().map { .stopped($0, on: node) }
+        for work in beat.running where !continuing.contains(work.task) {
+            events.append(.started(work.task, on: node, isCopy: work.isCopy))
+        }
     }
 
     private mutating func noteLoad(_ node: NodeID) {

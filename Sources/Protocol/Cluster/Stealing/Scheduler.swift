@@ -19,6 +19,7 @@ struct Scheduler: Sendable {
     private(set) var taskCopies: TaskCopies
     private(set) var speeds: Speeds
     private var probes = SpeedProbe()
+    private var events: [TaskEvent] = []
 
     init(of plan: JobPlan, _ speeds: Speeds, fault: DeliberateFault?) {
         (self.plan, self.speeds) = (plan, speeds)
@@ -63,16 +64,28 @@ struct Scheduler: Sendable {
         failures.stalled(length)
     }
 
+    // MARK: Events
+
+    /// Records an event for those who display the run.
+    mutating func emit(_ event: TaskEvent) { events.append(event) }
+
+    /// Returns what has happened since the last call. The outcome of a task precedes the end of its claim.
+    mutating func takeEvents() -> [TaskEvent] {
+        exchange(&events, with: []) + failures.takeEvents() + claims.takeEvents()
+    }
+
     // MARK: Reports from workers
 
     /// Handles a worker's heartbeat, and returns its tasks that are over or that another node keeps. Returns
     /// nil if a later heartbeat has already arrived.
-    mutating func handleHeartbeat(_ beat: Heartbeat, from node: NodeID, now: Instant) -> (
+    mutating func handleHeartbeat(_ beat: Heartbeat, from node: NodeID, slots: Int, now: Instant) -> (
         over: TaskSet, elsewhere: TaskSet
     )? {
         if beat.secondsPerCost > 0 { speeds.model.adopt(secondsPerCost: beat.secondsPerCost) }
         speeds.median.note(node, beat.secondsPerCost)
+        let isNew = claims.nodes[node] == nil
         guard let answer = claims.handleHeartbeat(beat, from: node, of: plan, now: now) else { return nil }
+        if isNew { emit(.joined(node, slots: slots)) }
         let stopped = taskCopies.handleHeartbeat(beat, from: node, claims, now: now)
         return (answer.over.union(stopped), answer.elsewhere)
     }

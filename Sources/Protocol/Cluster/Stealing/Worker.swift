@@ -46,6 +46,11 @@ public struct Worker: Sendable {
     /// Slots without a task.
     public var idleSlots: Int { max(0, slots - claimedWork.values.reduce(0) { $0 + $1.active.count }) }
 
+    /// The numbers of running and queued tasks on this node, over all jobs.
+    public var load: (running: Int, queued: Int) {
+        claimedWork.values.reduce((0, 0)) { ($0.0 + $1.active.count, $0.1 + $1.queue.count) }
+    }
+
     /// Whether a slot is free, and no job has a queued task that could start or that waits for its plan.
     public var needsWork: Bool {
         hasRoom && idleSlots > 0 && claimedWork.values.allSatisfy { $0.queue.isEmpty || isStalled($0.job) }

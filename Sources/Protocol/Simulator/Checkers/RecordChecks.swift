@@ -20,7 +20,7 @@ extension Checks {
         case .removeOutputs(let id, let outputs): checkTrim(outputs, of: id, machine, world)
         case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .discard,
             .replicateOutputs, .checkOutputs, .keepContents, .prepareSheet, .assemblePartition, .pin,
-            .refused, .answered, .changed, .erase, .conflict, .drop:
+            .refused, .answered, .progress, .changed, .erase, .conflict, .drop:
             break
         }
     }

@@ -101,7 +101,7 @@ extension World {
         case .erase(let header): erase(header, machine)
         case .answered(_, let number, _): requests.answered(number)
         case .stop(let id, let task): stop(task, id, machine)
-        case .send, .exchange, .rumour, .pin, .refused, .drop: break
+        case .send, .exchange, .rumour, .pin, .refused, .progress, .drop: break
         }
     }
 

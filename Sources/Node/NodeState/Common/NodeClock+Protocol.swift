@@ -1,0 +1,10 @@
+public import Cluster
+public import Threads
+
+extension NodeClock {
+    /// The present time as the cluster protocol counts it.
+    public var protocolTime: Cluster.Instant {
+        let (seconds, attoseconds) = now.sinceBoot.components
+        return Cluster.Instant(nanoseconds: seconds * 1_000_000_000 + attoseconds / 1_000_000_000)
+    }
+}
