@@ -7,7 +7,6 @@ let hasShare = Context.environment["ARBUTUS_SHARE"] != "no"
 // ARBUTUS_TESTS=PixelTests,EngineTests builds these test targets alone.
 let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").map(String.init)
 
-// These small modules draw whole scenes and maps, or read all sources: many minutes without it.
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
 // The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
@@ -43,9 +42,7 @@ let package = Package(
         .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
         .target(name: "Requests", dependencies: ["Basics", "CKernels"], plugins: ["EmbedFiles"]),
         .target(name: "Plans", dependencies: ["Basics", "CKernels", "Requests"]),
-        .target(
-            name: "Models", dependencies: ["Basics", "CKernels", "Plans", "Requests"],
-            swiftSettings: optimized),
+        .target(name: "Models", dependencies: ["Basics", "CKernels", "Plans", "Requests"]),
         .target(name: "Threads"),
         .target(name: "Cluster", swiftSettings: simulated),
         .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
@@ -112,8 +109,7 @@ let package = Package(
         .target(name: "ObjectStorage", dependencies: ["Basics", "CGDAL", "Files"]),
         .target(
             name: "Gazetteer",
-            dependencies: ["Basics", "CGDAL", "Files", "Formats", "Platform", "Projection"],
-            swiftSettings: optimized),
+            dependencies: ["Basics", "CGDAL", "Files", "Formats", "Platform", "Projection"]),
         .target(
             name: "Scenes",
             dependencies: [
@@ -129,8 +125,7 @@ let package = Package(
             exclude: ["Profiles"], plugins: ["EmbedFiles"]),
         .plugin(name: "EmbedFiles", capability: .buildTool()),
         .target(
-            name: "Sample", dependencies: ["Basics", "CGDAL", "Files", "Products", "Projection"],
-            swiftSettings: optimized),
+            name: "Sample", dependencies: ["Basics", "CGDAL", "Files", "Products", "Projection"]),
         .target(
             name: "Engine",
             dependencies: [
@@ -240,7 +235,7 @@ let package = Package(
         .testTarget(name: "ClusterTests", dependencies: ["Cluster"]),
         .testTarget(
             name: "SimulatorTests", dependencies: ["Cluster", "Simulator"], exclude: ["kept-runs.txt"]),
-        .testTarget(name: "StyleTests", swiftSettings: optimized),
+        .testTarget(name: "StyleTests"),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP"]),
         .testTarget(
             name: "InputTests",
@@ -367,6 +362,13 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
             .enableUpcomingFeature("MemberImportVisibility"),
         ]
 }
+
+// These modules take much of the tests' time and little to compile, so debug builds optimise them too.
+let hotModules = [
+    "Basics", "Files", "Gazetteer", "Models", "Platform", "Products", "Projection", "Render", "Requests",
+    "Sample", "StyleTests", "Threads", "Writers",
+]
+for target in package.targets where hotModules.contains(target.name) { target.swiftSettings? += optimized }
 
 for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
 
