@@ -103,7 +103,7 @@ struct Arbutus: ParsableCommand {
                 return ExitStatus.done
             }
             try MistypedCommand.check(arguments, of: Arbutus.self)
-            var command = try parseAsRoot(GroupedNumbers.joined(HomeFolder.expanded(arguments)))
+            var command = try command(for: GroupedNumbers.joined(HomeFolder.expanded(arguments)))
             try command.run()
             return ExitStatus.done
         } catch {
@@ -115,6 +115,20 @@ struct Arbutus: ParsableCommand {
 }
 
 extension Arbutus {
+    /// Parses a command line, with the same result as `parseAsRoot`.
+    ///
+    /// ArgumentParser builds a subcommand's options twice more if it has to find the subcommand itself, and a
+    /// debug build validates them each time. Help and errors name the whole command, so they take that way.
+    static func command(for arguments: [String]) throws -> any ParsableCommand {
+        let named = configuration.subcommands.first { $0._commandName == arguments.first }
+        if let named, let command = try? named.parseAsRoot(Array(arguments.dropFirst())),
+            type(of: command) == named
+        {
+            return command
+        }
+        return try parseAsRoot(arguments)
+    }
+
     /// Prints help or a completion script.
     private static func printOutput(_ result: CommandExit) -> Int32 {
         do {

@@ -15,6 +15,14 @@ import Testing
         return all
     }
 
+    /// Lists the type of a value and everything in it, without the addresses of objects.
+    private func values(of value: Any) -> [String] {
+        let children = Mirror(reflecting: value).children
+        let isObject = type(of: value) is AnyClass
+        guard !children.isEmpty || isObject else { return ["\(value)"] }
+        return ["\(type(of: value))"] + children.map { values(of: $0.value).joined(separator: " ") }.sorted()
+    }
+
     private func result(_ arguments: [String]) -> CommandExit? {
         do {
             var command = try Arbutus.parseAsRoot(arguments)
@@ -32,7 +40,9 @@ import Testing
         for example in try #require(CommandExamples.all[path.joined(separator: " ")]) {
             let arguments = example.split(separator: " ").prefix { $0 != ">" }.map { String($0) }
             #expect(arguments.starts(with: path))
-            _ = try Arbutus.parseAsRoot(GroupedNumbers.joined(arguments))
+            // The program starts the parser at the subcommand, which must change nothing.
+            let line = GroupedNumbers.joined(arguments)
+            #expect(try values(of: Arbutus.command(for: line)) == values(of: Arbutus.parseAsRoot(line)))
         }
     }
 

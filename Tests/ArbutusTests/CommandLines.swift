@@ -21,6 +21,6 @@ func usageError(_ arguments: String...) -> String? {
 
 /// Parses a command line as the process would, and returns the command that takes the request.
 func parsed<Command: RequestCommand>(_ line: [String], as _: Command.Type) throws -> Command {
-    let root = try Arbutus.parseAsRoot(GroupedNumbers.joined(line))
+    let root = try Arbutus.command(for: GroupedNumbers.joined(line))
     return try #require(root as? WithRequest<Command>).command
 }

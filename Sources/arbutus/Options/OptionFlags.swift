@@ -34,7 +34,7 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
     }
 
     var customMirror: Mirror {
-        Mirror(self, children: Self.options.map { Mirror.Child(label: $0.key, value: $0.declaration) })
+        Mirror(self, children: RequestOption.declarations[Group.group] ?? [])
     }
 
     /// Overrides a request's values with the flags that were given.
@@ -51,13 +51,15 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
 extension RequestOption {
     // ArgumentParser asks for the flags many times during one start.
     fileprivate static let byGroup = Dictionary(grouping: all) { $0.flag?.group }
-    private static let helpWithFlags = Dictionary(
-        uniqueKeysWithValues: all.map { ($0.key, OptionMarkup.withFlags($0.help)) })
+    // The property wrappers are values, and nothing changes them.
+    nonisolated(unsafe) fileprivate static let declarations = byGroup.mapValues { options in
+        options.map { Mirror.Child(label: $0.key, value: $0.declaration) }
+    }
 
     /// The ArgumentParser property wrapper that declares this option's flag.
-    fileprivate var declaration: Any {
+    private var declaration: Any {
         let name = NameSpecification.customLong(flagName)
-        let help = ArgumentHelp(Self.helpWithFlags[key] ?? help, valueName: flag?.valueName)
+        let help = ArgumentHelp(OptionMarkup.withFlags(help), valueName: flag?.valueName)
         let completion: CompletionKind? = flag?.completion.map {
             switch $0 {
             case .files(let extensions): .file(extensions: extensions)
