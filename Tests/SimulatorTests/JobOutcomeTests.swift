@@ -62,8 +62,12 @@ import Testing
     }
 
     @Test func aFigureIsTheSameForTheSameSeed() {
-        let first = FigureRow.reissuedSilent.measure(seed: 3)
-        #expect(first == FigureRow.reissuedSilent.measure(seed: 3))
+        func stoppedWatch(_ work: () -> Void) -> Double {
+            work()
+            return 0
+        }
+        let first = FigureRow.reissuedSilent.measure(seed: 3, stopwatch: stoppedWatch)
+        #expect(first == FigureRow.reissuedSilent.measure(seed: 3, stopwatch: stoppedWatch))
         #expect(first["seconds"].map { $0[0] <= 4 } == true)
     }
 

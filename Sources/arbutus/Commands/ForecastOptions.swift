@@ -356,7 +356,10 @@ struct BenchmarkReport: Codable {
         (self.row, firstSeed, self.seeds) = (row.rawValue, seed, seeds)
         numbers = [:]
         for number in seed..<seed + UInt64(seeds) {
-            for (name, values) in row.measure(seed: number, violated: { violated.append($0) }) {
+            let metrics = row.measure(
+                seed: number, stopwatch: { ContinuousClock().measure($0).inSeconds },
+                violated: { violated.append($0) })
+            for (name, values) in metrics {
                 numbers[name, default: []] += values.map { $0.isFinite ? $0 : 1e300 }
             }
         }

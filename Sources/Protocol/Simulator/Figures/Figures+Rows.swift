@@ -35,12 +35,21 @@ public enum FigureRow: String, CaseIterable, Sendable {
     /// Runs the benchmark with one seed and returns the samples of each metric. Times are in seconds unless
     /// the metric's name says otherwise.
     ///
-    /// - Parameter violated: receives a message if a job violates an invariant.
-    public func measure(seed: UInt64, violated: (String) -> Void = { _ in }) -> [String: [Double]] {
+    /// - Parameters:
+    ///   - stopwatch: runs some work and returns the real seconds that it took.
+    ///   - violated: receives a message if a job violates an invariant.
+    public func measure(
+        seed: UInt64, stopwatch: (() -> Void) -> Double, violated: (String) -> Void = { _ in }
+    ) -> [String: [Double]] {
         var chance = SeededGenerator(seed: seed ^ 0x726F_77)
         func detection(_ nodes: Int, _ loss: Double, _ kind: String) -> [String: [Double]] {
             let found = Figures.detection(nodes: nodes, loss: loss, kind: kind, seeds: seed..<seed + 1)
             return ["seconds": found.values]
+        }
+        func idle(_ nodes: Int, loss: Double, starved: Double, _ span: Span) -> [String: [Double]] {
+            idleMetrics(
+                Figures.idleCluster(
+                    nodes: nodes, loss: loss, starved: starved, span: span, seed: seed, stopwatch: stopwatch))
         }
         switch self {
         case .silentSmall: return detection(2 + Int(seed % 6), 0, "crash")
@@ -49,11 +58,11 @@ public enum FigureRow: String, CaseIterable, Sendable {
         case .silent1000Loss20: return detection(1000, 0.2, "crash")
         case .killed64: return detection(2 + chance.below(63), 0, "kill")
         case .killed1000: return detection(1000, 0, "kill")
-        case .falseDeaths1000: return idleMetrics(1000, loss: 0.2, starved: 0, .seconds(40), seed)
-        case .falseDeathsStarved: return idleMetrics(16, loss: 0, starved: 0.25, .seconds(1200), seed)
+        case .falseDeaths1000: return idle(1000, loss: 0.2, starved: 0, .seconds(40))
+        case .falseDeathsStarved: return idle(16, loss: 0, starved: 0.25, .seconds(1200))
         case .falseDeathsSmall:
-            return idleMetrics(3 + Int(seed % 6), loss: 0, starved: 0, .seconds(3600 * 9), seed)
-        case .gossip1000, .speed1000: return idleMetrics(1000, loss: 0, starved: 0, .seconds(60), seed)
+            return idle(3 + Int(seed % 6), loss: 0, starved: 0, .seconds(3600 * 9))
+        case .gossip1000, .speed1000: return idle(1000, loss: 0, starved: 0, .seconds(60))
         case .merge64:
             return ["seconds": Figures.merging(nodes: 2 + chance.below(63), seeds: seed..<seed + 1).values]
         case .merge1000: return ["seconds": Figures.merging(nodes: 1000, seeds: seed..<seed + 1).values]
@@ -74,11 +83,8 @@ public enum FigureRow: String, CaseIterable, Sendable {
         }
     }
 
-    private func idleMetrics(
-        _ nodes: Int, loss: Double, starved: Double, _ span: Span, _ seed: UInt64
-    ) -> [String: [Double]] {
-        let quiet = Figures.idleCluster(nodes: nodes, loss: loss, starved: starved, span: span, seed: seed)
-        return [
+    private func idleMetrics(_ quiet: Figures.IdleMeasurement) -> [String: [Double]] {
+        [
             "falseDeaths": [Double(quiet.falseDeaths)], "nodeHours": [quiet.nodeHours],
             "bytesPerSecond": [quiet.datagramRate + quiet.frameRate],
             "virtualSeconds": [quiet.span.seconds], "wallSeconds": [quiet.wallSeconds],

@@ -60,8 +60,11 @@ public enum Figures {
 
     /// Measures a converged cluster with packet loss, from 20 s on. The fraction `starved` of the nodes
     /// stalls repeatedly for 0.3–8 s, and only deaths of the others count as false.
+    ///
+    /// - Parameter stopwatch: runs some work and returns the real seconds that it took.
     public static func idleCluster(
-        nodes: Int, loss: Double, starved: Double = 0, span: Span, seed: UInt64
+        nodes: Int, loss: Double, starved: Double = 0, span: Span, seed: UInt64,
+        stopwatch: (() -> Void) -> Double
     ) -> IdleMeasurement {
         var options = faultFreeOptions(nodes, loss, seed)
         options.faultSpan = .seconds(20)
@@ -78,10 +81,7 @@ public enum Figures {
         let simulation = Simulation(options)
         simulation.runFaults()
         let before = simulation.report()
-        let clock = ContinuousClock()
-        let began = clock.now
-        simulation.run(for: span)
-        let took = began.duration(to: clock.now).components
+        let wallSeconds = stopwatch { simulation.run(for: span) }
         let after = simulation.report()
         let (start, end) = (before.span.seconds, after.span.seconds)
         var quiet = IdleMeasurement()
@@ -89,7 +89,7 @@ public enum Figures {
         quiet.frameRate = (after.frameRate * end - before.frameRate * start) / (end - start)
         quiet.falseDeaths = after.falseDeaths - before.falseDeaths
         quiet.nodeHours = Double(nodes) * (end - start) / 3600
-        quiet.wallSeconds = Double(took.seconds) + Double(took.attoseconds) * 1e-18
+        quiet.wallSeconds = wallSeconds
         quiet.events = after.events - before.events
         quiet.span = Span.seconds(end - start)
         return quiet
