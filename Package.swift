@@ -39,7 +39,7 @@ let package = Package(
         .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "CPNG", pkgConfig: "libpng", providers: [.apt(["libpng-dev"])]),
         .target(name: "CKernels", cSettings: [.unsafeFlags(["-O3", "-ffp-contract=off"])]),
-        .target(name: "Basics", dependencies: ["Blobs", "CGDAL", "Threads"]),
+        .target(name: "Basics"),
         .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
         .target(name: "Requests", dependencies: ["Basics", "CKernels"], plugins: ["EmbedFiles"]),
         .target(name: "Plans", dependencies: ["Basics", "CKernels", "Requests"]),

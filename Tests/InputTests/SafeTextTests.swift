@@ -2,6 +2,7 @@ import CGDAL
 import Testing
 
 @testable import Basics
+@testable import Files
 
 /// Tests sanitising text for messages: control characters, GDAL's wording and secrets in URLs.
 @Suite struct SafeTextTests {

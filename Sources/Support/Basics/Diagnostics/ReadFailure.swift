@@ -1,5 +1,3 @@
-package import CGDAL
-
 /// Classifies why a source file could not be read. Callers use it, and never the message text, to decide
 /// whether to retry, to wait or to leave a gap in the mosaic.
 public enum ReadFailure: Codable, Hashable, Sendable {
@@ -28,52 +26,4 @@ public enum ReadFailure: Codable, Hashable, Sendable {
 
     /// Whether access was denied, so that a newly signed URL may help.
     package var isRefusal: Bool { if case .refused = self { true } else { false } }
-}
-
-// GDAL reports an error as a number and a message. This extension is the only place that interprets them.
-
-extension ReadFailure {
-    /// Classifies a GDAL error, or returns nil if it reveals no cause.
-    package init?(number: CPLErrorNum, message: String) {
-        if let failure = Self.encoded(by: number) {
-            self = failure
-        } else if let code = message.firstMatch(of: /(?:[Rr]esponse|[Ee]rror)[ _]code ?[:=] ?([0-9]{3})/),
-            let status = Int(code.1), status >= 400
-        {
-            self = ReadFailure(status: status)
-        } else {
-            switch number {
-            case CPLErrorNum(CPLE_AWSBucketNotFound), CPLErrorNum(CPLE_AWSObjectNotFound): self = .absent
-            case CPLErrorNum(CPLE_AWSAccessDenied), CPLErrorNum(CPLE_AWSInvalidCredentials),
-                CPLErrorNum(CPLE_AWSSignatureDoesNotMatch):
-                self = .refused(status: 403)
-            default:
-                if message.contains("Range downloading not supported") {
-                    self = .refused(status: 200)
-                } else if message.saysUnknownFormat {
-                    self = .damaged
-                } else {
-                    return nil
-                }
-            }
-        }
-    }
-
-    /// The GDAL error numbers that carry a failure of a peer's or server's file through GDAL unchanged.
-    private static let errorNumbers: [(number: Int32, failure: ReadFailure)] = [
-        (7001, .absent), (7003, .changed), (7004, .damaged),
-        (7005, .unreachable),
-    ]
-
-    /// The GDAL error number that passes this failure from a `PluginFile` to the reader.
-    package var errorNumber: CPLErrorNum {
-        if case .refused(let status) = self { return CPLErrorNum(8000 + status) }
-        return CPLErrorNum(Self.errorNumbers.first { $0.failure == self }!.number)
-    }
-
-    /// Returns the failure that a `PluginFile` encoded in an error number, or nil for GDAL's own errors.
-    package static func encoded(by number: CPLErrorNum) -> ReadFailure? {
-        (8000..<9000).contains(number)
-            ? .refused(status: Int(number) - 8000) : errorNumbers.first { $0.number == number }?.failure
-    }
 }
