@@ -8,7 +8,7 @@ import Testing
         .deletingLastPathComponent()
 
     /// Returns the paths of all hand-written Swift files, relative to the repository.
-    private static func files() throws -> [String] {
+    static func files() throws -> [String] {
         var found: [String] = []
         for top in ["Sources", "Tests"] {
             let folder = root.appending(path: top)

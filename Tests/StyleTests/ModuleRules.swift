@@ -1,0 +1,81 @@
+/// The rules for whole modules: pure modules stay pure, and targets import the dependencies that they
+/// declare.
+struct ModuleRules {
+    /// The libraries that pure modules may import. `Synchronization` guards caches of computed values.
+    private static let pureLibraries: Set = ["CExpat", "CISAL", "CKernels", "Foundation", "Synchronization"]
+
+    /// The names through which these libraries reach files, servers, clocks, threads and the environment.
+    private static let impureNames: Set<Substring> = [
+        "Bundle", "FileHandle", "FileManager", "O_RDONLY", "O_RDWR", "O_WRONLY", "URL", "contentsOfFile",
+        "fopen", "ContinuousClock", "Date", "SuspendingClock", "Timer", "clock_gettime", "nanosleep",
+        "usleep", "DispatchQueue", "DispatchTime", "Process", "Thread", "async", "pthread_create",
+        "CommandLine", "ProcessInfo", "getenv",
+    ]
+
+    private let files: [String: String]
+
+    /// - Parameter files: the texts of the Swift files, keyed by their paths in the repository.
+    init(_ files: [String: String]) { self.files = files }
+
+    /// Returns the modules that `Sources/README.md` marks with "(pure)", in their row or in its heading.
+    static func pureModules(in overview: String) -> Set<String> {
+        var modules: Set<String> = []
+        var isPureSection = false
+        for line in overview.split(separator: "\n") {
+            if line.hasPrefix("#") { isPureSection = line.contains("(pure)") }
+            if let row = line.prefixMatch(of: /\| `(\w+)`/), isPureSection || line.contains("(pure)") {
+                modules.insert(String(row.1))
+            }
+        }
+        return modules
+    }
+
+    /// Finds the imports and names that the pure modules must not use.
+    func impurities(in pure: Set<String>) -> [String] {
+        var found: [String] = []
+        for (path, text) in files where pure.contains(Self.module(path)) {
+            for module in Self.imports(text).subtracting(pure).subtracting(Self.pureLibraries) {
+                found.append("\(path) imports \(module)")
+            }
+            let words = SourceText(text).code.flatMap {
+                $0.split { !($0.isLetter || $0.isNumber || $0 == "_") }
+            }
+            for name in Self.impureNames.intersection(words) { found.append("\(path) uses \(name)") }
+        }
+        return found.sorted()
+    }
+
+    /// Finds the targets of `Package.swift` that depend on another of its targets without importing it.
+    func unusedDependencies(in manifest: String) -> [String] {
+        let declarations = manifest.split(separator: "swiftLanguageModes")[0]
+            .split(separator: /\.(?:target|testTarget|executableTarget|systemLibrary)\(/).dropFirst()
+        // The first string of a declaration is the target's name.
+        let strings = declarations.map { $0.matches(of: /"([^"]*)"/).map { String($0.1) } }
+        let targets = Set(strings.map { $0[0] })
+        let imported = Dictionary(files.map { (Self.module($0), Self.imports($1)) }) { $0.union($1) }
+        return strings.flatMap { strings in
+            let target = strings[0]
+            let unused = targets.intersection(strings).subtracting([target]).subtracting(
+                imported[target] ?? [])
+            return unused.sorted().map { "\(target) does not import \($0)" }
+        }
+    }
+
+    private static func module(_ path: String) -> String {
+        String(path.hasPrefix("Tests/") ? path.split(separator: "/")[1] : FileCycles.module(path))
+    }
+
+    private static func imports(_ text: String) -> Set<String> {
+        var modules: Set<String> = []
+        // Imports are not indented, and comments begin with a slash.
+        for line in text.utf8.split(separator: UInt8(ascii: "\n")) where !" /".utf8.contains(line.first ?? 0)
+        {
+            let words = Substring(line).prefix { $0 != "/" }.split(separator: " ")
+            // The last word is `Module`, or `Module.Name` if a single declaration is imported.
+            if words.prefix(3).contains("import"), let last = words.last {
+                modules.insert(String(last.prefix { $0 != "." }))
+            }
+        }
+        return modules
+    }
+}
