@@ -193,7 +193,7 @@ let package = Package(
             name: "Services",
             dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),
         .target(name: "API"),
-        .target(name: "Client", dependencies: ["API", "HTTP", "Requests", "Sodium"]),
+        .target(name: "Client", dependencies: ["API", "Blobs", "HTTP", "Requests"]),
         .target(name: "Entries", dependencies: ["Basics", "Features"]),
         .target(
             name: "ShareNode",

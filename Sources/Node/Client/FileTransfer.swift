@@ -1,7 +1,7 @@
 import API
+import Blobs
 import Foundation
 import HTTP
-import Sodium
 
 /// A resumable download of one output file. It writes to a hidden partial file, and renames that to the
 /// destination once size and checksum match.
@@ -160,7 +160,7 @@ enum Multihash {
             throw ClientError.file("cannot read \(path): \(String(cString: strerror(errno)))")
         }
         defer { close(file) }
-        let hash = Blake2b(digestSize: 32)
+        let hash = ContentHasher()
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
         defer { buffer.deallocate() }
         while true {
@@ -172,6 +172,6 @@ enum Multihash {
             if count == 0 { break }
             hash.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
         }
-        return "a0e40220" + hash.finish().map { String(format: "%02x", $0) }.joined()
+        return "a0e40220\(hash.finish())"
     }
 }
