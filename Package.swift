@@ -63,7 +63,9 @@ let package = Package(
             ]),
         .target(
             name: "Functions",
-            dependencies: ["Basics", "Blobs", "CKernels", "Plans", "Projection", "Requests", "Threads"],
+            dependencies: [
+                "Basics", "Blobs", "Plans", "Platform", "Projection", "Requests", "Threads",
+            ],
             plugins: ["EmbedFiles"]),
         .target(
             name: "Render",

@@ -1,5 +1,5 @@
-import CKernels
 import Foundation
+import Platform
 import Synchronization
 import Threads
 
@@ -9,9 +9,9 @@ import Threads
 /// process when that thread ends, and so also when this program is killed.
 final class SpawnedPython: Sendable {
     private struct State {
-        var id: pid_t?
-        /// The exit status. The id may then belong to another process.
-        var status: Int32?
+        var child: ChildProcess?
+        /// The exit status. The child's id may then belong to another process.
+        var ending: ChildProcess.Ending?
         /// The end of what it has printed, for the message about a crash.
         var lastOutput: [UInt8] = []
     }
@@ -37,18 +37,18 @@ final class SpawnedPython: Sendable {
         let descriptors =
             [messages.theirs, output.theirs, output.theirs]
             + (setup.sandbox == nil ? [] : [filter.theirs, info.theirs])
-        let started = BlockingFuture<pid_t>()
+        let started = BlockingFuture<ChildProcess>()
         Thread.detachNewThread { [state] in
-            let id = Result { try Self.spawn(command, setup.variables, descriptors) }
+            let child = Result { try Self.start(command, setup.variables, descriptors) }
             for pair in [messages, output, info, filter] { close(pair.theirs) }
             defer { close(output.ours) }
-            state.change { $0.id = try? id.get() }
-            started.resolve(id)
-            if case .success(let id) = id { Self.relayOutput(id, output.ours, state, printed) }
+            state.change { $0.child = try? child.get() }
+            started.resolve(child)
+            if case .success(let child) = child { Self.relayOutput(child, output.ours, state, printed) }
         }
         defer { close(info.ours) }
         let id: pid_t
-        do { id = try started.wait() } catch {
+        do { id = try started.wait().id } catch {
             close(messages.ours)
             throw error
         }
@@ -72,21 +72,19 @@ final class SpawnedPython: Sendable {
     }
 
     func kill() {
-        state.withLock { if let id = $0.id, $0.status == nil { Foundation.kill(-id, SIGKILL) } }
+        state.withLock { if $0.ending == nil { $0.child?.kill() } }
     }
 
     /// Ends the process unless it ends by itself at once, and says how it ended and what it printed last.
     func ending() -> (isKilled: Bool, text: String) {
-        let status = state.wait(atMost: .seconds(2)) { $0.status }
+        let ending = state.wait(atMost: .seconds(2)) { $0.ending }
         kill()
         let last = String(decoding: state.withLock { $0.lastOutput }, as: UTF8.self)
             .split(separator: "\n").last.map { "; its last output: \($0)" }
-        guard let status else { return (false, "it closed its connection" + (last ?? "")) }
+        guard var ending else { return (false, "it closed its connection" + (last ?? "")) }
         // Bubblewrap passes a signal on as an exit code above 128.
-        let code = status >> 8 & 0xff
-        let signal = status & 0x7f != 0 ? status & 0x7f : code > 128 && code < 160 ? code - 128 : nil
-        let how = signal.map { "signal \($0), \(String(cString: strsignal($0)))" } ?? "exit code \(code)"
-        return (signal == SIGKILL, how + (last ?? ""))
+        if case .exited(let code) = ending, code > 128, code < 160 { ending = .killed(signal: code - 128) }
+        return (ending == .killed(signal: SIGKILL), ending.description + (last ?? ""))
     }
 
     /// The resident memory, the threads and the CPU time of the process, or nil after its end.
@@ -115,39 +113,20 @@ final class SpawnedPython: Sendable {
         return (ends[0], fcntl(ends[1], F_DUPFD_CLOEXEC, 10))
     }
 
-    private static func spawn(_ command: [String], _ variables: [String: String], _ descriptors: [Int32])
-        throws -> pid_t
+    private static func start(_ command: [String], _ variables: [String: String], _ descriptors: [Int32])
+        throws -> ChildProcess
     {
-        var (actions, attributes) = (posix_spawn_file_actions_t(), posix_spawnattr_t())
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        for (number, descriptor) in descriptors.enumerated() {
-            posix_spawn_file_actions_adddup2(&actions, descriptor, Int32(number))
+        do {
+            return try ChildProcess(
+                command, environment: variables, descriptors: descriptors, isDetached: true)
+        } catch {
+            throw FunctionFailure("cannot start \(command[0]): \(error.reason)")
         }
-        // Libraries such as GDAL open files without `O_CLOEXEC`.
-        arb_spawn_close_from(&actions, Int32(descriptors.count))
-        var (none, all) = (sigset_t(), sigset_t())
-        sigfillset(&all)
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setsigdefault(&attributes, &all)
-        // In a group of its own, it gets no Ctrl-C, and its children are killed with it.
-        posix_spawnattr_setflags(
-            &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
-        let (arguments, environment) = (command.map { strdup($0) }, variables.map { strdup("\($0)=\($1)") })
-        defer { for text in arguments + environment { free(text) } }
-        var id: pid_t = 0
-        let code = posix_spawn(&id, command[0], &actions, &attributes, arguments + [nil], environment + [nil])
-        guard code == 0 else {
-            throw FunctionFailure("cannot start \(command[0]): \(String(cString: strerror(code)))")
-        }
-        return id
     }
 
     /// Passes on the output of a process until it ends, and then records its status.
     private static func relayOutput(
-        _ id: pid_t, _ output: Int32, _ state: Monitor<State>, _ printed: (String) -> Void
+        _ child: ChildProcess, _ output: Int32, _ state: Monitor<State>, _ printed: (String) -> Void
     ) {
         var (buffer, line) = ([UInt8](repeating: 0, count: 1 << 16), [UInt8]())
         while case let count = read(output, &buffer, buffer.count), count > 0 || count < 0 && errno == EINTR {
@@ -161,12 +140,7 @@ final class SpawnedPython: Sendable {
         }
         if !line.isEmpty { printed(String(decoding: line, as: UTF8.self)) }
         // The process is reaped under the lock, so that `kill` never meets a reused id.
-        var info = siginfo_t()
-        while waitid(P_PID, id_t(id), &info, WEXITED | WNOWAIT) < 0, errno == EINTR {}
-        state.change {
-            var status: Int32 = 0
-            waitpid(id, &status, 0)
-            $0.status = status
-        }
+        child.waitWithoutReaping()
+        state.change { $0.ending = child.wait() }
     }
 }

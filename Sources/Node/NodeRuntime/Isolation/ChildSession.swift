@@ -3,6 +3,7 @@ import Engine
 import Files
 import Foundation
 import NodeState
+import Platform
 import Threads
 
 /// An error which says that a child process ended without finishing its work.
@@ -37,11 +38,26 @@ final class ChildSession {
                 "cannot create a socket for a child process: \(String(cString: strerror(errno)))")
         }
         defer { close(ends[1]) }
-        do { child = try ChildProcess(command, input: ends[1]) } catch {
+        do { child = try Self.start(command, input: ends[1]) } catch {
             close(ends[0])
             throw error
         }
         channel = ChildChannel(socket: ends[0])
+    }
+
+    /// Starts a command that has one descriptor of ours as its standard input, and our standard error as both
+    /// outputs. Our other files and sockets close by themselves (`O_CLOEXEC`).
+    private static func start(_ command: [String], input: Int32) throws -> ChildProcess {
+        // A backtrace would take longer than the task, and the exit status gives the cause of death.
+        let environment = ProcessInfo.processInfo.environment.merging(["SWIFT_BACKTRACE": "enable=no"]) { $1 }
+        do {
+            return try ChildProcess(
+                command, environment: environment, descriptors: [input, STDERR_FILENO], isDetached: false)
+        } catch {
+            throw RuntimeError(
+                "cannot start \(command[0]) to retry crashed work in a separate process: "
+                    + "\(error.reason); check the installation and the machine's memory")
+        }
     }
 
     deinit {
