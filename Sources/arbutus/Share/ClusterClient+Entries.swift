@@ -24,8 +24,13 @@ extension ClusterClient {
     struct EntryImport: Decodable, Sendable {
         let entries: [EntryReport]
         /// The number of entries that were already on the map. Older nodes omit it and add them again.
-        let standing: Int?
+        let duplicateCount: Int?
         let warnings: [String]
+
+        enum CodingKeys: String, CodingKey {
+            case entries, warnings
+            case duplicateCount = "standing"
+        }
     }
 
     /// Returns the matching entries, newest first, with their total count and the raw JSON response.
