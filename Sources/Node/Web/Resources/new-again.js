@@ -1,22 +1,22 @@
 // @ts-check
-// *Edit and run again*: the request of a job as a draft of the form.
+// Converts the request of a job to a draft of the form, for the button *Edit and run again*.
 import { ask } from './api.js';
 import { endsOf } from './period.js';
 import { formulaLines, functionNote } from './recipe.js';
 
 /**
- * Values that the form shows as an empty field.
+ * The default values of options, which the form shows as empty fields.
  * @type {Record<string, unknown>}
  */
 const defaults = { mask: 'auto', mask_buffer: 0, clamp: 'zero', resampling: 'bilinear', on_error: 'partial' };
 
 /**
- * What a field has to hold for a value; undefined where it cannot.
+ * Returns the texts that make a form field show a value, or undefined if the field cannot show it.
  * @param {Element | RadioNodeList | null} field
  * @param {any} value
  */
-function textsFor(field, value) {
-  if (field instanceof HTMLSelectElement) return [...field.options].some((one) => one.value === value) ? [value] : undefined;
+function fieldTexts(field, value) {
+  if (field instanceof HTMLSelectElement) return [...field.options].some((option) => option.value === value) ? [value] : undefined;
   if (!(field instanceof HTMLInputElement)) return undefined;
   if (field.type === 'checkbox') return value ? [field.value] : [];
   if (field.name === 'bands') return [Object.entries(value).map((pair) => pair.join('=')).join(', ')];
@@ -25,7 +25,7 @@ function textsFor(field, value) {
 }
 
 /**
- * Which of the form's questions a request asks.
+ * Returns the choice of the form's `question` field that fits a request, such as `table` or `series`.
  * @param {Record<string, any>} inputs
  * @returns {string}
  */
@@ -37,7 +37,8 @@ function questionOf({ indices, expressions, fields, each }) {
 }
 
 /**
- * Polygons that the form can keep like drawn ones; undefined for a path or another CRS.
+ * Returns the features of a GeoJSON text, which the form treats like polygons that the user has drawn.
+ * Returns undefined for a file path, and for GeoJSON that names a CRS.
  * @param {string} [text]
  */
 function featuresOf(text) {
@@ -47,34 +48,37 @@ function featuresOf(text) {
 }
 
 /**
- * What has no field in the form stands under *Other options (JSON)*, so that nothing of the request is lost.
+ * Returns the form's values for the request of a job. Options for which the form has no field are written to
+ * *Other options (JSON)*, so that no part of the request is lost.
  * @param {string} job
  * @param {HTMLFormElement} form
- * @returns {Promise<Record<string, string[]>>} values by the names of fields
+ * @returns {Promise<Record<string, string[]>>} the values, keyed by the names of the form's fields
  */
 export async function draftOf(job, form) {
   const [{ inputs }, grid] = await Promise.all([ask(`/jobs/${job}/request`), ask(`/jobs/${job}/tasks`)]);
   if (inputs.function) throw new Error(functionNote);
-  const { indices, expressions, lets, models, scenes, search, bbox = search && grid.bbox, ...rules } = inputs;
+  const { indices, expressions, lets, models, scenes, search, bbox = search && grid.bbox, ...options } = inputs;
   const question = questionOf(inputs);
   const isFormula = question === expressions[0]?.name;
-  const offered = [...form.querySelectorAll('input')].filter(({ name }) => name === 'index').map(({ value }) => value);
-  const subject = offered.find((name) => expressions[0]?.formula.split(/\W/).includes(name)) ?? 'ndvi';
+  const offeredIndices = [...form.querySelectorAll('input')].filter(({ name }) => name === 'index').map(({ value }) => value);
+  // A formula such as a trend is about one index, which the form preselects.
+  const formulaIndex = offeredIndices.find((name) => expressions[0]?.formula.split(/\W/).includes(name)) ?? 'ndvi';
   /** @type {Record<string, string[]>} */
   const draft = {
     question: [question],
     filled: ['null'],
-    index: indices.length || (!isFormula && (expressions.length || rules.rgb || lets)) ? indices : [subject],
+    index: indices.length || (!isFormula && (expressions.length || options.rgb || lets)) ? indices : [formulaIndex],
     expressions: [formulaLines(expressions).join('\n')],
     lets: [formulaLines(lets).join('\n')],
     models: [models ? JSON.stringify(models) : ''],
+    // The field `way` chooses between searching for scenes and entering their paths.
     way: [search ? 'search' : 'paths'],
     scenes: [scenes.join('\n')],
   };
-  for (const [place, side] of ['west', 'south', 'east', 'north'].entries()) draft[side] = [String(bbox?.[place] ?? '')];
+  for (const [index, side] of ['west', 'south', 'east', 'north'].entries()) draft[side] = [String(bbox?.[index] ?? '')];
   /** @type {Record<string, unknown>} */
-  const further = {};
-  if (!draft.index.every((name) => offered.includes(name))) further.indices = indices;
+  const otherOptions = {};
+  if (!draft.index.every((name) => offeredIndices.includes(name))) otherOptions.indices = indices;
   if (search) {
     const { datetime, max_cloud: cloud = 100, ...rest } = search;
     const [from, to] = endsOf(datetime);
@@ -82,16 +86,17 @@ export async function draftOf(job, form) {
     if (!rest.stac.includes('/')) delete rest.stac;
     if (!rest.collections?.length) delete rest.collections;
     if (cloud % 5) rest.max_cloud = cloud;
-    if (Object.keys(rest).length) further.search = rest;
-    if (scenes.length) further.scenes = scenes;
+    if (Object.keys(rest).length) otherOptions.search = rest;
+    if (scenes.length) otherOptions.scenes = scenes;
   }
-  for (const [name, value] of Object.entries(rules)) {
+  for (const [name, value] of Object.entries(options)) {
     if (value === defaults[name]) continue;
-    const texts = textsFor(form.elements.namedItem(name), value);
+    const texts = fieldTexts(form.elements.namedItem(name), value);
     const features = ['fields', 'clip'].includes(name) && featuresOf(value);
     if (features) draft[`${name}_drawn`] = [JSON.stringify(features)];
     else if (texts) draft[name] = texts;
-    else further[name] = value;
+    else otherOptions[name] = value;
   }
-  return { ...draft, further: [Object.keys(further).length ? JSON.stringify(further) : ''] };
+  // The field `further` is the text area *Other options (JSON)*.
+  return { ...draft, further: [Object.keys(otherOptions).length ? JSON.stringify(otherOptions) : ''] };
 }
