@@ -24,6 +24,7 @@ extension JSONValue {
         case .none: "null"
         case .flag(let flag): "\(flag)"
         case .number(let number): "\(number)"
+        case .longNumber(let digits): digits
         case .text(let string): Self.quoted(string)
         case .list(let parts): "[" + parts.map(\.canonical).joined(separator: ",") + "]"
         case .object(let parts):

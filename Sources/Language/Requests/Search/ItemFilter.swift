@@ -201,7 +201,7 @@ extension ItemFilter.Value {
         switch tree {
         case .none: return nil
         case .flag(let truth): self = .truth(truth)
-        case .number(let number): self = .number(number)
+        case .number, .longNumber: self = .number(tree.number ?? .nan)
         case .text(let text): self = .text(text)
         case .list, .object: self = .list((tree.list ?? []).compactMap { Self(tree: $0) })
         }

@@ -1,9 +1,14 @@
+import Foundation
+
 /// A JSON value that can be built, changed and encoded. To read a few members of a large document, use
 /// `Json`.
 public enum JSONValue: Codable, Equatable, Sendable {
     case none
     case flag(Bool)
     case number(Double)
+    /// The digits of a number that a `Double` would round, such as a long ID. Only `init(copying:)` and
+    /// `integer` make it.
+    case longNumber(String)
     case text(String)
     case list([JSONValue])
     case object([String: JSONValue])
@@ -11,9 +16,37 @@ public enum JSONValue: Codable, Equatable, Sendable {
     /// - Throws: `JsonSyntaxError` if the bytes are not valid JSON.
     public init(parsing bytes: some Sequence<UInt8>) throws { try self.init(try Json(Array(bytes))) }
 
+    /// Copies a value that will be written again. Unlike `init(parsing:)`, it keeps the digits of long
+    /// numbers, and the last of several members with the same key.
+    ///
+    /// - Throws: `JsonSyntaxError` for a number out of range or an invalid escape sequence.
+    public init(copying json: Json) throws {
+        if let list = json.array {
+            self = .list(try list.map(JSONValue.init(copying:)))
+        } else if let fields = json.fields {
+            self = .object(Dictionary(try fields.map { ($0.key, try JSONValue(copying: $0.value)) }) { $1 })
+        } else if let number = json.number {
+            let text = String(decoding: json.text, as: UTF8.self)
+            self =
+                Int(text).map(Self.integer) ?? Self.longDigits(of: text).map(Self.longNumber)
+                ?? .number(number)
+        } else {
+            try self.init(json)
+        }
+    }
+
+    /// Returns a number in positional notation, if a `Double` may round it and a `Decimal` can hold it.
+    private static func longDigits(of text: String) -> String? {
+        let mantissa = text.utf8.prefix { $0 != UInt8(ascii: "e") }
+        guard mantissa.count > 17, (-128...127).contains(Int(text.dropFirst(mantissa.count + 1)) ?? 0) else {
+            return nil
+        }
+        return Decimal(string: text)?.description
+    }
+
     private init(_ json: Json) throws {
         if let list = json.array {
-            self = .list(try list.map(JSONValue.init))
+            self = .list(try list.map { try JSONValue($0) })
         } else if let fields = json.fields {
             self = .object(
                 Dictionary(try fields.map { ($0.key, try JSONValue($0.value)) }) { first, _ in first })
@@ -69,6 +102,7 @@ public enum JSONValue: Codable, Equatable, Sendable {
             } else {
                 try container.encode(value)
             }
+        case .longNumber(let digits): try container.encode(Decimal(string: digits))
         case .text(let value): try container.encode(value)
         case .list(let value): try container.encode(value)
         case .object(let value): try container.encode(value)
@@ -86,9 +120,37 @@ public enum JSONValue: Codable, Equatable, Sendable {
     /// The value of a string.
     public var text: String? { if case .text(let value) = self { value } else { nil } }
     /// The value of a number.
-    public var number: Double? { if case .number(let value) = self { value } else { nil } }
+    public var number: Double? {
+        if case .longNumber(let digits) = self { return Double(digits) }
+        return if case .number(let value) = self { value } else { nil }
+    }
     /// The elements of an array.
     public var list: [JSONValue]? { if case .list(let value) = self { value } else { nil } }
     /// A list of numbers.
     public var numbers: [Double]? { list.map { $0.compactMap(\.number) } }
+}
+
+extension JSONValue {
+    /// Builds a number that is written with all its digits.
+    public static func integer(_ value: Int) -> JSONValue {
+        value.magnitude <= 1 << 53 ? .number(Double(value)) : .longNumber("\(value)")
+    }
+
+    /// Builds a list of numbers.
+    public static func numbers(_ values: [Double]) -> JSONValue { .list(values.map(JSONValue.number)) }
+
+    /// Builds a list of strings.
+    public static func texts(_ values: [String]) -> JSONValue { .list(values.map(JSONValue.text)) }
+}
+
+extension JSONValue: ExpressibleByStringInterpolation, ExpressibleByArrayLiteral,
+    ExpressibleByDictionaryLiteral
+{
+    public init(stringLiteral value: String) { self = .text(value) }
+
+    public init(arrayLiteral elements: JSONValue...) { self = .list(elements) }
+
+    public init(dictionaryLiteral members: (String, JSONValue)...) {
+        self = .object(Dictionary(uniqueKeysWithValues: members))
+    }
 }
