@@ -12,33 +12,28 @@ enum GeoJSONFault {
         return nil
     }
 
-    private static func fault(_ object: Json?) -> String? {
-        guard let object else { return nil }
-        switch object["type"]?.string {
-        case "Feature": return fault(object["geometry"])
-        case "GeometryCollection": return object["geometries"]?.array?.lazy.compactMap { fault($0) }.first
-        case "Polygon": return fault(rings: object["coordinates"])
-        case "MultiPolygon":
-            guard let polygons = object["coordinates"]?.array else {
-                return "its MultiPolygon has no coordinates"
+    private static func fault(_ object: Json) -> String? {
+        func fail(_ fault: GeoJSON.Fault<Json>) throws { throw RasterError(message(fault)) }
+        do {
+            for geometry in GeoJSON.geometries(in: object) {
+                for polygon in try GeoJSON.polygons(of: geometry, onFault: fail) {
+                    _ = try GeoJSON.rings(polygon, onFault: fail)
+                }
             }
-            return polygons.lazy.compactMap(fault(rings:)).first
-        default: return nil
+            return nil
+        } catch {
+            return "\(error)"
         }
     }
 
-    private static func fault(rings: Json?) -> String? {
-        guard let rings = rings?.array else { return "its polygon has no coordinates" }
-        for ring in rings {
-            guard let vertices = ring.array else {
-                return "its polygon has \(excerpt(ring)) instead of a ring"
-            }
-            for vertex in vertices where vertex.array?.prefix(2).compactMap(\.number).count != 2 {
-                return
-                    "its polygon has \(excerpt(vertex)) instead of a vertex [longitude, latitude]; correct it"
-            }
+    private static func message(_ fault: GeoJSON.Fault<Json>) -> String {
+        switch fault {
+        case .noCoordinates(.multiPolygon): "its MultiPolygon has no coordinates"
+        case .noCoordinates, .notAPolygon: "its polygon has no coordinates"
+        case .notALine(let ring): "its polygon has \(excerpt(ring)) instead of a ring"
+        case .notAPosition(let vertex):
+            "its polygon has \(excerpt(vertex)) instead of a vertex [longitude, latitude]; correct it"
         }
-        return nil
     }
 
     private static func excerpt(_ value: Json) -> String {

@@ -6,7 +6,7 @@ extension FeatureShape {
     ///
     /// - Throws: `FeatureError` with the reason, but not the position in the file.
     package init(geoJSON json: Json, depth: Int = 0) throws {
-        guard let type = json["type"]?.string else { throw FeatureError("the geometry has no type") }
+        guard let type = json.typeName else { throw FeatureError("the geometry has no type") }
         if type == "GeometryCollection" {
             guard let parts = json["geometries"]?.array, depth < 8 else {
                 throw FeatureError("the GeometryCollection has no geometries")
@@ -14,31 +14,29 @@ extension FeatureShape {
             self = .several(try parts.map { try Self(geoJSON: $0, depth: depth + 1) })
             return
         }
-        guard let values = json["coordinates"] else {
+        guard json["coordinates"] != nil else {
             throw FeatureError("the \(type.prefix(40)) has no coordinates")
         }
-        func list(_ json: Json) throws -> [Json] {
-            guard let array = json.array else { throw FeatureError("invalid coordinates for a \(type)") }
-            return array
+        let known =
+            GeoJSON.GeometryType(rawValue: type)
+            ?? GeoJSON.GeometryType.allCases.first { $0.rawValue.lowercased() == type.lowercased() }
+        guard let known else {
+            throw FeatureError("unknown GeoJSON geometry type “\(type.tidyLine.prefix(40))”")
         }
-        func line(_ json: Json) throws -> [Position] { try list(json).map(Self.position) }
-        func area(_ json: Json) throws -> FeatureShape { .area(try list(json).map(line)) }
-        switch type.lowercased() {
-        case "point": self = .point(try Self.position(values))
-        case "linestring": self = .line(try line(values))
-        case "polygon": self = try area(values)
-        case "multipoint": self = .several(try line(values).map(Self.point))
-        case "multilinestring": self = .several(try list(values).map { .line(try line($0)) })
-        case "multipolygon": self = .several(try list(values).map(area))
-        default: throw FeatureError("unknown GeoJSON geometry type “\(type.tidyLine.prefix(40))”")
+        let parts = try GeoJSON.parts(of: json, as: known) { fault in
+            if case .notAPosition = fault { throw FeatureError("a position is not [longitude, latitude]") }
+            throw FeatureError("invalid coordinates for a \(type)")
         }
+        self = known.isMultipart ? .several(parts.map(Self.init)) : Self(parts[0])
     }
 
-    private static func position(_ json: Json) throws -> Position {
-        guard let numbers = json.array, numbers.count >= 2, let longitude = numbers[0].number,
-            let latitude = numbers[1].number
-        else { throw FeatureError("a position is not [longitude, latitude]") }
-        return Position(longitude, latitude)
+    private init(_ part: GeoJSON.Part) {
+        func position(_ vertex: GeoJSON.Position) -> Position { Position(vertex.x, vertex.y) }
+        switch part {
+        case .point(let vertex): self = .point(position(vertex))
+        case .line(let vertices): self = .line(vertices.map(position))
+        case .polygon(let rings): self = .area(rings.map { $0.map(position) })
+        }
     }
 }
 

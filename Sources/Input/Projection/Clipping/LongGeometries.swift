@@ -61,36 +61,19 @@ package struct LongGeometries {
     /// - Returns: the coordinates and their placeholder, or nil unless it is a large, valid polygon.
     private mutating func take(_ geometry: Json) -> (Json, String)? {
         guard let coordinates = geometry["coordinates"], coordinates.text.count > Self.minExtractedBytes,
-            let kind = geometry["type"]?.string, kind == "Polygon" || kind == "MultiPolygon",
-            let parts = kind == "Polygon" ? [coordinates] : coordinates.array
+            let type = GeoJSON.GeometryType(of: geometry), type == .polygon || type == .multiPolygon
         else { return nil }
-        var polygons: [[Ring]] = []
-        for part in parts {
-            guard let written = part.array else { return nil }
-            let rings = written.compactMap(Self.ring)
-            guard rings.count == written.count else { return nil }
-            polygons.append(rings)
+        var isValid = true
+        let polygons = GeoJSON.polygons(of: geometry) { _ in isValid = false }.map { polygon in
+            GeoJSON.rings(polygon) { _ in isValid = false }.map { Ring(x: $0.map(\.x), y: $0.map(\.y)) }
         }
+        guard isValid else { return nil }
         let ring =
             "[[[\(extracted.count),\(Self.placeholder)]"
             + String(repeating: ",[\(extracted.count),\(Self.placeholder)]", count: 3)
             + "]]"
         extracted.append(polygons)
-        return (coordinates, kind == "Polygon" ? ring : "[\(ring)]")
-    }
-
-    private static func ring(_ written: Json) -> Ring? {
-        guard let vertices = written.array else { return nil }
-        var ring = Ring(x: [], y: [])
-        for vertex in vertices {
-            guard let pair = vertex.array, pair.count >= 2, let x = pair[0].number, let y = pair[1].number
-            else {
-                return nil
-            }
-            ring.x.append(x)
-            ring.y.append(y)
-        }
-        return ring
+        return (coordinates, type == .polygon ? ring : "[\(ring)]")
     }
 
     /// Returns the polygons that a placeholder replaces, or nil for any other geometry.

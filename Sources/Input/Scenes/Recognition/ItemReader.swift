@@ -222,17 +222,9 @@ extension FoundScene {
 extension Footprint {
     /// Reads an item's polygon or multipolygon, or else its bounding box.
     fileprivate init?(of json: Json) {
-        let geometry = json["geometry"]
-        let polygons: [Json]
-        switch geometry?["type"]?.string {
-        case "Polygon": polygons = [geometry?["coordinates"]].compactMap { $0 }
-        case "MultiPolygon": polygons = geometry?["coordinates"]?.array ?? []
-        default: polygons = []
-        }
-        let rings = polygons.compactMap {
-            $0.array?.first?.array?.map { $0.array?.compactMap(\.number) ?? [] }
-        }
-        self.init(rings)
+        let polygons = json["geometry"].map { GeoJSON.polygons(of: $0) { _ in } } ?? []
+        let outerRings = polygons.compactMap { $0.array?.first }.map { GeoJSON.line($0) { _ in } }
+        self.init(outerRings.map { $0.map { [$0.x, $0.y] } })
         guard self.rings.isEmpty else { return }
         let box = json["bbox"]?.array?.compactMap(\.number) ?? []
         guard box.count == 4 || box.count == 6 else { return nil }

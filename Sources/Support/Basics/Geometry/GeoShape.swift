@@ -34,7 +34,7 @@ public struct GeoShape: Sendable {
 
     /// - Throws: `RequestError` that says what is wrong with the geometry.
     public init(_ geometry: JSONValue) throws {
-        try add(geometry)
+        for part in GeoJSON.geometries(in: geometry) { try add(part) }
         guard !samples.isEmpty else { throw Self.invalid("has no coordinates") }
         guard low.y >= -90, high.y <= 90 else {
             throw Self.invalid("has a latitude beyond 90°; write longitude first, then latitude")
@@ -46,36 +46,24 @@ public struct GeoShape: Sendable {
     }
 
     private mutating func add(_ geometry: JSONValue) throws {
-        let kind = geometry["type"]?.text ?? ""
-        if kind == "Feature", let inner = geometry["geometry"] { return try add(inner) }
-        if kind == "GeometryCollection" || kind == "FeatureCollection" {
-            let parts = geometry["geometries"]?.list ?? geometry["features"]?.list ?? []
-            for part in parts { try add(part) }
-            return
-        }
-        guard let coordinates = geometry["coordinates"] else {
+        guard geometry["coordinates"] != nil else {
             throw Self.invalid("is not GeoJSON; use {\"type\": \"Polygon\", \"coordinates\": …}")
         }
-        let list = coordinates.list ?? []
-        switch kind {
-        case "Point": add(line: [try Self.point(coordinates)])
-        case "MultiPoint": for position in try Self.line(list) { add(line: [position]) }
-        case "LineString": add(line: try Self.line(list))
-        case "MultiLineString": for line in list { add(line: try Self.line(line.list ?? [])) }
-        case "Polygon": add(polygon: try list.map { try Self.line($0.list ?? []) })
-        case "MultiPolygon":
-            for part in list { add(polygon: try (part.list ?? []).map { try Self.line($0.list ?? []) }) }
-        default: throw Self.invalid("has the unknown type \(kind.prefix(40)); use Point, Polygon or another")
+        guard let type = GeoJSON.GeometryType(of: geometry) else {
+            let name = geometry.typeName ?? ""
+            throw Self.invalid("has the unknown type \(name.prefix(40)); use Point, Polygon or another")
         }
-    }
-
-    private static func line(_ positions: [JSONValue]) throws -> [LonLatPoint] { try positions.map(point) }
-
-    private static func point(_ value: JSONValue) throws -> LonLatPoint {
-        guard let numbers = value.numbers, numbers.count >= 2, numbers.count == value.list?.count,
-            numbers.allSatisfy(\.isFinite)
-        else { throw invalid("has a position that is not [longitude, latitude]") }
-        return LonLatPoint(numbers[0], numbers[1])
+        let parts = try GeoJSON.parts(of: geometry, as: type) { fault in
+            guard case .notAPosition = fault else { return }
+            throw Self.invalid("has a position that is not [longitude, latitude]")
+        }
+        for part in parts {
+            switch part {
+            case .point(let position): add(line: [position])
+            case .line(let positions): add(line: positions)
+            case .polygon(let rings): add(polygon: rings)
+            }
+        }
     }
 
     private mutating func add(line: [LonLatPoint]) {

@@ -104,6 +104,15 @@ public struct Json: Sendable {
         return Double(String(decoding: text, as: UTF8.self)).flatMap { $0.isFinite ? $0 : nil }
     }
 
+    /// The first two elements of a list, if they are numbers. Unlike `array`, it allocates no list.
+    package var firstTwoNumbers: SIMD2<Double>? {
+        guard firstByte == UInt8(ascii: "["), index + 2 < place.next,
+            let first = Json(document, index + 1).number,
+            let second = Json(document, index + 2).number
+        else { return nil }
+        return SIMD2(first, second)
+    }
+
     /// `true` or `false`.
     public var bool: Bool? {
         switch firstByte {
