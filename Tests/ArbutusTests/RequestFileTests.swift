@@ -106,7 +106,8 @@ import Testing
     }
 
     @Test func invalidFilesGiveAClearError() {
-        #expect(decodingError("{\"a\": ").hasPrefix("it is not valid JSON or YAML: "))
+        #expect(
+            decodingError("{\"a\": ") == "it is not valid JSON or YAML: the text ends too early at byte 6")
         #expect(
             decodingError("a: [1")
                 == "it is not valid JSON or YAML: 2:1: error: parser: while parsing a flow "

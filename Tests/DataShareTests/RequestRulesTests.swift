@@ -91,6 +91,20 @@ import Testing
             try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(quoted)}"#) == request)
     }
 
+    /// Task keys depend on this text.
+    @Test func fieldsKeepLongIDsAndPoints() throws {
+        let fields = #"""
+            {"type": "Feature", "id": 1234567890123456789, "properties": {"B": "a/b", "a": 1.50},
+             "geometry": {"type": "Point", "coordinates": [15, 47.5]}}
+            """#
+        let request = try validated(#"{"indices": ["ndvi"], "scenes": ["/data/a"], "fields": \#(fields)}"#)
+        let expected =
+            #"{"features":[{"geometry":{"coordinates":[[15,47.5]],"type":"MultiPoint"},"#
+            + #""id":1234567890123456789,"properties":{"a":1.5,"B":"a\/b"},"type":"Feature"}],"#
+            + #""type":"FeatureCollection"}"#
+        #expect(request.fields == expected)
+    }
+
     @Test func aDegreeAtTheEquatorIsLarge() {
         let size = Area(west: 0, south: 0, east: 1, north: 1).squareKilometres
         #expect(abs(size - 12_364) < 10)

@@ -66,9 +66,13 @@ enum StyleRule {
 
     /// What the style forbids anywhere in code; comments are searched for unfinished work too.
     private static func bannedText(_ source: SourceText, path: String) -> [Violation] {
-        let inCode = [
+        var inCode = [
             ("fatal" + "Error(", "end with a thrown sentence, or with a precondition that prints the state")
         ]
+        // Tests may use it as an independent parser.
+        if path.hasPrefix("Sources/") {
+            inCode.append(("JSONSerialization", "use Json, JSONValue or Codable"))
+        }
         let anywhere = [("TO" + "DO", "unfinished work"), ("FIX" + "ME", "unfinished work")]
         var found: [Violation] = []
         for index in source.lines.indices {

@@ -152,6 +152,12 @@ import Testing
         #expect(lines("do { try f() } catch { throw g(error) }") == [])
     }
 
+    @Test func onlyTestsMayUseJSONSerialization() {
+        let call = "let a = try JSONSerialization.jsonObject(with: b)"
+        #expect(lines(call) == ["1: JSONSerialization is banned: use Json, JSONValue or Codable"])
+        #expect(lines(call, path: "Tests/T/T.swift") == [])
+    }
+
     @Test func switchesOverMessagesNameEveryCase() {
         func found(_ last: String, path: String = "Sources/Protocol/Cluster/A.swift") -> [Int] {
             let text = "func f() {\n    switch a {\n    case .b: c()\n    \(last)\n    }\n}\n"

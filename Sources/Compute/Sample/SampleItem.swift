@@ -11,8 +11,10 @@ enum SampleItem {
         let x = footprint.map(\.x)
         let y = footprint.map(\.y)
         let bbox = [x.min()!, y.min()!, x.max()!, y.max()!]
-        let item: [String: Any] = [
-            "type": "Feature", "stac_version": "1.0.0", "id": names.item,
+        let ring = JSONValue.list(footprint.map { .numbers([$0.x, $0.y]) })
+        let assets = SampleBand.allCases.map { ($0.description?.common ?? "scl", asset($0, granule)) }
+        let item: JSONValue = [
+            "type": "Feature", "stac_version": "1.0.0", "id": .text(names.item),
             "stac_extensions": [
                 "https://stac-extensions.github.io/raster/v1.1.0/schema.json",
                 "https://stac-extensions.github.io/mgrs/v1.0.0/schema.json",
@@ -22,32 +24,33 @@ enum SampleItem {
                 "https://stac-extensions.github.io/view/v1.0.0/schema.json",
                 "https://stac-extensions.github.io/processing/v1.1.0/schema.json",
             ],
-            "bbox": bbox,
-            "geometry": ["type": "Polygon", "coordinates": [footprint.map { [$0.x, $0.y] }]],
+            "bbox": .numbers(bbox),
+            "geometry": ["type": "Polygon", "coordinates": [ring]],
             "properties": properties(granule, names, labels),
-            "assets": Dictionary(
-                uniqueKeysWithValues: SampleBand.allCases.map {
-                    ($0.description?.common ?? "scl", asset($0, granule))
-                }),
-            "links": [[String: Any]](),
+            "assets": .object(Dictionary(uniqueKeysWithValues: assets)),
+            "links": [],
         ]
-        return try JSONSerialization.data(
-            withJSONObject: item, options: [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes])
+        return Data(try item.written(indented: true).utf8)
     }
 
     private static func properties(
         _ granule: Granule, _ names: GranuleNames, _ labels: GranuleLabels
-    ) -> [String: Any] {
+    ) -> JSONValue {
         let generationTime = names.time(granule.acquired.addingTimeInterval(16_481))
-        return [
+        let texts: [String: String] = [
             "datetime": names.time(granule.acquired.addingTimeInterval(495)), "created": generationTime,
             "updated": generationTime,
             "platform": "sentinel-2\(names.platform.suffix(1).lowercased())", "constellation": "sentinel-2",
-            "instruments": ["msi"], "proj:epsg": 32_600 + granule.zone,
-            "mgrs:utm_zone": names.zone, "mgrs:latitude_band": names.latitudeBand,
-            "mgrs:grid_square": names.gridSquare, "grid:code": "MGRS-\(names.tile)",
-            "view:sun_azimuth": 143.2, "view:sun_elevation": 62.8,
-            "eo:cloud_cover": labels.cloudCover, "s2:mgrs_tile": names.tile,
+            "mgrs:latitude_band": names.latitudeBand, "mgrs:grid_square": names.gridSquare,
+            "grid:code": "MGRS-\(names.tile)", "s2:mgrs_tile": names.tile,
+            "s2:product_type": "S2MSI2A", "s2:processing_baseline": GranuleNames.baseline,
+            "s2:product_uri": names.product, "s2:generation_time": generationTime,
+            "s2:datatake_id": names.datatake, "s2:datatake_type": "INS-NOBS",
+            "s2:datastrip_id": names.datastrip, "s2:granule_id": names.tileID, "s2:sequence": "0",
+        ]
+        let numbers: [String: Double] = [
+            "proj:epsg": Double(32_600 + granule.zone), "mgrs:utm_zone": Double(names.zone),
+            "view:sun_azimuth": 143.2, "view:sun_elevation": 62.8, "eo:cloud_cover": labels.cloudCover,
             "s2:nodata_pixel_percentage": labels.percent(0),
             "s2:saturated_defective_pixel_percentage": labels.percent(1),
             "s2:dark_features_percentage": labels.percent(2),
@@ -60,40 +63,43 @@ enum SampleItem {
             "s2:high_proba_clouds_percentage": labels.percent(9),
             "s2:thin_cirrus_percentage": labels.percent(10),
             "s2:snow_ice_percentage": labels.percent(11),
-            "s2:product_type": "S2MSI2A", "s2:processing_baseline": GranuleNames.baseline,
-            "s2:product_uri": names.product, "s2:generation_time": generationTime,
-            "s2:datatake_id": names.datatake, "s2:datatake_type": "INS-NOBS",
-            "s2:datastrip_id": names.datastrip, "s2:granule_id": names.tileID, "s2:sequence": "0",
-            "earthsearch:boa_offset_applied": false,
-            "processing:software": ["arbutus sample": ArbutusVersion.string],
         ]
+        var properties = texts.mapValues(JSONValue.text).merging(numbers.mapValues(JSONValue.number)) { $1 }
+        properties["instruments"] = ["msi"]
+        properties["earthsearch:boa_offset_applied"] = .flag(false)
+        properties["processing:software"] = ["arbutus sample": .text(ArbutusVersion.string)]
+        return .object(properties)
     }
 
-    private static func asset(_ band: SampleBand, _ granule: Granule) -> [String: Any] {
+    private static func asset(_ band: SampleBand, _ granule: Granule) -> JSONValue {
         let grid = granule.grid(resolution: band.resolution)
-        var asset: [String: Any] = [
+        let transform = [band.resolution, 0, granule.originX, 0, -band.resolution, granule.originY]
+        var asset: [String: JSONValue] = [
             "href": "\(band.rawValue).tif",
             "type": "image/tiff; application=geotiff; profile=cloud-optimized",
-            "title": band.description?.title ?? "Scene classification map (SCL)",
+            "title": .text(band.description?.title ?? "Scene classification map (SCL)"),
             "roles": ["data", "reflectance"],
-            "gsd": band.resolution, "proj:shape": [grid.rows, grid.columns],
-            "proj:transform": [band.resolution, 0, granule.originX, 0, -band.resolution, granule.originY],
+            "gsd": .integer(band.resolution), "proj:shape": [.integer(grid.rows), .integer(grid.columns)],
+            "proj:transform": .list(transform.map(JSONValue.integer)),
         ]
-        var raster: [String: Any] = ["nodata": 0, "spatial_resolution": band.resolution]
+        var raster: [String: JSONValue] = [
+            "nodata": .integer(0), "spatial_resolution": .integer(band.resolution),
+        ]
         if let (common, title, centre, width) = band.description {
-            raster.merge(["data_type": "uint16", "bits_per_sample": 15, "scale": 0.0001, "offset": -0.1]) {
-                $1
-            }
+            raster["data_type"] = "uint16"
+            raster["bits_per_sample"] = .integer(15)
+            raster["scale"] = .number(0.0001)
+            raster["offset"] = .number(-0.1)
             asset["eo:bands"] = [
                 [
-                    "name": common, "common_name": common, "description": title, "center_wavelength": centre,
-                    "full_width_half_max": width,
-                ] as [String: Any]
+                    "name": .text(common), "common_name": .text(common), "description": .text(title),
+                    "center_wavelength": .number(centre), "full_width_half_max": .number(width),
+                ]
             ]
         } else {
             raster["data_type"] = "uint8"
         }
-        asset["raster:bands"] = [raster]
-        return asset
+        asset["raster:bands"] = [.object(raster)]
+        return .object(asset)
     }
 }

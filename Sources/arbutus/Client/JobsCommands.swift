@@ -1,5 +1,6 @@
 import API
 import ArgumentParser
+import Basics
 import Client
 import Engine
 import Foundation
@@ -124,14 +125,12 @@ extension JSONText {
     ///
     /// - Parameter jobs: the ids to keep in a list of jobs, or nil to keep all.
     static func indented(_ bytes: Data, jobs: Set<String>? = nil) throws -> String {
-        var value = try JSONSerialization.jsonObject(with: bytes)
-        if let jobs, var list = value as? [String: Any], let all = list["jobs"] as? [[String: Any]] {
-            list["jobs"] = all.filter { ($0["jobID"] as? String).map(jobs.contains) ?? true }
-            value = list
+        var value = try JSONValue(copying: Json(Array(bytes)))
+        if let jobs, var list = value.fields, let all = list["jobs"]?.list {
+            list["jobs"] = .list(all.filter { $0["jobID"]?.text.map(jobs.contains) ?? true })
+            value = .object(list)
         }
-        let text = try JSONSerialization.data(
-            withJSONObject: value, options: [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes])
-        return String(decoding: text, as: UTF8.self)
+        return try value.written(indented: true)
     }
 }
 

@@ -72,7 +72,7 @@ enum RequestFile {
         let bytes = Data(text.utf8)
         let composed = Result { try Yams.compose(yaml: text) }
         do {
-            _ = try JSONSerialization.jsonObject(with: bytes)
+            _ = try JSONValue(parsing: bytes)
         } catch {
             // Text in braces may also be YAML, such as {scenes: [a]}.
             guard case .success = composed else { throw error }
@@ -92,7 +92,8 @@ enum RequestFile {
     private static func message(_ error: any Error) -> String {
         guard let decoding = error as? DecodingError else {
             if error is RequestError { return "\(error)" }
-            return "it is not valid JSON or YAML: " + Terminal.printable((error as NSError).shownReason)
+            let reason = (error as? JsonSyntaxError)?.description ?? (error as NSError).shownReason
+            return "it is not valid JSON or YAML: " + Terminal.printable(reason)
         }
         switch decoding {
         case .typeMismatch(let type, let context), .valueNotFound(let type, let context):

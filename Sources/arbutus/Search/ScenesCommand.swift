@@ -62,13 +62,14 @@ struct ScenesCommand: ParsableCommand {
     }
 
     private static func geoJSON(_ listing: NodesScenes) throws -> String {
-        let problems = listing.problems.map { problem in
+        let problems = listing.problems.map { problem -> JSONValue in
             [
-                "node": listing.shown([problem.node].compactMap(\.self)).joined(), "path": problem.path,
-                "reason": problem.reason,
+                "node": .text(listing.shown([problem.node].compactMap(\.self)).joined()),
+                "path": .text(problem.path), "reason": .text(problem.reason),
             ]
         }
         return try FoundItems.geoJSON(
-            listing.scenes, nodes: listing.names, others: ["problems": problems, "notes": listing.notes])
+            listing.scenes, nodes: listing.names,
+            others: ["problems": .list(problems), "notes": .texts(listing.notes)])
     }
 }

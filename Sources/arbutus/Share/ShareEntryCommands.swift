@@ -165,15 +165,21 @@ struct SharePutCommand: ParsableCommand {
         init(
             _ digest: String, _ name: String, creator: String, isShared: Bool, _ corners: [Double]?
         ) throws {
-            var overlay: [String: Any] = ["file": digest, "name": name]
-            if let corners { overlay["corners"] = [[corners[1], corners[0]], [corners[3], corners[2]]] }
-            let properties: [String: Any] = [
-                "name": name, "creator": creator, "shared": isShared, "overlay": overlay,
+            var overlay: [String: JSONValue] = ["file": .text(digest), "name": .text(name)]
+            if let corners {
+                overlay["corners"] = [
+                    .numbers([corners[1], corners[0]]), .numbers([corners[3], corners[2]]),
+                ]
+            }
+            let properties: JSONValue = [
+                "name": .text(name), "creator": .text(creator), "shared": .flag(isShared),
+                "overlay": .object(overlay),
             ]
-            json = try JSONSerialization.data(withJSONObject: [
-                "type": "Feature", "id": UUID().uuidString.lowercased(), "geometry": NSNull(),
+            let feature: JSONValue = [
+                "type": "Feature", "id": .text(UUID().uuidString.lowercased()), "geometry": .none,
                 "properties": properties,
-            ])
+            ]
+            json = Data(try feature.written().utf8)
         }
     }
 }

@@ -56,14 +56,14 @@ public struct ItemSearch: Hashable, Sendable {
     ///
     /// - Parameter isPlain: whether to omit the STAC API extensions, which some servers reject. The cloud
     ///   limit is checked again when the items arrive.
-    func members(isPlain: Bool) -> [String: Any] {
-        var members: [String: Any] = [
-            "bbox": [area.west, area.south, area.east, area.north], "limit": pageSize,
+    func members(isPlain: Bool) -> [String: JSONValue] {
+        var members: [String: JSONValue] = [
+            "bbox": .numbers([area.west, area.south, area.east, area.north]), "limit": .integer(pageSize),
         ]
-        if !collections.isEmpty { members["collections"] = collections }
-        if let dates { members["datetime"] = isPlain ? dates.closedInterval : dates.interval }
+        if !collections.isEmpty { members["collections"] = .texts(collections) }
+        if let dates { members["datetime"] = .text(isPlain ? dates.closedInterval : dates.interval) }
         guard !isPlain else { return members }
-        if let maxCloud { members["query"] = ["eo:cloud_cover": ["lte": maxCloud]] }
+        if let maxCloud { members["query"] = ["eo:cloud_cover": ["lte": .number(maxCloud)]] }
         guard let properties else { return members }
         let assetFields = [
             "href", "alternate", "raster:bands", "bands", "data_type", "storage:requester_pays",
@@ -71,10 +71,10 @@ public struct ItemSearch: Hashable, Sendable {
         ]
         let files = assets.flatMap { asset in assetFields.map { "assets.\(asset).\($0)" } }
         // Unknown assets may have relative hrefs, which need the item's links.
-        members["fields"] = [
-            "include": Self.fields + properties.map { "properties.\($0)" }
-                + (assets.isEmpty ? ["assets", "links"] : files)
-        ]
+        let included =
+            Self.fields + properties.map { "properties.\($0)" }
+            + (assets.isEmpty ? ["assets", "links"] : files)
+        members["fields"] = ["include": .texts(included)]
         return members
     }
 

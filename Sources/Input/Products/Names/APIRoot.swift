@@ -53,7 +53,7 @@ package struct APIRoot {
             let texts = (value.array ?? [value]).map { $0.string ?? String(decoding: $0.text, as: UTF8.self) }
             next.fields[name] = texts.joined(separator: ", ")
         }
-        let members = link["body"]?.foundation as? [String: Any]
+        let members = try? link["body"].map(JSONValue.init(copying:))?.fields
         if link["method"]?.string?.uppercased() == "POST" || members != nil {
             // A link without a body repeats the previous body.
             next.body = (isMerged || members == nil ? current.body ?? [:] : [:]).merging(members ?? [:]) {

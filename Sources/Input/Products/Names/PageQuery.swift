@@ -1,14 +1,15 @@
+package import Basics
 package import Foundation
 
 /// Holds an editable request for one page of a STAC API: a `POST` of JSON, or a `GET` without a body.
 package struct PageQuery {
     package var url: URLComponents
     /// The members of the JSON body, or nil for a `GET`.
-    package var body: [String: Any]?
+    package var body: [String: JSONValue]?
     /// Header fields that the server asked for.
     var fields: [String: String] = [:]
 
-    package init(url: URLComponents, body: [String: Any]? = nil) {
+    package init(url: URLComponents, body: [String: JSONValue]? = nil) {
         self.url = url
         self.body = body
     }
@@ -21,7 +22,7 @@ package struct PageQuery {
     /// Sets the page size.
     package mutating func limit(to count: Int) {
         guard body == nil else {
-            body?["limit"] = count
+            body?["limit"] = .integer(count)
             return
         }
         // The query stays percent-encoded, because paging tokens contain reserved characters.
@@ -29,10 +30,9 @@ package struct PageQuery {
         url.percentEncodedQueryItems = others + [URLQueryItem(name: "limit", value: "\(count)")]
     }
 
-    private static func bytes(_ members: [String: Any]) -> Data {
+    private static func bytes(_ members: [String: JSONValue]) -> Data {
         do {
-            return try JSONSerialization.data(
-                withJSONObject: members, options: [.sortedKeys, .withoutEscapingSlashes])
+            return Data(try JSONValue.object(members).written().utf8)
         } catch {
             preconditionFailure("cannot write the search as JSON: \(error)")
         }

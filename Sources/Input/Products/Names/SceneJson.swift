@@ -17,9 +17,4 @@ extension Json {
         try self.init(
             parsing: Array(body), called: name, remedy: "check that the URL points to a STAC API")
     }
-
-    /// The value as a Foundation object, or nil if it contains invalid Unicode.
-    var foundation: Any? {
-        try? JSONSerialization.jsonObject(with: Data(text), options: .fragmentsAllowed)
-    }
 }

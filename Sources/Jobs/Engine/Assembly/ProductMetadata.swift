@@ -72,7 +72,8 @@ struct StacItemWriter {
 
     /// Returns the schema URLs of the STAC extensions in use. Listing an unused one would be invalid. Colour
     /// images need `eo` v1: readers find red, green and blue by `eo:bands`, which v2 dropped.
-    private static func extensions(_ properties: [String: Any], hasColour: Bool, hasRasters: Bool) -> [String]
+    private static func extensions(_ properties: [String: JSONValue], hasColour: Bool, hasRasters: Bool)
+        -> [String]
     {
         let eo = hasColour ? ["eo/v1.1.0"] : properties["eo:cloud_cover"] == nil ? [] : ["eo/v2.0.0"]
         return
@@ -88,23 +89,21 @@ struct StacItemWriter {
         let plan = job.plan
         let footprint = try footprint()
         let properties = properties(plan)
-        let item: [String: Any] = [
+        let extensions = Self.extensions(
+            properties, hasColour: plan.indices.contains { $0.isTrueColour },
+            hasRasters: products.contains { $0.cog != nil })
+        let item: JSONValue = [
             "type": "Feature", "stac_version": "1.1.0",
-            "stac_extensions": Self.extensions(
-                properties, hasColour: plan.indices.contains { $0.isTrueColour },
-                hasRasters: products.contains { $0.cog != nil }),
+            "stac_extensions": .texts(extensions),
             "id": "arbutus-\(job.identity.description.prefix(16))", "geometry": footprint.geometry,
-            "bbox": footprint.bbox, "properties": properties, "assets": try assets(plan),
-            "links": links(plan),
+            "bbox": .numbers(footprint.bbox), "properties": .object(properties),
+            "assets": .object(try assets(plan)), "links": .list(links(plan)),
         ]
-        let options: JSONSerialization.WritingOptions = [
-            .prettyPrinted, .sortedKeys, .withoutEscapingSlashes,
-        ]
-        return Array(try JSONSerialization.data(withJSONObject: item, options: options)) + [0x0A]
+        return Array(try item.written(indented: true).utf8) + [0x0A]
     }
 
     /// Returns the outline with 17 points per edge, split at the antimeridian (RFC 7946, section 3.1.9).
-    private func footprint() throws -> (geometry: [String: Any], bbox: [Double]) {
+    private func footprint() throws -> (geometry: JSONValue, bbox: [Double]) {
         let grid = job.plan.grid
         let area = try Area(covering: grid.bounds, in: grid.crs)
         let bbox = [area.west, area.south, area.east, area.north].map(Self.rounded)
@@ -113,7 +112,7 @@ struct StacItemWriter {
             ? [ring(area.west, area.south, 180, area.north), ring(-180, area.south, area.east, area.north)]
             : nil
         if let box {
-            return (["type": "MultiPolygon", "coordinates": box.map { [$0] }], bbox)
+            return (["type": "MultiPolygon", "coordinates": .list(box.map { [$0] })], bbox)
         }
         guard area.east - area.west < 360 else {
             let whole = ring(area.west, area.south, area.east, area.north)
@@ -138,65 +137,67 @@ struct StacItemWriter {
         x = x.map { $0 + ((centre - $0) / 360).rounded() * 360 }
         var line = zip(x, y).filter { $0.0.isFinite }.map { [Self.rounded($0.0), Self.rounded($0.1)] }
         if let first = line.first { line.append(first) }
-        return (["type": "Polygon", "coordinates": [line]], bbox)
+        return (["type": "Polygon", "coordinates": [.list(line.map(JSONValue.numbers))]], bbox)
     }
 
-    private func ring(_ west: Double, _ south: Double, _ east: Double, _ north: Double) -> [[Double]] {
-        [[west, south], [east, south], [east, north], [west, north], [west, south]].map {
-            $0.map(Self.rounded)
-        }
+    private func ring(_ west: Double, _ south: Double, _ east: Double, _ north: Double) -> JSONValue {
+        let corners = [[west, south], [east, south], [east, north], [west, north], [west, south]]
+        return .list(corners.map { .numbers($0.map(Self.rounded)) })
     }
 
     /// Rounds degrees to seven decimals, which is about a centimetre.
     private static func rounded(_ degrees: Double) -> Double { (degrees * 1e7).rounded() / 1e7 }
 
-    private func properties(_ plan: MosaicPlan) -> [String: Any] {
-        var properties: [String: Any] = [
-            "datetime": NSNull(), "processing:software": ["arbutus": ArbutusVersion.string],
+    private func properties(_ plan: MosaicPlan) -> [String: JSONValue] {
+        let formulas = (plan.function?.inputs ?? plan.indices).map { "\($0.name) = \($0.formulaText)" }
+        let bounds = plan.grid.bounds
+        var properties: [String: JSONValue] = [
+            "datetime": .none, "processing:software": ["arbutus": .text(ArbutusVersion.string)],
             "processing:expression": [
-                "format": "text",
-                "expression": (plan.function?.inputs ?? plan.indices).map {
-                    "\($0.name) = \($0.formulaText)"
-                }.joined(separator: "; "),
+                "format": "text", "expression": .text(formulas.joined(separator: "; ")),
             ],
-            "arbutus:selection": plan.rules.select.metadata,
-            "arbutus:mask": ProductMetadata.mask(plan.rules.mask), "arbutus:radiometry": radiometry(plan),
-            ResultItem.sideFilesKey: Dictionary(
-                uniqueKeysWithValues: sideFiles.map { ($0.name, multihash($0)) }),
-            "proj:code": plan.grid.crs.name.hasPrefix("EPSG:") ? plan.grid.crs.name : NSNull(),
-            "proj:shape": [plan.grid.rows, plan.grid.columns], "proj:transform": transform(plan.grid),
-            "proj:bbox": [
-                plan.grid.bounds.left, plan.grid.bounds.bottom, plan.grid.bounds.right, plan.grid.bounds.top,
-            ],
+            "arbutus:selection": .text(plan.rules.select.metadata),
+            "arbutus:mask": .text(ProductMetadata.mask(plan.rules.mask)),
+            "arbutus:radiometry": .list(radiometry(plan)),
+            ResultItem.sideFilesKey: .object(
+                Dictionary(uniqueKeysWithValues: sideFiles.map { ($0.name, multihash($0)) })),
+            "proj:code": plan.grid.crs.name.hasPrefix("EPSG:") ? .text(plan.grid.crs.name) : .none,
+            "proj:shape": [.integer(plan.grid.rows), .integer(plan.grid.columns)],
+            "proj:transform": .numbers(transform(plan.grid)),
+            "proj:bbox": .numbers([bounds.left, bounds.bottom, bounds.right, bounds.top]),
         ]
-        if !plan.grid.crs.name.hasPrefix("EPSG:") { properties["proj:wkt2"] = plan.grid.crs.name }
+        if !plan.grid.crs.name.hasPrefix("EPSG:") { properties["proj:wkt2"] = .text(plan.grid.crs.name) }
         properties["arbutus:read_as"] =
-            plan.recognitionCounts.isEmpty ? nil : plan.recognitionCounts.map(Self.members)
+            plan.recognitionCounts.isEmpty ? nil : .list(plan.recognitionCounts.map(Self.members))
         // The grid of a plan with zones serves only to display the fields.
         if plan.zones != nil {
             for key in ["proj:shape", "proj:transform", "proj:bbox"] { properties[key] = nil }
-            properties["proj:code"] = NSNull()
+            properties["proj:code"] = JSONValue.none
         }
-        properties["arbutus:field_id"] = plan.fields?.nameColumn.flatMap { $0.isEmpty ? nil : $0 }
+        properties["arbutus:field_id"] = plan.fields?.nameColumn.flatMap { $0.isEmpty ? nil : .text($0) }
         let kept = plan.fields?.kept ?? []
-        if !kept.isEmpty { properties["arbutus:kept_kinds"] = kept.map { $0.kind?.rawValue ?? "" } }
-        properties["arbutus:where"] = plan.rules.condition?.text
-        if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = time }
-        if let title = job.request.title { properties["title"] = title }
-        if let search = job.request.search { properties["arbutus:search"] = search.sentence.withoutSecrets }
+        if !kept.isEmpty { properties["arbutus:kept_kinds"] = .texts(kept.map { $0.kind?.rawValue ?? "" }) }
+        if let condition = plan.rules.condition { properties["arbutus:where"] = .text(condition.text) }
+        if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = .text(time) }
+        if let title = job.request.title { properties["title"] = .text(title) }
+        if let search = job.request.search {
+            properties["arbutus:search"] = .text(search.sentence.withoutSecrets)
+        }
         let times = ProductMetadata.times(of: plan.scenes)
         let series = products.filter { $0.period != nil }
-        if !series.isEmpty { properties["arbutus:mosaics"] = series.map(Self.mosaic) }
+        if !series.isEmpty { properties["arbutus:mosaics"] = .list(series.map(Self.mosaic)) }
         if let function = plan.function, let program = function.program {
-            properties["arbutus:function"] =
-                [
-                    "name": program.name, "digest": program.code.digest, "arguments": program.arguments,
-                    "files": program.files.mapValues(\.digest), "margin": function.margin,
-                    "outputs": function.probe?.outputs.map(\.name) ?? [],
-                ] as [String: Any]
+            properties["arbutus:function"] = [
+                "name": .text(program.name), "digest": .text(program.code.digest),
+                "arguments": .object(program.arguments.mapValues(JSONValue.text)),
+                "files": .object(program.files.mapValues { .text($0.digest) }),
+                "margin": .integer(function.margin),
+                "outputs": .texts(function.probe?.outputs.map(\.name) ?? []),
+            ]
         }
         if times.count == 2 {
-            (properties["start_datetime"], properties["end_datetime"]) = (times[0], times[1])
+            properties["start_datetime"] = .text(times[0])
+            properties["end_datetime"] = .text(times[1])
         } else {
             // STAC requires a time, so undated scenes get the widest possible range.
             properties["start_datetime"] = "1970-01-01T00:00:00Z"
@@ -204,35 +205,40 @@ struct StacItemWriter {
         }
         let clouds = plan.scenes.compactMap(\.cloudCover)
         if clouds.count == plan.scenes.count, !clouds.isEmpty {
-            properties["eo:cloud_cover"] =
-                ((clouds.reduce(0, +) / Double(clouds.count)) * 100).rounded() / 100
+            let mean = clouds.reduce(0, +) / Double(clouds.count)
+            properties["eo:cloud_cover"] = .number((mean * 100).rounded() / 100)
         }
         return properties
     }
 
-    private static func members(of count: RecognitionCount) -> [String: Any] {
+    private static func members(of count: RecognitionCount) -> JSONValue {
         let reading = count.reading
-        let all: [String: Any?] = [
+        let texts: [String: String?] = [
             "product": reading.product, "title": reading.title, "evidence": reading.evidence.rawValue,
             "mask": reading.mask,
-            "mask_evidence": reading.maskEvidence?.rawValue, "scenes": count.scenes,
+            "mask_evidence": reading.maskEvidence?.rawValue,
         ]
-        return all.compactMapValues { $0 }
+        var members = texts.compactMapValues { $0.map(JSONValue.text) }
+        members["scenes"] = .integer(count.scenes)
+        return .object(members)
     }
 
     /// Lists the scenes' offsets and scales with their origins: reflectance = scale · (number + offset).
-    private func radiometry(_ plan: MosaicPlan) -> [[String: Any]] {
+    private func radiometry(_ plan: MosaicPlan) -> [JSONValue] {
         var scenes: [String: [String]] = [:]
-        var facts: [String: [String: Any]] = [:]
+        var facts: [String: [String: JSONValue]] = [:]
         for scene in plan.scenes {
             for (radiometry, reason) in scene.radiometries(of: plan.usedBands) {
                 let key = "\(radiometry.offset) \(radiometry.scale) \(reason)"
                 scenes[key, default: []].append(scene.id)
-                facts[key] = ["offset": radiometry.offset, "scale": radiometry.scale, "reason": reason]
+                facts[key] = [
+                    "offset": .number(radiometry.offset), "scale": .number(radiometry.scale),
+                    "reason": .text(reason),
+                ]
             }
         }
         return facts.sorted { $0.key < $1.key }.map { key, fact in
-            fact.merging(["scenes": scenes[key, default: []]]) { $1 }
+            .object(fact.merging(["scenes": .texts(scenes[key, default: []])]) { $1 })
         }
     }
 
@@ -241,28 +247,30 @@ struct StacItemWriter {
     }
 
     /// Describes one mosaic of a time series. A mosaic without a valid pixel has no `href`.
-    private static func mosaic(_ product: WrittenOutput) -> [String: Any] {
-        var fields: [String: Any] = [
-            "name": product.index.name, "index": product.band, "period": product.period?.name ?? "",
-            "scenes": product.scenes.map(\.id),
-            "valid_percent": 100 * Double(product.counts[.valid]) / Double(max(1, product.counts.total)),
+    private static func mosaic(_ product: WrittenOutput) -> JSONValue {
+        let validPercent = 100 * Double(product.counts[.valid]) / Double(max(1, product.counts.total))
+        var fields: [String: JSONValue] = [
+            "name": .text(product.index.name), "index": .text(product.band),
+            "period": .text(product.period?.name ?? ""), "scenes": .texts(product.scenes.map(\.id)),
+            "valid_percent": .number(validPercent),
         ]
         fields.merge(time(of: product)) { $1 }
         if let cog = product.cog { fields["href"] = "./\(cog.name)" }
-        return fields
+        return .object(fields)
     }
 
     /// Returns the STAC time fields of a period's mosaic: `datetime` for one instant, or else a range.
-    private static func time(of product: WrittenOutput) -> [String: Any] {
+    private static func time(of product: WrittenOutput) -> [String: JSONValue] {
         guard product.period != nil else { return [:] }
         let times = ProductMetadata.times(of: product.scenes, in: product.period)
         guard let first = times.first, let last = times.last else { return [:] }
-        return first == last ? ["datetime": first] : ["start_datetime": first, "end_datetime": last]
+        return first == last
+            ? ["datetime": .text(first)] : ["start_datetime": .text(first), "end_datetime": .text(last)]
     }
 
-    private func assets(_ plan: MosaicPlan) throws -> [String: Any] {
+    private func assets(_ plan: MosaicPlan) throws -> [String: JSONValue] {
         let metres = plan.grid.pixelWidth * (try CoordinateSystem(plan.grid.crs).metresPerUnit)
-        var assets: [String: Any] = [:]
+        var assets: [String: JSONValue] = [:]
         for product in products {
             if let table = product.table {
                 assets[product.index.name] = asset(
@@ -270,38 +278,38 @@ struct StacItemWriter {
             }
             guard let cog = product.cog else { continue }
             var time = Self.time(of: product)
-            if product.index.result?.hasTime == false { time["arbutus:timeless"] = true }
-            var band: [String: Any] = [
-                "name": product.band, "description": product.index.title, "data_type": "float32",
-                "nodata": "nan",
-                "raster:spatial_resolution": metres,
+            if product.index.result?.hasTime == false { time["arbutus:timeless"] = .flag(true) }
+            var band: [String: JSONValue] = [
+                "name": .text(product.band), "description": .text(product.index.title),
+                "data_type": "float32", "nodata": "nan", "raster:spatial_resolution": .number(metres),
             ]
-            band["unit"] = product.index.unit
+            band["unit"] = product.index.unit.map(JSONValue.text)
             band["arbutus:classes"] = Self.classes(of: product.index)
             if product.statistics.count > 0 {
-                band["statistics"] = [
+                let statistics: [String: Double] = [
                     "minimum": Double(product.statistics.minimum),
                     "maximum": Double(product.statistics.maximum),
                     "mean": product.statistics.mean, "stddev": product.statistics.standardDeviation,
                     "valid_percent": 100 * Double(product.statistics.count)
                         / Double(max(1, product.counts.total)),
                 ]
+                band["statistics"] = .object(statistics.mapValues(JSONValue.number))
             }
             let isColour = product.index.isTrueColour
-            let bands = isColour ? Self.colourBands(ColourScale(product.index), metres) : ["bands": [band]]
+            let bands =
+                isColour ? Self.colourBands(ColourScale(product.index), metres) : ["bands": [.object(band)]]
             assets[product.index.name] = asset(
                 cog, "image/tiff; application=geotiff; profile=cloud-optimized",
                 isColour && product.index.isStretched != true ? ["data", "reflectance"] : ["data"],
-                time.merging(bands) { $1 }.merging(["title": product.index.title]) { $1 })
+                time.merging(bands) { $1 }.merging(["title": .text(product.index.title)]) { $1 })
             guard let png = product.png else { continue }
+            let title =
+                isColour
+                ? "\(product.index.title), for display"
+                : "\(product.index.title), coloured from \(product.index.range.low) to "
+                    + "\(product.index.range.high)"
             assets[key("\(product.index.name)-png", png)] = asset(
-                png, "image/png", ["visual", "overview"],
-                time.merging([
-                    "title": isColour
-                        ? "\(product.index.title), for display"
-                        : "\(product.index.title), coloured from \(product.index.range.low) to "
-                            + "\(product.index.range.high)"
-                ]) { $1 })
+                png, "image/png", ["visual", "overview"], time.merging(["title": .text(title)]) { $1 })
         }
         for file in extra {
             let type = file.name.hasSuffix(".tif") ? "image/tiff; application=geotiff" : "image/png"
@@ -312,30 +320,30 @@ struct StacItemWriter {
         return assets
     }
 
-    private static func classes(of index: OutputLayer) -> [[String: Any]]? {
+    private static func classes(of index: OutputLayer) -> JSONValue? {
         guard index.classes != nil else { return nil }
-        return index.legend.map { member, _, colour in
-            var entry: [String: Any] = ["value": member.value, "color": colour.hex]
-            entry["name"] = member.name
-            return entry
+        let entries = index.legend.map { member, _, colour -> JSONValue in
+            var entry: [String: JSONValue] = ["value": .integer(member.value), "color": .text(colour.hex)]
+            entry["name"] = member.name.map(JSONValue.text)
+            return .object(entry)
         }
+        return .list(entries)
     }
 
     /// Returns the band metadata that identifies red, green and blue and scales them to reflectance.
-    private static func colourBands(_ colours: ColourScale, _ metres: Double) -> [String: Any] {
-        let names = colours.names
-        return [
-            "eo:bands": names.map {
-                BandName.common.contains($0) && !$0.hasPrefix("rededge")
-                    ? ["name": $0, "common_name": $0] : ["name": $0]
-            },
-            "bands": names.map { name in
-                [
-                    "name": name, "data_type": "uint16", "nodata": 0, "raster:scale": colours.scale,
-                    "raster:offset": colours.offset, "raster:spatial_resolution": metres,
-                ]
-            },
-        ]
+    private static func colourBands(_ colours: ColourScale, _ metres: Double) -> [String: JSONValue] {
+        let spectralBands = colours.names.map { name -> JSONValue in
+            BandName.common.contains(name) && !name.hasPrefix("rededge")
+                ? ["name": .text(name), "common_name": .text(name)] : ["name": .text(name)]
+        }
+        let bands = colours.names.map { name -> JSONValue in
+            [
+                "name": .text(name), "data_type": "uint16", "nodata": .integer(0),
+                "raster:scale": .number(colours.scale), "raster:offset": .number(colours.offset),
+                "raster:spatial_resolution": .number(metres),
+            ]
+        }
+        return ["eo:bands": .list(spectralBands), "bands": .list(bands)]
     }
 
     /// Returns an image's asset key, or its file name if an output already has that key.
@@ -345,21 +353,22 @@ struct StacItemWriter {
 
     /// `file:checksum` is a multihash: 0xb220 (BLAKE2b-256) as a varint, 0x20 bytes, the digest
     /// (https://github.com/multiformats/multicodec).
-    private func multihash(_ file: WrittenFile) -> String { "a0e40220\(file.digest)" }
+    private func multihash(_ file: WrittenFile) -> JSONValue { "a0e40220\(file.digest)" }
 
     private func asset(
-        _ file: WrittenFile, _ type: String, _ roles: [String], _ more: [String: Any]
-    ) -> [String: Any] {
-        more.merging([
-            "href": "./\(file.name)", "type": type, "roles": roles, "file:size": file.bytes,
-            "file:checksum": multihash(file),
-        ]) { $1 }
+        _ file: WrittenFile, _ type: String, _ roles: [String], _ more: [String: JSONValue]
+    ) -> JSONValue {
+        let members: [String: JSONValue] = [
+            "href": "./\(file.name)", "type": .text(type), "roles": .texts(roles),
+            "file:size": .integer(file.bytes), "file:checksum": multihash(file),
+        ]
+        return .object(more.merging(members) { $1 })
     }
 
-    private func links(_ plan: MosaicPlan) -> [[String: Any]] {
+    private func links(_ plan: MosaicPlan) -> [JSONValue] {
         plan.scenes.map { scene in
             let address = plan.usedBands.compactMap { scene.bands[$0]?.file.address }.first ?? scene.id
-            return ["rel": "derived_from", "href": Self.link(address), "title": scene.id]
+            return ["rel": "derived_from", "href": .text(Self.link(address)), "title": .text(scene.id)]
         }
     }
 

@@ -19,9 +19,9 @@ extension WebServer {
             let inputs = try await self.inputs(request)
             let text = try await Self.withCatalogueErrors {
                 let found = try await self.node.previews.choices(for: inputs)
-                let request = try JSONSerialization.jsonObject(with: JSONEncoder().encode(found.request))
+                let request = try JSONValue(copying: Json(Array(JSONEncoder().encode(found.request))))
                 return try FoundItems.geoJSON(
-                    found.request.found ?? [], others: ["notes": found.notes, "inputs": request])
+                    found.request.found ?? [], others: ["notes": .texts(found.notes), "inputs": request])
             }
             return Response(
                 status: .ok, headers: [.contentType: "application/geo+json"],

@@ -62,7 +62,7 @@ extension WebServer {
             let item: JSONValue?
             switch try await self.collection(context, origin) {
             case .mosaics: item = try await self.mosaic(id, origin)
-            case .scenes: item = try StacScenes(try await self.node.previews.scenes(), origin).item(id)
+            case .scenes: item = StacScenes(try await self.node.previews.scenes(), origin).item(id)
             case .series(let series): item = series.items.first { $0["id"]?.text == id }
             }
             guard let item else {
@@ -209,11 +209,11 @@ private struct Matches {
             let outlines = found.map { (item: scenes.outline(of: $0), scene: Optional($0)) }
             let matchingScenes = try await time.filter(outlines) { query.passesFilters($0.item) }
             let candidates = mosaicItems + matchingScenes
-            page = try query.resultOptions.order(of: candidates.map(\.item)).dropFirst(query.start).prefix(
+            page = query.resultOptions.order(of: candidates.map(\.item)).dropFirst(query.start).prefix(
                 query.limit
             ).map {
                 let (item, scene) = candidates[$0]
-                return try scene.flatMap { try scenes.items([$0]).first } ?? item
+                return scene.map(scenes.item(of:)) ?? item
             }
             count = candidates.count
             return
@@ -221,6 +221,7 @@ private struct Matches {
         // Items are large, so only the scenes on this page are converted, out of possibly thousands.
         let first = Array(mosaics.dropFirst(query.start).prefix(query.limit))
         let rest = found.dropFirst(max(0, query.start - mosaics.count)).prefix(query.limit - first.count)
-        (page, count) = (first + (try scenes.items(Array(rest))), mosaics.count + found.count)
+        page = first + rest.map(scenes.item(of:))
+        count = mosaics.count + found.count
     }
 }

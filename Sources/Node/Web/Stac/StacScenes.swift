@@ -46,28 +46,13 @@ struct StacScenes {
     }
 
     /// The item with that id.
-    func item(_ id: String) throws -> JSONValue? {
-        try items(listing.scenes.first { self.id(of: $0) == id }.map { [$0] } ?? []).first
-    }
-
-    /// Converts scenes to STAC items with URLs that point to this server.
-    func items(_ scenes: [FoundScene]) throws -> [JSONValue] {
-        guard !scenes.isEmpty else { return [] }
-        let text = try FoundItems.geoJSON(scenes, nodes: listing.names)
-        let features = try JSONValue(parsing: text.utf8)["features"]?.list ?? []
-        return zip(scenes, features).map { item($0, $1) }
+    func item(_ id: String) -> JSONValue? {
+        listing.scenes.first { self.id(of: $0) == id }.map(item(of:))
     }
 
     /// Returns only the searchable parts of a scene's item, which is far cheaper than the full item.
     func outline(of scene: FoundScene) -> JSONValue {
-        let properties = FoundItems.properties(scene).compactMapValues { value -> JSONValue? in
-            switch value {
-            case let text as String: .text(text)
-            case let flag as Bool: .flag(flag)
-            case let number as Double: .number(number)
-            default: nil
-            }
-        }
+        let properties = FoundItems.properties(scene).filter { $0.value != .none }
         let rings = (scene.footprint?.rings ?? []).map { ring in
             JSONValue.list(
                 stride(from: 0, to: ring.count - 1, by: 2).map {
@@ -84,8 +69,9 @@ struct StacScenes {
         ])
     }
 
-    private func item(_ scene: FoundScene, _ feature: JSONValue) -> JSONValue {
-        guard case .object(var fields) = feature else { return feature }
+    /// Converts a scene to a STAC item with URLs that point to this server.
+    func item(of scene: FoundScene) -> JSONValue {
+        var fields = FoundItems.feature(scene, nodes: listing.names).fields ?? [:]
         let (id, collection) = (id(of: scene), "\(origin)/stac/collections/\(Self.collection)")
         fields["id"] = .text(id)
         fields["collection"] = .text(Self.collection)

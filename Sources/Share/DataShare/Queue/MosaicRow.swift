@@ -1,4 +1,4 @@
-import Foundation
+import Basics
 import Requests
 
 /// The outputs of a finished job, from which the rows of the database table `mosaic` are built.
@@ -27,21 +27,24 @@ struct MosaicRow: Equatable {
     static func all(of mosaic: FinishedMosaic) throws -> [MosaicRow] {
         let item = try item(of: mosaic)
         // The table stores the whole document, including the members that are not decoded.
-        let document = try JSONSerialization.jsonObject(with: Data(mosaic.item)) as? [String: Any] ?? [:]
-        var assets = document["assets"] as? [String: [String: Any]] ?? [:]
+        var document = try JSONValue(copying: Json(mosaic.item)).fields ?? [:]
+        var assets = document["assets"]?.fields?.compactMapValues(\.fields) ?? [:]
         for (name, asset) in item.assets { assets[name]?["href"] = "\(mosaic.address)/\(asset.file)" }
-        let stac = try json(document.merging(["assets": assets]) { $1 })
-        let footprint = try json(document["geometry"] ?? [:])
+        document["assets"] = .object(assets.mapValues(JSONValue.object))
+        let stac = try JSONValue.object(document).written()
+        let footprint = try (document["geometry"] ?? [:]).written()
         let names = item.assets.values.map(\.file)
         return try item.assets.sorted { $0.key < $1.key }.compactMap { name, asset in
             guard asset.roles?.contains("data") == true else { return nil }
             // The files of an index begin with its name: ndvi.tif, ndvi.png, ndvi.3857.png.
-            let files = names.filter { $0.hasPrefix(name + ".") }.map { ($0, "\(mosaic.address)/\($0)") }
-            let band = (assets[name]?["bands"] as? [[String: Any]])?.first
+            let files = names.filter { $0.hasPrefix(name + ".") }.map {
+                ($0, JSONValue.text("\(mosaic.address)/\($0)"))
+            }
+            let band = assets[name]?["bands"]?.list?.first
             return MosaicRow(
                 index: name, title: item.title ?? asset.title ?? name, footprint: footprint, stac: stac,
-                outputs: try json(Dictionary(files) { first, _ in first }),
-                statistics: try band?["statistics"].map(json))
+                outputs: try JSONValue.object(Dictionary(files) { first, _ in first }).written(),
+                statistics: try band?["statistics"]?.written())
         }
     }
 
@@ -57,13 +60,5 @@ struct MosaicRow: Equatable {
                 .schema, "mosaic.json at \(mosaic.address) is not a STAC item; run the job again")
         }
         return item
-    }
-
-    private static func json(_ value: Any) throws -> String {
-        let options: JSONSerialization.WritingOptions = [
-            .sortedKeys, .withoutEscapingSlashes, .fragmentsAllowed,
-        ]
-        return String(
-            decoding: try JSONSerialization.data(withJSONObject: value, options: options), as: UTF8.self)
     }
 }

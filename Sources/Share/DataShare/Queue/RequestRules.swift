@@ -23,13 +23,12 @@ public struct RequestRules: Sendable {
     /// - Throws: `RequestError` that says which part is not allowed, and what is.
     func request(_ text: String) throws(RequestError) -> MosaicRequest {
         var fields = try Self.fields(text)
-        let geometry = fields.removeValue(forKey: "clip").flatMap { $0 is NSNull ? nil : $0 }
-        let table = fields.removeValue(forKey: "fields").flatMap { $0 is NSNull ? nil : $0 }
-        let hasNoGeometry = geometry == nil && table == nil
-        var request = try Self.decoded(hasNoGeometry ? Data(text.utf8) : Self.json(fields))
+        let geometry = fields.removeValue(forKey: "clip") ?? JSONValue.none
+        let table = fields.removeValue(forKey: "fields") ?? JSONValue.none
+        var request = try Self.decoded(fields)
         var geometryBounds: Area?
-        if let table { (request.fields, geometryBounds) = try Self.table(table) }
-        if let geometry { (request.clip, geometryBounds) = try Self.clip(geometry) }
+        if table != .none { (request.fields, geometryBounds) = try Self.table(table) }
+        if geometry != .none { (request.clip, geometryBounds) = try Self.clip(geometry) }
         do { try request.validateNew() } catch let error as RequestError { throw error } catch {
             throw RequestError("\(error)")
         }
@@ -37,24 +36,17 @@ public struct RequestRules: Sendable {
         return request
     }
 
-    private static func fields(_ text: String) throws(RequestError) -> [String: Any] {
-        guard let object = try? JSONSerialization.jsonObject(with: Data(text.utf8)),
-            let fields = object as? [String: Any]
-        else {
+    private static func fields(_ text: String) throws(RequestError) -> [String: JSONValue] {
+        guard let fields = try? JSONValue(copying: Json(Array(text.utf8))).fields else {
             throw RequestError(#"the request is not a JSON object; use {"indices": ["ndvi"], …}"#)
         }
         return fields
     }
 
-    private static func json(_ fields: [String: Any]) throws(RequestError) -> Data {
-        do { return try JSONSerialization.data(withJSONObject: fields) } catch {
-            throw RequestError("cannot read the request: \(error)")
-        }
-    }
-
-    private static func decoded(_ text: Data) throws(RequestError) -> MosaicRequest {
+    private static func decoded(_ fields: [String: JSONValue]) throws(RequestError) -> MosaicRequest {
         do {
-            return try JSONDecoder().decode(MosaicRequest.self, from: text)
+            let text = try JSONValue.object(fields).written()
+            return try JSONDecoder().decode(MosaicRequest.self, from: Data(text.utf8))
         } catch let error as RequestError {
             throw error
         } catch {
@@ -118,45 +110,31 @@ public struct RequestRules: Sendable {
 
     /// Returns a clip as GeoJSON, and its bounding box. Only the polygons' vertices are kept: no file path,
     /// and no `crs`, which GDAL may look up on a server.
-    private static func clip(_ geometry: Any) throws(RequestError) -> (text: String, area: Area) {
+    private static func clip(_ geometry: JSONValue) throws(RequestError) -> (text: String, area: Area) {
         let polygons = polygons(of: geometry)
-        guard let area = area(of: polygons),
-            let text = try? JSONSerialization.data(
-                withJSONObject: ["type": "MultiPolygon", "coordinates": polygons], options: .sortedKeys)
-        else {
+        let clip: JSONValue = ["type": "MultiPolygon", "coordinates": .list(polygons)]
+        guard let area = area(of: polygons), let text = try? clip.written(escapingSlashes: true) else {
             throw RequestError("`clip` is not a polygon; use a GeoJSON geometry in longitude and latitude")
         }
-        return (String(decoding: text, as: UTF8.self), area)
+        return (text, area)
     }
 
-    /// The coordinates of the polygons in a GeoJSON object.
-    static func polygons(of geometry: Any) -> [Any] {
-        var (polygons, pending): ([Any], [Any]) = ([], [geometry])
-        while let next = pending.popLast() {
-            guard let object = next as? [String: Any] else { continue }
-            switch object["type"] as? String {
-            case "Polygon": polygons += [object["coordinates"]].compactMap(\.self)
-            case "MultiPolygon": polygons += object["coordinates"] as? [Any] ?? []
-            case "Feature": pending += [object["geometry"]].compactMap(\.self)
-            case "GeometryCollection": pending += object["geometries"] as? [Any] ?? []
-            case "FeatureCollection": pending += object["features"] as? [Any] ?? []
-            default: continue
-            }
-        }
-        return polygons
+    /// Returns the coordinates of the polygons in a GeoJSON object. The last geometry comes first, an order
+    /// on which task keys depend.
+    static func polygons(of object: JSONValue) -> [JSONValue] {
+        GeoJSON.geometries(in: object).reversed().flatMap { GeoJSON.polygons(of: $0) { _ in } }
     }
 
-    /// Returns the bounding box of all vertices; nil if it is empty.
-    static func area(of polygons: [Any]) -> Area? {
+    /// Returns the bounding box of all vertices, or nil if it is empty. Wrongly nested vertices count too, so
+    /// that they cannot evade the limit on the area.
+    static func area(of polygons: [JSONValue]) -> Area? {
         var (west, south, east, north) = (
             Double.infinity, Double.infinity, -Double.infinity, -Double.infinity
         )
         var pending = polygons
         while let next = pending.popLast() {
-            guard let list = next as? [Any] else { continue }
-            let numbers = list.compactMap { $0 as? Double }
-            guard numbers.count >= 2 else {
-                pending += list
+            guard let numbers = next.numbers, numbers.count >= 2 else {
+                pending += next.list ?? []
                 continue
             }
             (west, east) = (min(west, numbers[0]), max(east, numbers[0]))
