@@ -38,7 +38,7 @@ let package = Package(
         .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "CPNG", pkgConfig: "libpng", providers: [.apt(["libpng-dev"])]),
         .target(name: "CKernels", cSettings: [.unsafeFlags(["-O3", "-ffp-contract=off"])]),
-        .target(name: "Basics", dependencies: ["Blobs", "CGDAL", "Threads"]),
+        .target(name: "Basics"),
         .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
         .target(name: "Requests", dependencies: ["Basics", "CKernels"], plugins: ["EmbedFiles"]),
         .target(name: "Plans", dependencies: ["Basics", "CKernels", "Requests"]),
@@ -60,7 +60,9 @@ let package = Package(
             ]),
         .target(
             name: "Functions",
-            dependencies: ["Basics", "Blobs", "CKernels", "Plans", "Projection", "Requests", "Threads"],
+            dependencies: [
+                "Basics", "Blobs", "Plans", "Platform", "Projection", "Requests", "Threads",
+            ],
             plugins: ["EmbedFiles"]),
         .target(
             name: "Render",
@@ -188,7 +190,7 @@ let package = Package(
             name: "Services",
             dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),
         .target(name: "API"),
-        .target(name: "Client", dependencies: ["API", "HTTP", "Requests", "Sodium"]),
+        .target(name: "Client", dependencies: ["API", "Blobs", "HTTP", "Requests"]),
         .target(name: "Entries", dependencies: ["Basics", "Features"]),
         .target(
             name: "ShareNode",

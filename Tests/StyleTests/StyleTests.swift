@@ -8,7 +8,7 @@ import Testing
         .deletingLastPathComponent()
 
     /// Returns the paths of all hand-written Swift files, relative to the repository.
-    private static func files() throws -> [String] {
+    static func files() throws -> [String] {
         var found: [String] = []
         for top in ["Sources", "Tests"] {
             let folder = root.appending(path: top)
@@ -150,6 +150,12 @@ import Testing
         let swallowed = "do {\n    try f()\n} catch {\n    // nothing to be done\n}\n"
         #expect(lines(swallowed) == ["3: an empty catch swallows the error: say what happens"])
         #expect(lines("do { try f() } catch { throw g(error) }") == [])
+    }
+
+    @Test func onlyTestsMayUseJSONSerialization() {
+        let call = "let a = try JSONSerialization.jsonObject(with: b)"
+        #expect(lines(call) == ["1: JSONSerialization is banned: use Json, JSONValue or Codable"])
+        #expect(lines(call, path: "Tests/T/T.swift") == [])
     }
 
     @Test func switchesOverMessagesNameEveryCase() {
