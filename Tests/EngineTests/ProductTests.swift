@@ -64,7 +64,7 @@ import Testing
             try trial.scene(row, ["red": TinyBand([9000]), "nir": TinyBand([20_000])], item: item)
         }
         trial.request.each = .date
-        #expect(try trial.job().plan.periods?.map(\.name) == ["2020-01-14"])
+        #expect(try trial.job().plan.periods.map(\.name) == ["2020-01-14"])
     }
 
     @Test func aCustomProfileIsUsed() throws {

@@ -54,9 +54,8 @@ import Testing
             (request.indices, request.each) = (["ndvi", "savi"], isDaily ? .date : nil)
             request.select = try #require(SelectionRule(rawValue: rule))
             let (plan, sources) = try JobPlanner(request).planned()
-            #expect(
-                SparsePixels(plan.blocks(of: plan.tasks[0])[0], under: try #require(plan.fields))?.spans.count
-                    == 27)
+            let fields = try #require(plan.fields(of: plan.tasks[0]))
+            #expect(SparsePixels(plan.blocks(of: plan.tasks[0])[0], under: fields)?.spans.count == 27)
             let blobs = try [Shortcuts.all, .all.subtracting(.sparsePixels)].map { shortcuts in
                 let renderer = try TaskRenderer(
                     RenderContext(

@@ -139,8 +139,7 @@ final class TrialJob {
         if let edge {
             plan = MosaicPlan(
                 grid: plan.grid, scenes: plan.scenes, extents: plan.extents, indices: plan.indices,
-                rules: plan.rules, taskEdge: edge, periods: plan.periods,
-                fields: plan.fields)
+                rules: plan.rules, taskEdge: edge, result: plan.result)
         }
         return RenderPlan(request: request, plan: plan, fingerprint: "test", sources: planned.sources)
     }

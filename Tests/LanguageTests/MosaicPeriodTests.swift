@@ -19,10 +19,10 @@ import Testing
 
     private func plan(_ scenes: [Scene], each rule: PeriodRule?, _ grid: Grid) throws -> MosaicPlan {
         let one = try TinyPlan.plan(grid, scenes)
+        let periods = try rule.map { try MosaicPeriod.all(of: scenes, each: $0, indices: one.indices.count) }
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: one.extents, indices: one.indices, rules: one.rules,
-            taskEdge: 512,
-            periods: try rule.map { try MosaicPeriod.all(of: scenes, each: $0, indices: one.indices.count) })
+            taskEdge: 512, result: .rasters(.init(periods: periods)))
     }
 
     @Test func datesAreThoseOfTheCalendar() throws {
@@ -120,7 +120,7 @@ import Testing
             try scene("c", "2024-07-03T00:00:00Z", small),
         ]
         let whole = try plan(scenes, each: .month, grid)
-        #expect(whole.periods?.map(\.taskCount) == [6, 2] && whole.tasks.map(\.number) == Array(0..<8))
+        #expect(whole.periods.map(\.taskCount) == [6, 2] && whole.tasks.map(\.number) == Array(0..<8))
         #expect(whole.outputs.map(\.name) == ["ndvi_2024-07", "ndvi_2024-08"])
         for (number, members) in [[0, 2], [1]].enumerated() {
             let alone = try plan(members.map { scenes[$0] }, each: nil, grid)

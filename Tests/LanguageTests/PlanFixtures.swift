@@ -48,10 +48,11 @@ enum TinyPlan {
         var rules = RenderRules(select: request.select)
         let indices = try OutputLayer.resolve(request)
         rules.time = request.timeRules(for: indices)
+        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices)
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: scenes.map { _ in grid.bounds }, indices: indices,
             rules: rules,
-            taskEdge: edge, periods: try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices))
+            taskEdge: edge, result: .rasters(.init(periods: periods)))
     }
 
     /// Evaluates the first output of a request on the given time series of its bands.

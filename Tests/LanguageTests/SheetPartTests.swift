@@ -58,7 +58,7 @@ import Testing
         let small = try whole()
         let whole = MosaicPlan(
             grid: small.grid, scenes: small.scenes, extents: small.extents, indices: small.indices,
-            rules: small.rules, taskEdge: 1024, periods: nil)
+            rules: small.rules, taskEdge: 1024)
         #expect(try whole.part(sheet(whole.grid.window), each: nil).taskEdge == 1024)
     }
 

@@ -69,7 +69,7 @@ import Testing
         let stored = MosaicPlan(
             grid: plan.grid, scenes: plan.scenes, extents: plan.extents, indices: plan.indices,
             rules: plan.rules,
-            taskEdge: 512, periods: plan.periods, isByPeriod: true)
+            taskEdge: 512, result: plan.result, isByPeriod: true)
         #expect(stored.tasks(ofMosaic: 1) == [4, 5, 6, 7] && stored.mosaic(1).plan == plan.mosaic(1).plan)
         for one in [plan, stored] { try one.check(answering: request) }
     }

@@ -31,8 +31,8 @@ public struct ChunkMessage: Encodable {
     private let outputs: [FunctionProbe.Output]?
 
     /// - Throws: `RasterError` if PROJ does not know the CRS.
-    public init(_ part: FunctionInput.Chunk, of input: FunctionInput, _ function: PlannedFunction) throws {
-        let grid = (part.zone.flatMap { input.plan.zones?[$0].grid } ?? input.plan.grid).part(part.window)
+    public init(_ part: FunctionInput.Chunk, of function: PlannedFunction) throws {
+        let grid = part.grid.part(part.window)
         let system = try CoordinateSystem(grid.crs)
         var variables: [Variable] = []
         for layer in function.inputs {

@@ -66,7 +66,7 @@ struct ExplainCommand: RequestCommand {
             let row = try FieldExplanation(plan, from: sources, field: field ?? "", period: period)
             return try Terminal.print(json ? JSONText.of(row) : row.text)
         }
-        guard plan.zones == nil else {
+        guard !plan.hasZones else {
             throw RequestError(
                 "the polygons or points are on several pixel grids; choose one polygon or point with "
                     + "--field NAME")

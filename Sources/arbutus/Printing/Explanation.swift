@@ -76,9 +76,9 @@ struct Explanation: Codable {
         crs = plan.grid.crs.name
         (select, condition) = (plan.rules.select, plan.rules.condition?.text)
         indices = plan.indices.map(\.name)
-        mosaics = plan.periods.map { periods in
-            periods.flatMap { period in plan.indices.map { $0.during(period).name } }
-        }
+        mosaics =
+            plan.isSeries
+            ? plan.periods.flatMap { period in plan.indices.map { $0.during(period).name } } : nil
         let observed = plan.withSceneInputsAsOutputs(allInputs: true)
         inputs = plan.hasTimeFormulas ? observed.indices.map(\.name) : nil
         statistics = try plan.statistics.map { try Self.statistics(of: $0, at: pixel, from: sources) }
@@ -112,7 +112,7 @@ struct Explanation: Codable {
         let probe = try PixelProbe(plan: plan, sources: sources)
         return (0..<plan.mosaicCount).flatMap { mosaic in
             zip(plan.indices, probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)).map {
-                Statistic(text: $0.name, period: plan.periods?[mosaic].name, verdict: $1)
+                Statistic(text: $0.name, period: plan.period(ofMosaic: mosaic)?.name, verdict: $1)
             }
         }
     }

@@ -27,15 +27,15 @@ struct FieldExplanation: Codable {
     init(
         _ plan: MosaicPlan, from sources: any SourceOpener, field name: String, period: String?
     ) throws {
-        guard let fields = plan.fields else {
+        guard case .tables(let tables, _) = plan.result else {
             throw RequestError("--field names a polygon or point for zonal statistics; add `fields=FILE`")
         }
-        guard let field = fields.names.firstIndex(of: name) else {
+        guard let field = tables.fields.names.firstIndex(of: name) else {
             throw RequestError(
                 "there is no field \(RequestError.quoted(name)); the first ones are "
-                    + fields.names.prefix(5).map { RequestError.quoted($0) }.joined(separator: ", "))
+                    + tables.fields.names.prefix(5).map { RequestError.quoted($0) }.joined(separator: ", "))
         }
-        let periods = plan.periods?.map(\.name) ?? []
+        let periods = plan.periods.map(\.name)
         let hasSinglePeriod = periods.count < 2 && period == nil
         guard let number = hasSinglePeriod ? 0 : periods.firstIndex(of: period ?? "")
         else {
@@ -46,7 +46,7 @@ struct FieldExplanation: Codable {
         }
         self.field = name
         (from, to) = plan.days(ofMosaic: number)
-        crs = plan.zonePlans[plan.zoneAndIndexOfFields(ofMosaic: number)[field]?.zone ?? 0].grid.crs.name
+        crs = plan.taskGrids[plan.zoneAndIndexOfFields(ofMosaic: number)[field]?.zone ?? 0].crs.name
         indices = plan.indices.map(\.name)
         scenes = plan.scenes.map(\.id)
         pixels = try FieldProbe.pixels(of: field, ofMosaic: number, in: plan, from: sources)

@@ -55,11 +55,12 @@ struct PlanReport: Codable {
         memory = need.bytes(within: limits, threads: threads)
         grid = plan.grid
         indices = plan.variables.map(\.name)
-        fields = plan.fields?.count
-        (fieldGrids, fieldNaming) = (plan.zones?.map(\.grid), plan.fieldNaming)
+        fields = plan.fieldCount
+        fieldGrids = plan.hasZones ? plan.taskGrids : nil
+        fieldNaming = plan.fieldNaming
         fieldNotes = plan.fieldNotes
         select = plan.rules.select
-        periods = plan.periods
+        periods = plan.isSeries ? plan.periods : nil
         time = plan.rules.time.flatMap { $0.sentence.isEmpty ? nil : $0.sentence }
         brackets = plan.brackets.isEmpty ? nil : plan.brackets
         outputs = plan.hasTimeFormulas ? plan.indices.map(Self.formatted) : nil

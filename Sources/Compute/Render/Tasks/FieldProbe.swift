@@ -28,7 +28,8 @@ public enum FieldProbe {
     ) throws -> [FieldPixel] {
         guard let (zone, field) = whole.zoneAndIndexOfFields(ofMosaic: mosaic)[row] else { return [] }
         let plan = whole.zonePlans[zone]
-        guard let fields = plan.fields else { return [] }
+        guard case .tables(let tables, _) = plan.result else { return [] }
+        let fields = tables.fields
         var probed = plan
         probed.rules.provenance = true
         let renderer = try BlockRenderer(

@@ -33,7 +33,7 @@ public enum OutputSample {
         }
         for task in bySceneCount.prefix(attempts) where samples.contains(where: \.isEmpty) {
             // Zonal statistics read only the blocks under their polygons.
-            let area = plan.fields == nil ? task.window : plan.blocks(of: task).first ?? task.window
+            let area = plan.makesTables ? plan.blocks(of: task).first ?? task.window : task.window
             let window = PixelWindow(
                 x: area.x + (area.width - side) / 2, y: area.y + (area.height - side) / 2, width: side,
                 height: side

@@ -21,7 +21,7 @@ extension TaskRenderer {
         _ task: MosaicTask, calling session: FunctionSession, progress: (Double) -> Void,
         isCancelled: () -> Bool
     ) throws -> RenderedTask? {
-        guard let input = planContext.input, let function = plan.function else {
+        guard let input = planContext.input, case .function(let function) = plan.computation else {
             preconditionFailure("the plan has no function")
         }
         let chunk = input.chunks[task.number]
@@ -82,7 +82,7 @@ extension TaskRenderer {
     /// - Throws: `RasterError` if a source cannot be read, and what `output` throws.
     public func write(chunk number: Int, to output: (UnsafeRawBufferPointer) throws -> Void) throws -> Double
     {
-        guard let input = planContext.input, let function = plan.function else {
+        guard let input = planContext.input, case .function(let function) = plan.computation else {
             preconditionFailure("the plan has no function")
         }
         if let failure = switchToZone(input.chunks[number].zone) { throw failure }
@@ -104,7 +104,7 @@ extension TaskRenderer {
         progress: (Double) -> Void, isCancelled: () -> Bool,
         to output: (UnsafeRawBufferPointer) throws -> Void
     ) throws -> (steps: [[UInt8]], all: [UInt8]) {
-        try ChunkMessage(chunk, of: input, function).bytes.withUnsafeBytes(output)
+        try ChunkMessage(chunk, of: function).bytes.withUnsafeBytes(output)
         let (window, inner, depth) = (chunk.window, chunk.inner, function.inputPlanes / function.steps.count)
         let outside = [UInt8](repeating: Reason.outside.rawValue, count: inner.count)
         var (values, steps, all) = (
@@ -160,7 +160,7 @@ extension TaskRenderer {
             if let clipMask, clipMask.contains(0) { plane.cut(to: clipMask) }
             return plane
         }
-        guard plan.fields == nil else {
+        guard !plan.makesTables else {
             var whole = RenderedBlock(planes: [], failures: [])
             defer { whole.recycle() }
             for output in plan.indices { whole.planes.append(try plane(output)) }

@@ -46,7 +46,7 @@ public final class TaskRenderer {
         (planContext, self.ahead, zone) = (context, ahead, context.plan.tasks.first?.zone)
         blocks = try BlockRenderer(context.zone(zone), ahead: ahead)
         aggregator =
-            context.jobPlan.fields == nil ? nil : ZonalAggregator(indices: context.jobPlan.indices.count)
+            context.jobPlan.makesTables ? ZonalAggregator(indices: context.jobPlan.indices.count) : nil
     }
 
     /// A renderer that works alone, on the calling thread.

@@ -78,8 +78,9 @@ final class ZonalAggregator {
     private func measure(
         _ fields: FieldOutlines, in task: MosaicTask, of plan: MosaicPlan, _ planes: [FieldPlane]
     ) {
+        let listsPixels = plan.listsPixels
         for field in fields.fields(in: task.window) {
-            guard fields.listsPixels else {
+            guard listsPixels else {
                 let box = fields.window(of: field).intersection(task.window)
                 let keys =
                     plan.rules.areas?.by == nil ? [] : classes(of: field, of: fields, box, in: task.window)

@@ -128,8 +128,8 @@ final class AssemblyPhase: Sendable {
 
     /// Creates the tables if the job computes zonal statistics.
     func beginTables(of plan: MosaicPlan, in folder: OutputFolder) throws {
-        guard let fields = plan.fields else { return }
-        let tables = try FieldTables(of: plan, fields, in: folder)
+        guard case .tables(let planned, _) = plan.result else { return }
+        let tables = try FieldTables(of: plan, planned, in: folder)
         state.withLock { $0.tables = tables }
     }
 

@@ -9,15 +9,16 @@ public enum FieldFeatures {
     /// - Throws: `RasterError` if PROJ cannot transform the plan's CRS to longitude and latitude.
     public static func geoJSON(of plan: MosaicPlan) throws -> Data {
         let transform = try CoordinateTransform(from: plan.grid.crs, to: .wgs84)
-        let fields = plan.fields.map { fields in
-            fields.names.indices.map { number in
-                Feature(
-                    id: number, properties: ["field": fields.names[number]],
-                    geometry: Geometry(
-                        coordinates: polygons(of: number, in: fields, on: plan.grid, by: transform)))
-            }
+        guard case .tables(let tables, _) = plan.result else {
+            return try JSONEncoder().encode(Collection(features: []))
         }
-        return try JSONEncoder().encode(Collection(features: fields ?? []))
+        let features = tables.fields.names.enumerated().map { number, name in
+            Feature(
+                id: number, properties: ["field": name],
+                geometry: Geometry(
+                    coordinates: polygons(of: number, in: tables.fields, on: plan.grid, by: transform)))
+        }
+        return try JSONEncoder().encode(Collection(features: features))
     }
 
     private typealias Position = [Double]

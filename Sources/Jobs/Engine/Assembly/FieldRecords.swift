@@ -39,12 +39,7 @@ struct FieldRecords {
         (blobs, rules) = (part.blobs, plan.rules.areas)
         readSize = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * readerCount)))
         tasks = plan.tasks.map { task in
-            let zone = task.zone.flatMap { plan.zones?[$0] }
-            let numbers =
-                fields[TaskWindowKey(task)]
-                ?? ((zone?.fields ?? plan.fields)?.fields(in: task.window) ?? []).reversed().map {
-                    zone?.rows[$0] ?? $0
-                }
+            let numbers = fields[TaskWindowKey(task)] ?? plan.fieldNumbers(of: task).reversed()
             fields[TaskWindowKey(task)] = numbers
             return TaskRecords(
                 fields: numbers, window: task.window,

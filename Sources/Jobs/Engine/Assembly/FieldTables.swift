@@ -10,7 +10,7 @@ import Writers
 
 extension MosaicPlan {
     /// The file names of the plan's tables, without the extension.
-    var tableNames: [String] { fields?.listsPixels == true ? ["pixels"] : variables.map(\.name) }
+    var tableNames: [String] { listsPixels ? ["pixels"] : variables.map(\.name) }
 
     /// A placeholder output that represents `pixels.csv`, which combines all outputs.
     fileprivate var pixelsOutput: OutputLayer { indices[0].renamed("pixels", title: "Pixels") }
@@ -25,7 +25,7 @@ final class FieldTables: Sendable {
     private let files: [HashedOutput]
     /// The rendered mosaics by output name, in the order of the job's periods.
     private let mosaics = Mutex<[String: [Mosaic]]>([:])
-    private let fields: FieldOutlines
+    private let tables: PlannedTables
     private let written = Mutex<[WrittenOutput]>([])
 
     /// The task results of one output in one period.
@@ -42,14 +42,15 @@ final class FieldTables: Sendable {
     ]
 
     /// Creates the tables as temporary files in `folder`.
-    init(of plan: MosaicPlan, _ fields: FieldOutlines, in folder: OutputFolder) throws {
-        (self.plan, self.fields) = (plan, fields)
+    init(of plan: MosaicPlan, _ tables: PlannedTables, in folder: OutputFolder) throws {
+        self.plan = plan
+        self.tables = tables
         files = try plan.tableNames.map { try folder.stream("\($0).csv") }
     }
 
     /// Adds the next period of the part's outputs.
     func add(_ part: RenderedPart) {
-        let listsPixels = fields.listsPixels
+        let listsPixels = plan.listsPixels
         mosaics.withLock { mosaics in
             for (number, index) in part.job.plan.indices.enumerated() {
                 mosaics[listsPixels ? index.name : index.variable.name, default: []].append(
@@ -73,8 +74,8 @@ final class FieldTables: Sendable {
                 }
                 guard number < files.count else { return }
                 var table = TableText(files[number], checkCancellation)
-                let index = fields.listsPixels ? plan.pixelsOutput : plan.variables[number]
-                let counts = try fields.listsPixels ? writePixels(to: &table) : write(index, to: &table)
+                let index = plan.listsPixels ? plan.pixelsOutput : plan.variables[number]
+                let counts = try plan.listsPixels ? writePixels(to: &table) : write(index, to: &table)
                 let product = WrittenOutput(
                     index: index, band: index.name, period: nil, scenes: [], counts: counts,
                     statistics: .none, cog: nil, png: nil, table: try table.seal())
@@ -85,6 +86,8 @@ final class FieldTables: Sendable {
     }
 
     private func write(_ index: OutputLayer, to table: inout TableText) throws -> ReasonCounts {
+        let fields = tables.fields
+        let outlines = tables.fieldsByZone
         var areaCells = AreaCells(plan)
         let titles = Self.columns + areaCells.titles
         table.text += TableCell.line(titles + TableCell.titles(of: fields.kept, beside: titles))
@@ -96,7 +99,6 @@ final class FieldTables: Sendable {
             let plan = mosaic.part.job.plan.during(periodOf: mosaic.part.job.plan.indices[mosaic.index])
             let (days, scenes) = (plan.days(ofMosaic: 0), plan.periodScenes(ofMosaic: 0))
             let zones = plan.zonePlans
-            let outlines = zones.compactMap(\.fields)
             // Taking a plan out of an array copies it, which costs more than a row does.
             let sceneFinders = zip(zones, outlines).map { zone, outlines in
                 { (field: Int) in zone.scenes(among: scenes, in: outlines.window(of: field)) }
@@ -107,7 +109,7 @@ final class FieldTables: Sendable {
                 let touching = place.map { zone, number in sceneFinders[zone](number) } ?? []
                 if touching != last?.scenes {
                     // Without periods, a row's dates come only from the scenes that touch its field.
-                    let dates = plan.periods != nil || touching.isEmpty ? days : plan.days(ofScenes: touching)
+                    let dates = plan.isSeries || touching.isEmpty ? days : plan.days(ofScenes: touching)
                     last = (touching, Array(",\(dates.from),\(dates.to),\(touching.count)".utf8))
                 }
                 let area = place.map { outlines[$0].areas[$1] } ?? fields.areas[field]
@@ -160,7 +162,7 @@ final class FieldTables: Sendable {
             plan.indices.compactMap { index in
                 mosaics[index.name].map { series in
                     PixelTable.Column(
-                        name: plan.periods.map { index.during($0[period]).name } ?? index.name,
+                        name: plan.period(ofMosaic: period).map { index.during($0).name } ?? index.name,
                         records: FieldRecords(
                             series[period].part, index: series[period].index, beside: count,
                             fields: &fieldsByPlace)
@@ -168,7 +170,7 @@ final class FieldTables: Sendable {
                 }
             }
         }
-        var pixels = PixelTable(plan, fields, columns)
+        var pixels = PixelTable(plan, tables, columns)
         return try pixels.write(to: &table)
     }
 }

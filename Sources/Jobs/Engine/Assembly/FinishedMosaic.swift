@@ -100,6 +100,9 @@ public struct FinishedMosaic {
         (request.bands, request.range) = (["stored": 1], ValueRange(low: -1, high: 1))
         request.expressions = [NamedExpression(name: "value", formula: "stored")]
         let (planned, sources) = try JobPlanner(request).planned(checkRadiometry: false)
+        guard case .tables(let tables, _) = planned.result else {
+            throw EngineError("a table needs polygons, points or columns; add `fields=FILE`")
+        }
         // A global raster may appear twice in the plan, once on each side of its edge.
         let files = Dictionary(grouping: planned.scenes.indices) {
             planned.scenes[$0].bands["stored"]?.file.address
@@ -128,16 +131,17 @@ public struct FinishedMosaic {
         request.expressions = bands.map { NamedExpression(name: "of-\($0)", formula: $0) }
         request.bands = Dictionary(uniqueKeysWithValues: zip(bands, 1...))
         let formulas = zip(try OutputLayer.resolve(request), names).map { $0.renamed($1) }
+        // The columns of a pixel table are named after the rasters.
+        let computation: PlanResult.Computation =
+            request.pixels == true && !isSeries ? .mosaic : .series(periods)
         var plan = MosaicPlan(
             grid: planned.grid, scenes: scenes, extents: extents, indices: formulas, rules: planned.rules,
             taskEdge: planned.taskEdge,
-            // The columns of a pixel table are named after the rasters.
-            periods: request.pixels == true && !isSeries ? nil : periods,
-            fields: planned.fields)
+            result: .tables(PlannedTables(tables.kind, of: tables.fields), computation))
         plan.rules.areas?.by = fields.by
         request.by = fields.by
         for (place, name) in names.enumerated() { plan.indices[place].classes = classes[name] }
-        for number in plan.periods?.indices ?? 0..<0 {
+        for number in plan.periods.indices {
             let start = Timestamp.seconds(plan.days(ofMosaic: number).from)
             for scene in periods[number].scenes { plan.scenes[scene].acquired = start }
         }

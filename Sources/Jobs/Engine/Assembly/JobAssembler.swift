@@ -131,7 +131,7 @@ public final class JobAssembler {
     private func writeProducts() throws -> [WrittenOutput] {
         let made = try phase.finish(in: folder, threads: threads)
         let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.index.name, $0) })
-        let order = job.plan.fields == nil ? job.plan.outputs.map(\.name) : job.plan.tableNames
+        let order = job.plan.makesTables ? job.plan.tableNames : job.plan.outputs.map(\.name)
         return order.compactMap { byName[$0] }
     }
 

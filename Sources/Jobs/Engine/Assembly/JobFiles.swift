@@ -14,14 +14,14 @@ extension RenderPlan {
             + Set(plan.variables.map(\.name) + plan.tableNames).sorted().map { "\($0).csv" } + [
                 "mosaic.json", "provenance.json",
             ]
-            + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.periods?[$0]) }
+            + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.period(ofMosaic: $0)) }
     }
 
     /// The known input files: the scenes' bands and the files that the request names.
     var filesRead: [String] {
         let bands = plan.scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
         return (bands + plan.layers).flatMap(\.files).map(\.address) + request.scenes + request.rasterPaths
-            + (plan.function?.program?.files.values.map(\.source).filter(PlannedModel.isAddress) ?? [])
+            + (plan.functionProgram?.files.values.map(\.source).filter(PlannedModel.isAddress) ?? [])
             + [request.clipPath, request.fieldsPath].compactMap { $0 }
     }
 }

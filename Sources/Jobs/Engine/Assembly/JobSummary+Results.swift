@@ -31,7 +31,7 @@ extension JobSummary {
         let usage = JobUsage(of: plan, run, tasks: jobTasks)
         let size = job.request.sheet?.window ?? plan.grid.window
         self.init(
-            fields: plan.fields?.count, fieldNaming: plan.fieldNaming, fieldNotes: plan.fieldNotes,
+            fields: plan.fieldCount, fieldNaming: plan.fieldNaming, fieldNotes: plan.fieldNotes,
             state: failures.isEmpty ? .done : .partial, output: "", files: files.map(\.name),
             columns: size.width, rows: size.height,
             crs: plan.distinctCRSs.map(\.name).joined(separator: ", "),
@@ -48,7 +48,7 @@ extension JobSummary {
             assumedNodata: nodata > 0 ? nodata : nil, emptyOutputs: empty.isEmpty ? nil : empty, usage: usage,
             bottleneck: Bottleneck(
                 usage, slots: run.slots,
-                files: plan.fields != nil ? .table : sheets.isEmpty && plan.outputs.count == 1 ? .one : .many)
+                files: plan.makesTables ? .table : sheets.isEmpty && plan.outputs.count == 1 ? .one : .many)
         )
     }
 

@@ -15,7 +15,7 @@ struct PixelTable {
     }
 
     private let plan: MosaicPlan
-    private let fields: FieldOutlines
+    private let tables: PlannedTables
     private var columns: [Column]
     private var counts = ReasonCounts()
     private var transforms: [CRS: CoordinateTransform] = [:]
@@ -23,27 +23,31 @@ struct PixelTable {
     /// The number of pixels whose values are held in memory at once.
     private static let batchSize = 1024
 
-    init(_ plan: MosaicPlan, _ fields: FieldOutlines, _ columns: [Column]) {
-        (self.plan, self.fields, self.columns) = (plan, fields, columns)
+    init(_ plan: MosaicPlan, _ tables: PlannedTables, _ columns: [Column]) {
+        self.plan = plan
+        self.tables = tables
+        self.columns = columns
     }
 
     /// - Returns: the numbers of valid and missing values, by reason.
     /// - Throws: `EngineError` when a blob is damaged.
     mutating func write(to table: inout TableText) throws -> ReasonCounts {
+        let fields = tables.fields
         let names = columns.map(\.name)
         let kept = TableCell.titles(of: fields.kept, beside: ["field"] + Self.positionColumns + names)
         // Output names take precedence, because an expression may be called `x`.
         let positionColumns = Self.positionColumns.map { names.contains($0) ? "pixel_\($0)" : $0 }
         table.text += TableCell.line(["field"] + kept + positionColumns + names)
-        let zones = plan.zonePlans
+        let grids = plan.taskGrids
+        let outlines = tables.fieldsByZone
         for (field, place) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
-            guard let (zone, number) = place, let outlines = zones[zone].fields else { continue }
+            guard let (zone, number) = place else { continue }
             let start = TableCell.text(fields.names[field]) + TableCell.values(of: fields.kept, in: field)
             let tasks = columns.indices.map { columns[$0].records.tasks(of: field) }
             for window in Set(tasks.joined().map(\.window)).sorted(by: { ($0.y, $0.x) < ($1.y, $1.x) }) {
                 let numbers = tasks.map { $0.first { $0.window == window }?.number }
                 try write(
-                    outlines.pixels(of: number, in: window), of: numbers, on: zones[zone].grid, start,
+                    outlines[zone].pixels(of: number, in: window), of: numbers, on: grids[zone], start,
                     to: &table
                 )
             }

@@ -25,7 +25,7 @@ enum ProductMetadata {
             ("CLASSES", index.classes?.map(\.title).joined(separator: "; ")),
             ("MODELS", plan.rules.models?.map { "\($0) \($1.digest)" }.sorted().joined(separator: "; ")),
             ("KIND", index.isClasses == true || index.classes != nil ? "classes" : index.kind?.rawValue),
-            ("PERIOD", period?.name), ("FUNCTION", plan.function?.program?.code.digest),
+            ("PERIOD", period?.name), ("FUNCTION", plan.functionProgram?.code.digest),
         ]
         for case (let key, let value?) in more where !value.isEmpty { items.append((key, value)) }
         return items
@@ -155,7 +155,7 @@ struct StacItemWriter {
             "datetime": NSNull(), "processing:software": ["arbutus": ArbutusVersion.string],
             "processing:expression": [
                 "format": "text",
-                "expression": (plan.function?.inputs ?? plan.indices).map {
+                "expression": plan.renderedLayers.map {
                     "\($0.name) = \($0.formulaText)"
                 }.joined(separator: "; "),
             ],
@@ -173,13 +173,15 @@ struct StacItemWriter {
         properties["arbutus:read_as"] =
             plan.recognitionCounts.isEmpty ? nil : plan.recognitionCounts.map(Self.members)
         // The grid of a plan with zones serves only to display the fields.
-        if plan.zones != nil {
+        if plan.hasZones {
             for key in ["proj:shape", "proj:transform", "proj:bbox"] { properties[key] = nil }
             properties["proj:code"] = NSNull()
         }
-        properties["arbutus:field_id"] = plan.fields?.nameColumn.flatMap { $0.isEmpty ? nil : $0 }
-        let kept = plan.fields?.kept ?? []
-        if !kept.isEmpty { properties["arbutus:kept_kinds"] = kept.map { $0.kind?.rawValue ?? "" } }
+        if case .tables(let tables, _) = plan.result {
+            properties["arbutus:field_id"] = tables.fields.nameColumn.flatMap { $0.isEmpty ? nil : $0 }
+            let kinds = tables.fields.kept.map { $0.kind?.rawValue ?? "" }
+            if !kinds.isEmpty { properties["arbutus:kept_kinds"] = kinds }
+        }
         properties["arbutus:where"] = plan.rules.condition?.text
         if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = time }
         if let title = job.request.title { properties["title"] = title }
@@ -187,7 +189,7 @@ struct StacItemWriter {
         let times = ProductMetadata.times(of: plan.scenes)
         let series = products.filter { $0.period != nil }
         if !series.isEmpty { properties["arbutus:mosaics"] = series.map(Self.mosaic) }
-        if let function = plan.function, let program = function.program {
+        if case .function(let function) = plan.computation, let program = function.program {
             properties["arbutus:function"] =
                 [
                     "name": program.name, "digest": program.code.digest, "arguments": program.arguments,

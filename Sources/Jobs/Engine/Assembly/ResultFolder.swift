@@ -75,7 +75,7 @@ public struct ResultFolder {
         guard request.function == nil else { return try withoutScenes(fingerprint: fingerprint) }
         let request = withAbsolutePaths()
         let plan = try JobPlanner(request, signer: signer).plan()
-        guard plan.zones != nil || plan.grid == item.grid,
+        guard plan.hasZones || plan.grid == item.grid,
             plan.scenes.map(\.id) == item.links.map(\.title)
         else {
             throw EngineError("the scenes have changed since the job ran")
@@ -145,10 +145,11 @@ public struct ResultFolder {
         let periods = request.function == nil ? item.mosaics.map { Set($0.map(\.period)).sorted() } : nil
         let scenes = (periods ?? ["all"]).map { Scene(id: $0, sensor: .plain, bands: [:]) }
         let outside = grid.bounds(of: PixelWindow(x: -2, y: 0, width: 1, height: 1))
+        let series = periods?.enumerated().map { MosaicPeriod(name: $1, scenes: [$0]) }
         let plan = MosaicPlan(
             grid: grid, scenes: scenes, extents: scenes.map { _ in outside }, indices: indices,
             rules: RenderRules(), taskEdge: Grid.blockEdge,
-            periods: periods?.enumerated().map { MosaicPeriod(name: $1, scenes: [$0]) })
+            result: .rasters(.init(periods: series)))
         return JobContent(request: request, plan: plan, fingerprint: fingerprint)
     }
 }

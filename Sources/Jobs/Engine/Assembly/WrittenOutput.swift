@@ -36,7 +36,7 @@ struct WrittenOutput: Sendable {
             let mainReason = [Reason.undefined, .masked, .nodata, .readFailed].first { counts[$0] > 0 }
             let cause =
                 switch mainReason {
-                case .undefined where plan.function != nil: "the function gives only NaN"
+                case .undefined where plan.hasFunction: "the function gives only NaN"
                 case .undefined:
                     "its formula has no result, for example because a condition never holds or there are "
                         + "too few dates"

@@ -119,8 +119,7 @@ struct FieldZoning {
                     numbers[$0]
                 }
             }
-            var outlines = try fields.withErrorContext { try fields.file.outlines(of: draft.rows, on: grid) }
-            outlines.listsPixels = request.pixels == true
+            let outlines = try fields.withErrorContext { try fields.file.outlines(of: draft.rows, on: grid) }
             zones.append(
                 FieldZone(
                     grid: grid, scenes: numbers, extents: numbers.compactMap { extents[$0] },

@@ -32,8 +32,8 @@ public struct FunctionChunks {
     public func sample() throws -> (bytes: [UInt8], task: MosaicTask) {
         var best: (bytes: [UInt8], task: MosaicTask, fraction: Double)?
         for task in try candidates() where best?.fraction ?? 0 < 0.25 {
-            let pixels = task.window.padded(by: plan.function?.margin ?? 0).count
-            let size = 4 * pixels * (plan.function?.inputPlanes ?? 0)
+            let pixels = task.window.padded(by: plan.margin).count
+            let size = 4 * pixels * plan.chunkPlanes
             var bytes: [UInt8] = []
             let fraction = try MemoryAccount.holding(3 * size, for: "a sample for the function") {
                 try write(task) { bytes += $0 }

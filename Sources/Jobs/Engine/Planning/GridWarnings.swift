@@ -13,7 +13,7 @@ extension MosaicPlan {
     /// Warns if `resolution` or `crs` shifts the grid against that of the scenes. These options align it to
     /// multiples of the pixel size, which Landsat's grid is not.
     private func shiftWarning(_ request: MosaicRequest) -> String? {
-        guard request.resolution != nil || request.crs != nil, zones == nil else { return nil }
+        guard request.resolution != nil || request.crs != nil, !hasZones else { return nil }
         let names = usedBands
         let bands = scenes.flatMap { scene in names.compactMap { scene.bands[$0] } }
         let alike = bands.filter {
@@ -35,9 +35,7 @@ extension MosaicPlan {
 
     /// Warns that classes cannot be averaged, so a coarse pixel takes the class at its centre.
     private var samplingWarnings: [String] {
-        guard rules.resampling != .nearest, let job = zones == nil ? grid : zones?.first?.grid else {
-            return []
-        }
+        guard rules.resampling != .nearest, let job = taskGrids.first else { return [] }
         let layers = (rules.layers ?? [:]).filter { $1.isClasses ?? $1.sample.isInteger }
         let bands = (scenes.first?.bands ?? [:]).filter { $1.isClasses == true }
         return layers.merging(bands) { layer, _ in layer }.sorted { $0.key < $1.key }.compactMap {

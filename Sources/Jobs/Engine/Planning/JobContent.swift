@@ -103,7 +103,7 @@ public struct JobContent: Codable, Sendable {
         -> JobContent
     {
         let plan = try (cut?.whole(of: plan) ?? plan).part(
-            part, each: self.plan.periods ?? self.plan.function?.periods == nil ? nil : request.each,
+            part, each: self.plan.computation.inputPeriods == nil ? nil : request.each,
             isOverview: isOverview)
         let files = Set(
             plan.scenes.flatMap(\.allBands).flatMap(\.files).map(\.address) + plan.sideFiles)

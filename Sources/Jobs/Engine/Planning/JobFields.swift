@@ -50,24 +50,27 @@ struct JobFields {
         return bounds?.widened(x: margin, y: margin)
     }
 
-    /// The fields in pixels of the job grid.
+    /// Returns the tables of the fields, with their outlines in pixels of the job grid.
     ///
-    /// - Parameter zones: the zones in which the fields are measured, if the grid is only for display.
-    func outlines(on grid: Grid, zones: [FieldZone]? = nil) throws -> FieldOutlines {
-        var outlines = try withErrorContext { try file.outlines(on: grid, dot: zones == nil ? nil : 0.1) }
-        outlines.listsPixels = request.pixels == true
-        let measured = zones.map { Set($0.flatMap(\.rows)) }
+    /// - Parameters:
+    ///   - zones: the zones in which the fields are measured, if the grid is only for display.
+    ///   - notes: further messages about how the fields are measured.
+    func tables(on grid: Grid, zones: [FieldZone] = [], notes: [String] = []) throws -> PlannedTables {
+        var outlines = try withErrorContext { try file.outlines(on: grid, dot: zones.isEmpty ? nil : 0.1) }
+        outlines.notes += notes
+        let kind: PlannedTables.Kind = request.pixels == true ? .pixels : .statistics
+        let measured = zones.isEmpty ? nil : Set(zones.flatMap(\.rows))
         let unseen = outlines.names.indices.filter {
             outlines.areas[$0] > 0 && !(measured?.contains($0) ?? !outlines.window(of: $0).isEmpty)
         }
         // A statistics table needs no warning, because its rows show which fields have no scene.
-        if outlines.listsPixels, !unseen.isEmpty {
+        if kind == .pixels, !unseen.isEmpty {
             outlines.warnings.append(
                 "\(unseen.count) of \(outlines.count) fields \(unseen.count == 1 ? "lies" : "lie") "
                     + "outside all scenes, so the table has no rows for: "
                     + FieldFile.abbreviatedList(unseen.map { outlines.names[$0] }))
         }
-        return outlines
+        return PlannedTables(kind, of: outlines, zones: zones)
     }
 
     /// Returns the bounding box of the fields within `whole`.
@@ -124,9 +127,20 @@ final class FieldDigests: Sendable {
     private let known = Mutex<[PixelWindow: String]>([:])
 
     /// The kind of result and its format version.
-    private var kind: String { fields.listsPixels ? "pixels 1" : fields.isCropped ? "fields 4" : "fields 3" }
+    private let kind: String
 
-    init(_ fields: FieldOutlines) {
+    /// Returns the digests of each zone, or none if the plan makes no tables.
+    static func all(of plan: MosaicPlan) -> [FieldDigests] {
+        guard case .tables(let tables, _) = plan.result else { return [] }
+        return tables.fieldsByZone.map { FieldDigests($0, for: tables.kind) }
+    }
+
+    private init(_ fields: FieldOutlines, for tableKind: PlannedTables.Kind) {
+        kind =
+            switch tableKind {
+            case .pixels: "pixels 1"
+            case .statistics: fields.isCropped ? "fields 4" : "fields 3"
+            }
         self.fields = fields
         digests = (0..<fields.count).map {
             let isTiny =

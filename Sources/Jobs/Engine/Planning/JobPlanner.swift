@@ -68,14 +68,14 @@ public struct RenderPlan: Sendable {
 
     /// A hash that identifies the job. Equal requests over equal scenes have equal hashes.
     public var identity: ContentHash {
-        let periods = (plan.periods ?? []).flatMap { Array($0.name.utf8) }
+        let periods = plan.periods.flatMap { Array($0.name.utf8) }
         return ContentHash(of: keys.flatMap(\.bytes) + periods)
     }
 
     /// The mosaic of one period as a job of its own (`MosaicPlan.mosaic`), and the numbers that its tasks
     /// have in this job.
     public func mosaic(_ number: Int) -> (job: RenderPlan, tasks: [Int]) {
-        guard plan.periods != nil else { return (self, Array(keys.indices)) }
+        guard plan.isSeries else { return (self, Array(keys.indices)) }
         let (part, tasks) = plan.mosaic(number)
         return (RenderPlan(request, part, fingerprint, sources, keys: tasks.map { keys[$0] }), tasks)
     }
@@ -228,13 +228,16 @@ public struct JobPlanner {
         var rules = try rules(
             for: indices, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
         rules.layers = try inputs.resolver.layers(over: grid)
+        let computation = PlanResult.Computation(
+            periods: try MosaicPeriod.all(
+                of: scenes, request.timeRules, indices: indices, isTable: request.makesTables))
+        // Without fields, the whole area is measured as one.
+        let tables =
+            try fields?.tables(on: grid)
+            ?? (request.makesTables ? PlannedTables(.statistics, of: FieldOutlines(covering: grid)) : nil)
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
-            taskEdge: edge,
-            periods: try MosaicPeriod.all(
-                of: scenes, request.timeRules, indices: indices, isTable: request.makesTables),
-            fields: try fields?.outlines(on: grid)
-                ?? (request.makesTables ? FieldOutlines(covering: grid) : nil)
+            taskEdge: edge, result: tables.map { .tables($0, computation) } ?? .rasters(computation)
         ).fittedToDepth
     }
 
@@ -259,16 +262,13 @@ public struct JobPlanner {
         let map = try zoning.map(of: area)
         var rules = try rules(for: indices, maskBuffer: 0, clip: clip?.text, inputs)
         rules.layers = try inputs.resolver.layers(over: map.grid)
-        var outlines = try fields.outlines(on: map.grid, zones: zones)
-        if zoning.resamples {
-            outlines.notes.append(
-                "some table rows combine scenes with different pixel grids, so these scenes "
-                    + "are resampled (see `resampling`)")
-        }
+        let note =
+            "some table rows combine scenes with different pixel grids, so these scenes "
+            + "are resampled (see `resampling`)"
+        let tables = try fields.tables(on: map.grid, zones: zones, notes: zoning.resamples ? [note] : [])
         return MosaicPlan(
             grid: map.grid, scenes: scenes, extents: map.extents, indices: indices, rules: rules,
-            taskEdge: JobFields.maxTaskEdge,
-            periods: periods, fields: outlines, zones: zones)
+            taskEdge: JobFields.maxTaskEdge, result: .tables(tables, .init(periods: periods)))
     }
 
     private func check(_ scene: Scene, has bands: Set<String>) throws {

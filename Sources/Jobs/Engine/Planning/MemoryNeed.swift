@@ -55,7 +55,7 @@ public struct MemoryNeed: Sendable {
         let perBlock = block * (4 * plan.usedBands.count + 32 + results + 20 * plan.layers.count) + graphBytes
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
-        let pngStrip = png && job.fields == nil ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0
+        let pngStrip = png && !job.makesTables ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0
         // Reading a data cube needs one decoded tile and one stored chunk.
         let chunk =
             plan.cubeBands.map { ($0.chunks?.samples ?? 0) * $0.sample.bytes }.max().map {
@@ -68,7 +68,7 @@ public struct MemoryNeed: Sendable {
         let source = min(max(0, largestSourceBlock ?? 0), 1 << 40)
         let function = Self.functionBytes(of: job)
         worker =
-            max(perBlock + (job.function == nil ? perTask : function) + chunk + source, pngStrip) + (8 << 20)
+            max(perBlock + (job.hasFunction ? function : perTask) + chunk + source, pngStrip) + (8 << 20)
         let sweptTasks = plan.tasks.filter(plan.readsBySweep)
         let pixels = sweptTasks.map { plan.blocks(of: $0).reduce(0) { $0 + $1.count } }.max() ?? 0
         series = memory?.wantedBytes(pixels: pixels, withSteps: !plan.sharesSteps) ?? 0
@@ -102,12 +102,12 @@ public struct MemoryNeed: Sendable {
 
     /// Returns the bytes of a function's process, and of its chunk's input and result in this process.
     private static func functionBytes(of plan: MosaicPlan) -> Int {
-        guard let function = plan.function,
+        guard case .function(let function) = plan.computation,
             let window = plan.tasks.max(by: { $0.window.count < $1.window.count })?.window
         else { return 0 }
         // A raster has its compressed values, palette indices and overview. A table holds its planes twice.
-        let results = window.count * (plan.indices.count * (plan.fields == nil ? 6 : 15) + 16)
-        guard function.overview == nil else { return results }
+        let results = window.count * (plan.indices.count * (plan.makesTables ? 15 : 6) + 16)
+        guard !plan.isFunctionOverview else { return results }
         let step = 4 * window.padded(by: function.margin).count * function.inputPlanes / function.steps.count
         return function.memoryLimit(for: window) + Sandbox.temporaryBytes + step
             + window.count * function.steps.count + results

@@ -22,7 +22,7 @@ public struct OutputPartition: Hashable, Sendable {
     public static func all(of job: RenderPlan, minBytes: Int = minBytes) -> [OutputPartition] {
         let plan = job.plan
         let bytes = plan.tasks.reduce(0) { $0 + $1.window.count } * plan.indices.count * 5
-        guard plan.fields == nil, job.request.sheet == nil else { return [] }
+        guard !plan.makesTables, job.request.sheet == nil else { return [] }
         let units = plan.mosaicCount > 1 ? plan.mosaicCount : plan.indices.count
         let count = rangeCount(of: units, bytes: bytes, minBytes: minBytes)
         return (0..<count).flatMap { number in

@@ -131,7 +131,7 @@ struct PixelCheck {
     }
 
     private func blendedClassesWarning(_ name: String, _ bands: [Band], _ numbers: [Double]) -> String? {
-        let grids = plan.zones?.map(\.grid) ?? [plan.grid]
+        let grids = plan.taskGrids
         guard bands[0].resampling(plan.rules.resampling) != .nearest, bands[0].unit == nil,
             bands[0].radiometry.scale == 1,
             numbers.first != numbers.last, numbers.lookLikeClasses,

@@ -40,7 +40,7 @@ enum SampledRange {
             }
         }
         // A table has no colours.
-        guard !rest.indices.isEmpty, plan.fields == nil else { return ranges }
+        guard !rest.indices.isEmpty, !plan.makesTables else { return ranges }
         for (index, values) in zip(rest.indices, try OutputSample.values(of: rest, from: sources)) {
             let isCentred = index.kind?.isSigned == true
             ranges[index.name] = range(of: isCentred ? values + values.map { -$0 } : values)

@@ -44,9 +44,9 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
         let bands = plan.usedBands
         let scenes = zip(plan.scenes, plan.extents).map { sceneCost($0, at: $1, plan, bands) }
         let isCube = plan.cubeBands.count >= plan.scenes.count
-        let takesFirst = plan.stopsEarly && plan.function == nil
+        let takesFirst = plan.stopsEarly && !plan.hasFunction
         // A table of statistics keeps pixel values only for the fields that cross the edge of a task.
-        let bytesPerPixel = plan.fields?.listsPixels == false ? 0.25 : 5
+        let bytesPerPixel = plan.makesTables && !plan.listsPixels ? 0.25 : 5
         let zones = plan.zonePlans
         let shared = plan.sharesSteps ? SharedScenes(plan) : nil
         // A task window has the same fields in all periods.
@@ -56,7 +56,7 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
             let costShare = shared?.share(of: task) ?? 1
             let area = plan.grid.bounds(of: task.window)
             let fractionRead =
-                plan.fields == nil || plan.function != nil
+                !plan.makesTables || plan.hasFunction
                 ? 1 : sharesRead[TaskWindowKey(task)] ?? plan.readFraction(of: task)
             sharesRead[TaskWindowKey(task)] = fractionRead
             let wholeSize = (area.right - area.left) * (area.top - area.bottom)
@@ -76,12 +76,12 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
                 // Under `first`, the scenes after one that covers the whole task are rarely read.
                 if takesFirst, common > 0.999 * wholeSize { break }
             }
-            let chunk = Double(task.window.count * (plan.function?.inputPlanes ?? 0))
+            let chunk = Double(task.window.count * plan.chunkPlanes)
             let pixels = fractionRead * Double(task.window.count * plan.indices.count)
             return TaskEstimate(
                 inputBytes: Int(input), resultBytes: Int(pixels * bytesPerPixel), memory: memory,
                 cost: cost + chunk * Cost.functionSample + pixels
-                    * (isCube && plan.fields != nil ? Cost.cubeSample : Cost.outputPixel),
+                    * (isCube && plan.makesTables ? Cost.cubeSample : Cost.outputPixel),
                 bytesByPlace: bytesByGroup)
         }
     }
@@ -90,7 +90,7 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
     /// each pixel that a scene covers. Returns 0 if there is a clip, which may exclude most pixels.
     static func minOutputBytes(of job: RenderPlan) -> Int {
         let plan = job.plan
-        guard plan.rules.clip == nil, plan.fields == nil, plan.function == nil else { return 0 }
+        guard plan.rules.clip == nil, !plan.makesTables, !plan.hasFunction else { return 0 }
         let pixel = plan.grid.pixelWidth * plan.grid.pixelHeight
         let covered = plan.tasks.reduce(0.0) { sum, task in
             let area = plan.grid.bounds(of: task.window)

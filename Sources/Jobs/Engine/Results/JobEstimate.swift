@@ -63,8 +63,13 @@ public struct JobEstimate: Codable, Equatable, Sendable {
                         ? threads : min(threads, remainingCosts.count)))
         let grid = Double(plan.grid.columns) * Double(plan.grid.rows) * Double(plan.mosaicCount)
         let secondsPerOutput =
-            plan.fields.flatMap { $0.listsPixels ? nil : Double($0.count * plan.mosaicCount) * Cost.row }
-            ?? Double(pixels) * Cost.outputPixel + (plan.fields == nil ? grid * Cost.emptyPixel : 0)
+            switch plan.result {
+            case .tables(let tables, _) where tables.kind == .statistics:
+                Double(tables.fields.count * plan.mosaicCount) * Cost.row
+            case .tables: Double(pixels) * Cost.outputPixel
+            case .rasters, .functionOverview, .chunks:
+                Double(pixels) * Cost.outputPixel + grid * Cost.emptyPixel
+            }
         let seconds =
             Cost.start + Double(plan.scenes.count) * Cost.scene + taskSeconds + secondsPerOutput
             * Double(plan.indices.count)
@@ -73,7 +78,7 @@ public struct JobEstimate: Codable, Equatable, Sendable {
 
     /// Returns for each scene the rectangles that are read, each with the scene's extent in the same CRS.
     private static func areasRead(of plan: MosaicPlan) -> [[(extent: Bounds, read: Bounds)]] {
-        guard plan.fields != nil else { return plan.extents.map { [($0, plan.grid.bounds)] } }
+        guard plan.makesTables else { return plan.extents.map { [($0, plan.grid.bounds)] } }
         var areas = [[(extent: Bounds, read: Bounds)]](repeating: [], count: plan.scenes.count)
         let zones = plan.zonePlans
         for task in plan.tasks {

@@ -10,7 +10,7 @@ extension RenderPlan {
     /// reuse an output that an earlier job cached. A job is not split if its outputs share bands, a scene
     /// selection, a function or a provenance raster.
     public var parts: [RenderPlan] {
-        guard !plan.rules.provenance, plan.rules.areas?.by == nil, plan.function == nil else { return [self] }
+        guard !plan.rules.provenance, plan.rules.areas?.by == nil, !plan.hasFunction else { return [self] }
         var groups: [(indices: [OutputLayer], files: Set<String>)] = []
         let choices = plan.choices
         for (index, sources) in zip(plan.indices, choices.outputs) {

@@ -46,7 +46,7 @@ final class TaskBlobs: Sendable {
         let columns = (plan.grid.columns + edge - 1) / edge
         cellColumns = columns
         cells = Dictionary(
-            uniqueKeysWithValues: (plan.fields == nil ? plan.tasks : []).map {
+            uniqueKeysWithValues: (plan.makesTables ? [] : plan.tasks).map {
                 ($0.window.y / edge * columns + $0.window.x / edge, $0.number)
             })
     }

@@ -22,9 +22,9 @@ final class UnfinishedTasks: Sendable {
 
     init(_ plan: MosaicPlan) {
         let edge = plan.taskEdge
-        reach = plan.function.map { $0.margin == 0 ? 0 : 2 * $0.margin + FunctionInput.alignment } ?? 0
+        reach = plan.margin == 0 ? 0 : 2 * plan.margin + FunctionInput.alignment
         // All zones (fields with a common grid) share one cell layout, and each counts as separate mosaics.
-        let grids = plan.zones?.map(\.grid) ?? [plan.grid]
+        let grids = plan.taskGrids
         let grid = PixelWindow(
             x: 0, y: 0, width: grids.map(\.columns).max() ?? 0, height: grids.map(\.rows).max() ?? 0)
         let (columns, rows) = ((grid.width + edge - 1) / edge, (grid.height + edge - 1) / edge)
@@ -34,7 +34,7 @@ final class UnfinishedTasks: Sendable {
             ($0 &* rows &+ $1.window.y / edge) &* columns &+ $1.window.x / edge
         }
         unfinishedCells = Mutex(Set(cells))
-        guard plan.periods != nil || plan.zones != nil else {
+        guard plan.isSeries || plan.hasZones else {
             mosaicsOfScene = nil
             return
         }

@@ -120,7 +120,7 @@ public final class JobRunner: Sendable {
         }
         let cache = BlockCache(
             limit: cacheBytes, trimThreshold: MemoryNeed.cacheTrimThreshold, spillFolder: store.folder,
-            spillsAllBlocks: passes.joined().contains { $0.plan.function != nil }
+            spillsAllBlocks: passes.joined().contains { $0.plan.hasFunction }
         ) { file, window in
             readers.joined().contains { $0.files.contains(file) && $0.tasks.mayRead(file, in: window) }
         }

@@ -63,7 +63,7 @@ public final class OpenJob: Sendable {
         // A node may render only a few tasks of a job, so it reuses the memory of blocks sooner than `run`.
         let cache = BlockCache(
             limit: cacheBytes, trimThreshold: MemoryNeed.cacheTrimThreshold / 8,
-            spillFolder: resources.spillFolder, spillsAllBlocks: job.plan.function != nil
+            spillFolder: resources.spillFolder, spillsAllBlocks: job.plan.hasFunction
         ) { [openTasks] in
             openTasks.mayRead($0, in: $1)
         }

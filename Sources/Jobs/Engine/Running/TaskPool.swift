@@ -288,7 +288,7 @@ public final class TaskPool: Sendable {
         }
         let (task, reportFraction) = (job.job.plan.tasks[number], { job.local?.progress(number, $0) ?? () })
         let rendered = try meter.measuring { () -> RenderedTask? in
-            guard job.job.plan.function != nil else {
+            guard job.job.plan.hasFunction else {
                 return renderer.render(task, progress: reportFraction, isCancelled: isCancelled)
             }
             guard let functions = job.functions else {

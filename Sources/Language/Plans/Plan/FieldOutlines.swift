@@ -19,8 +19,6 @@ public struct FieldOutlines: Hashable, Sendable {
     public var nameColumn: String?
     /// The attributes that are copied into the tables.
     public var kept: [FieldColumn] = []
-    /// Whether the job makes one table with a row for each pixel.
-    public var listsPixels = false
     /// Whether tasks render only the part of a block around its fields. Older plans render whole blocks,
     /// which changes the last bits of warped pixels.
     public private(set) var isCropped = true
@@ -272,7 +270,7 @@ extension FieldOutlines {
 
 extension FieldOutlines: Codable {
     private enum CodingKeys: String, CodingKey {
-        case columns, rows, names, outlines, warnings, nameColumn, kept, listsPixels, isCropped, notes
+        case columns, rows, names, outlines, warnings, nameColumn, kept, isCropped, notes
     }
 
     /// - Throws: `PlanError` when the outlines are damaged.
@@ -289,7 +287,6 @@ extension FieldOutlines: Codable {
         notes = try keys.decodeIfPresent([String].self, forKey: .notes) ?? []
         nameColumn = try keys.decodeIfPresent(String.self, forKey: .nameColumn)
         kept = try keys.decodeIfPresent([FieldColumn].self, forKey: .kept) ?? []
-        listsPixels = try keys.decodeIfPresent(Bool.self, forKey: .listsPixels) ?? false
         isCropped = try keys.decodeIfPresent(Bool.self, forKey: .isCropped) ?? false
         guard kept.allSatisfy({ $0.values.count == count }) else {
             throw PlanError("the columns of the plan's fields are damaged")
@@ -309,7 +306,6 @@ extension FieldOutlines: Codable {
         try keys.encodeIfPresent(nameColumn, forKey: .nameColumn)
         if !notes.isEmpty { try keys.encode(notes, forKey: .notes) }
         if !kept.isEmpty { try keys.encode(kept, forKey: .kept) }
-        if listsPixels { try keys.encode(true, forKey: .listsPixels) }
         if isCropped { try keys.encode(true, forKey: .isCropped) }
     }
 }

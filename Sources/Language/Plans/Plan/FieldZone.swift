@@ -2,7 +2,7 @@ public import Basics
 
 /// A group of fields (polygons) whose zonal statistics are computed on one pixel grid. A job has several
 /// zones if its scenes lie on several grids (ZonalStatistics.md, Which grid).
-public struct FieldZone: Codable, Hashable, Sendable {
+public struct FieldZone: Hashable, Sendable {
     public var grid: Grid
     /// Indices into the plan's scenes, in this zone's compositing order.
     public var scenes: [Int]

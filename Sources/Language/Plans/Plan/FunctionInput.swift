@@ -12,6 +12,8 @@ public struct FunctionInput: Sendable {
         public let window, inner: PixelWindow
         /// The input task for each entry of the time axis, or nil where no scene touches the chunk.
         public let steps: [Int?]
+        /// The grid of `window` and `inner`.
+        public let grid: Grid
         /// The numbers of all its input tasks.
         public let tasks: Range<Int>
         public let zone: Int?
@@ -29,19 +31,18 @@ public struct FunctionInput: Sendable {
     ///
     /// - Parameter largestOnly: describes only the chunk with the most input, which is enough for estimates.
     public init?(of jobPlan: MosaicPlan, largestOnly: Bool = false) {
-        guard let function = jobPlan.function else { return nil }
+        guard case .function(let function) = jobPlan.computation else { return nil }
         let largest = jobPlan.tasks.max {
             $0.scenes.count * $0.window.count < $1.scenes.count * $1.window.count
         }
         var plan = jobPlan
-        (plan.function, plan.indices, plan.isFunctionInput) = (nil, function.inputs, true)
-        let grids = jobPlan.zones?.map { ($0.grid, $0.extents) } ?? [(jobPlan.grid, jobPlan.extents)]
+        plan.indices = function.inputs
+        var zones = jobPlan.zones
+        let grids = zones.isEmpty ? [(jobPlan.grid, jobPlan.extents)] : zones.map { ($0.grid, $0.extents) }
         let paddedAreas = grids.map { function.reach(on: $0, extents: $1) }
         let inputGridWindows = paddedAreas.map(Self.aligned)
-        if jobPlan.zones == nil { (plan.grid, plan.fields) = (jobPlan.grid.part(inputGridWindows[0]), nil) }
-        for zone in jobPlan.zones?.indices ?? 0..<0 {
-            plan.zones?[zone].grid = grids[zone].0.part(inputGridWindows[zone])
-        }
+        if zones.isEmpty { plan.grid = jobPlan.grid.part(inputGridWindows[0]) }
+        for zone in zones.indices { zones[zone].grid = grids[zone].0.part(inputGridWindows[zone]) }
         var periods = function.periods ?? [MosaicPeriod(name: "", scenes: Array(jobPlan.scenes.indices))]
         var periodsOfScene = [[Int]](repeating: [], count: jobPlan.scenes.count)
         for (number, period) in periods.enumerated() {
@@ -57,7 +58,7 @@ public struct FunctionInput: Sendable {
             let window = task.window.padded(by: function.margin).intersection(paddedArea)
                 .offset(x: -inputGridWindow.x, y: -inputGridWindow.y)
             var scenes: [Int: [Int]] = [:]
-            for scene in function.overview == nil ? task.scenes : [] {
+            for scene in jobPlan.isFunctionOverview ? [] : task.scenes {
                 for period in periodsOfScene[scene] { scenes[period, default: []].append(scene) }
             }
             var steps = [Int?](repeating: nil, count: function.steps.count)
@@ -73,10 +74,12 @@ public struct FunctionInput: Sendable {
             }
             return Chunk(
                 window: window, inner: task.window.offset(x: -inputGridWindow.x, y: -inputGridWindow.y),
-                steps: steps,
+                steps: steps, grid: grids[task.zone ?? 0].0.part(inputGridWindow),
                 tasks: first..<tasks.count, zone: task.zone)
         }
-        (plan.tasks, plan.periods) = (tasks, function.periods == nil ? nil : periods)
+        plan.tasks = tasks
+        let series = function.periods == nil ? nil : periods
+        plan.result = zones.isEmpty ? .rasters(.init(periods: series)) : .chunks(zones, periods: series)
         self.plan = plan
     }
 

@@ -3,11 +3,52 @@ public import Requests
 
 /// Adds a user's function to a plan, and validates such a plan (Functions.md).
 extension MosaicPlan {
+    /// Whether the outputs are the variables of a user's function.
+    public var hasFunction: Bool {
+        if case .function = computation { true } else { false }
+    }
+
+    /// Whether the tasks shrink the finished sheets of a function, and so read no scene.
+    public var isFunctionOverview: Bool {
+        if case .functionOverview = result { true } else { false }
+    }
+
+    /// The code of the function, or nil if the plan has none.
+    public var functionProgram: PlannedFunction.Program? {
+        if case .function(let function) = computation { function.program } else { nil }
+    }
+
+    /// The pixels that a task reads on each side of its window. Only a function needs any.
+    public var margin: Int {
+        if case .function(let function) = computation { function.margin } else { 0 }
+    }
+
+    /// The number of planes in the chunk of a task, or 0 without a function.
+    public var chunkPlanes: Int {
+        if case .function(let function) = computation { function.inputPlanes } else { 0 }
+    }
+
+    /// The outputs that are rendered from scenes. With a function, these are its inputs.
+    public var renderedLayers: [OutputLayer] {
+        if case .function(let function) = computation { function.inputs } else { indices }
+    }
+
     /// Returns the plan whose tasks pass this plan's outputs through a function.
     ///
     /// - Parameter variables: the outputs of the function, without periods.
     /// - Throws: `PlanError` if there would be too many rasters or tasks, or `by` does not fit the outputs.
     public func applying(_ function: PlannedFunction, giving variables: [OutputLayer]) throws -> MosaicPlan {
+        switch result {
+        case .rasters: try planned(function, giving: variables, as: .rasters(.function(function)))
+        case .tables(let tables, _):
+            try planned(function, giving: variables, as: .tables(tables, .function(function)))
+        case .functionOverview, .chunks: preconditionFailure("an overview or a chunk cannot get a function")
+        }
+    }
+
+    private func planned(_ function: PlannedFunction, giving variables: [OutputLayer], as result: PlanResult)
+        throws -> MosaicPlan
+    {
         let series = function.periods == nil ? [] : variables.filter { $0.result?.hasTime == true }
         // The function sends its variables without time first.
         let single = [false, true].flatMap { hasTime in
@@ -31,12 +72,12 @@ extension MosaicPlan {
             )
         }
         if !variables.isEmpty { try checkGroups(single: single.map(\.name), series: series.map(\.name)) }
-        if fields == nil {
+        if !makesTables {
             try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: Grid.blockEdge)
         }
         var plan = MosaicPlan(
             grid: grid, scenes: scenes, extents: extents, indices: outputs, rules: rules,
-            taskEdge: Grid.blockEdge, fields: fields, zones: zones, function: function)
+            taskEdge: Grid.blockEdge, result: result)
         plan.jobWarnings = jobWarnings
         return plan
     }
@@ -59,17 +100,18 @@ extension MosaicPlan {
 
     /// The plan of the same job without its function.
     public var withoutFunction: MosaicPlan {
-        guard let function else { return self }
+        guard case .function(let function) = computation else { return self }
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: extents, indices: function.inputs, rules: rules,
-            taskEdge: taskEdge, periods: function.periods, fields: fields, zones: zones)
+            taskEdge: taskEdge, result: result.fromScenes(periods: function.periods))
     }
 
     /// Returns the period of an output of one mosaic: that of the mosaic, or of a function's series.
     public func period(of output: OutputLayer) -> MosaicPeriod? {
-        guard let name = output.result?.period, let step = function?.steps.first(where: { $0.period == name })
+        guard case .function(let function) = computation, let name = output.result?.period,
+            let step = function.steps.first(where: { $0.period == name })
         else { return self.period }
-        var period = function?.periods?.first { $0.name == name } ?? MosaicPeriod(name: name, scenes: [])
+        var period = function.periods?.first { $0.name == name } ?? MosaicPeriod(name: name, scenes: [])
         period.span = step.start...step.end
         return period
     }
@@ -79,19 +121,22 @@ extension MosaicPlan {
         output.result?.period == nil ? scenes : period(of: output)?.scenes.map { scenes[$0] } ?? []
     }
 
-    /// Returns the plan with only the period of an output of a function's series, for the rows of its table.
+    /// Returns a series with only the period of a function's output, which dates the rows of its table.
     public func during(periodOf output: OutputLayer) -> MosaicPlan {
-        guard let period = function?.periods?.first(where: { $0.name == output.result?.period }) else {
+        guard case .function(let function) = computation,
+            let period = function.periods?.first(where: { $0.name == output.result?.period })
+        else {
             return self
         }
         var plan = self
-        plan.periods = [period]
+        plan.result = result.fromScenes(periods: [period])
         return plan
     }
 
     /// The outputs without their periods, each once.
     public var variables: [OutputLayer] {
-        function.map { indices.prefix($0.probe?.outputs.count ?? 0).map(\.variable) } ?? indices
+        guard case .function(let function) = computation else { return indices }
+        return indices.prefix(function.probe?.outputs.count ?? 0).map(\.variable)
     }
 
     /// Validates a plan with a function that was loaded from storage or received from another node.
@@ -102,19 +147,24 @@ extension MosaicPlan {
             (0...1 << 44).contains(function.allowance ?? 0), (1...1e6).contains(function.timeout),
             [reach.x, reach.y, reach.width, reach.height].allSatisfy((-limit...limit).contains),
             reach.contains(grid.window), !function.steps.isEmpty,
-            function.steps.allSatisfy({ $0.start <= $0.end && abs($0.start) < 1e12 && abs($0.end) < 1e12 }),
-            function.overview.map({ $0.scale.nonzeroBitCount == 1 && $0.side >= $0.scale }) ?? true
+            function.steps.allSatisfy({ $0.start <= $0.end && abs($0.start) < 1e12 && abs($0.end) < 1e12 })
         else { throw PlanError("the plan has an invalid function") }
+        if case .functionOverview(_, let sheets) = result {
+            guard sheets.scale.nonzeroBitCount == 1, sheets.side >= sheets.scale else {
+                throw PlanError("the plan has an invalid overview")
+            }
+        }
         try probe.validate()
         var input = self
-        (input.function, input.indices, input.periods) = (nil, function.inputs, function.periods)
+        input.indices = function.inputs
+        input.result = result.fromScenes(periods: function.periods)
         try input.checkInputs(answering: request) { $0 == function.periods }
         for variable in variables { try variable.range.validate() }
-        let remade = try input.applying(function, giving: variables)
+        let remade = try input.planned(function, giving: variables, as: result)
         try FunctionInput(of: remade, largestOnly: true)?.plan.checkCost()
         guard Set(variables.map(\.name)) == Set(probe.outputs.map(\.name)),
             remade.indices.map(\.name) == indices.map(\.name), !indices.contains(where: \.isTrueColour),
-            periods == nil, hasTasks(of: remade)
+            hasTasks(of: remade)
         else { throw PlanError("the plan's tasks or outputs do not match its function") }
     }
 }

@@ -2,15 +2,30 @@ public import Requests
 
 /// Splits a plan into one mosaic per period, and maps between tasks, mosaics and output files.
 extension MosaicPlan {
+    /// Whether the plan makes a mosaic for each period. A plan with a function never does.
+    public var isSeries: Bool {
+        if case .series = computation { true } else { false }
+    }
+
+    /// The periods of a series in chronological order. It is empty for other plans.
+    public var periods: [MosaicPeriod] {
+        if case .series(let periods) = computation { periods } else { [] }
+    }
+
+    /// Returns the period of a mosaic, or nil if the plan is no series.
+    public func period(ofMosaic number: Int) -> MosaicPeriod? {
+        if case .series(let periods) = computation { periods[number] } else { nil }
+    }
+
     /// The period of a plan that has exactly one, such as a result of `mosaic(_:)`.
-    public var period: MosaicPeriod? { periods?.count == 1 ? periods?[0] : nil }
+    public var period: MosaicPeriod? { periods.count == 1 ? periods[0] : nil }
 
     /// How many mosaics of each index the plan makes.
-    public var mosaicCount: Int { periods?.count ?? 1 }
+    public var mosaicCount: Int { isSeries ? periods.count : 1 }
 
     /// The numbers of a mosaic's tasks.
     public func tasks(ofMosaic number: Int) -> [Int] {
-        guard let periods else { return Array(tasks.indices) }
+        guard case .series(let periods) = computation else { return Array(tasks.indices) }
         if let numbers = periods[number].taskNumbers { return numbers }
         let first = periods[..<number].reduce(0) { $0 + $1.taskCount }
         return Array(first..<first + periods[number].taskCount)
@@ -28,14 +43,14 @@ extension MosaicPlan {
     ///
     /// - Returns: also the numbers that the mosaic's tasks have in this plan.
     public func mosaic(_ number: Int) -> (plan: MosaicPlan, tasks: [Int]) {
-        guard let periods else { return (self, Array(tasks.indices)) }
+        guard case .series(let periods) = computation else { return (self, Array(tasks.indices)) }
         let period = periods[number]
         let taskNumbers = tasks(ofMosaic: number)
         let places = Dictionary(uniqueKeysWithValues: period.scenes.enumerated().map { ($1, $0) })
         var part = self
         part.scenes = period.scenes.map { scenes[$0] }
         part.extents = period.scenes.map { extents[$0] }
-        part.zones = zones?.map { $0.renumbered(places) }
+        part.renumberScenesOfZones(places)
         part.tasks = taskNumbers.map { tasks[$0] }.enumerated().map { place, task in
             MosaicTask(
                 number: place, window: task.window,
@@ -43,14 +58,14 @@ extension MosaicPlan {
         }
         var renumbered = MosaicPeriod(name: period.name, scenes: Array(part.scenes.indices))
         (renumbered.taskCount, renumbered.span) = (period.taskCount, period.span)
-        part.periods = [renumbered]
+        part.result = part.result.fromScenes(periods: [renumbered])
         return (part, taskNumbers)
     }
 
     /// One output per raster file, named like the file and ordered by period. It is empty for tables.
     public var outputs: [OutputLayer] {
-        guard fields == nil else { return [] }
-        guard let periods else { return indices }
+        guard !makesTables else { return [] }
+        guard case .series(let periods) = computation else { return indices }
         return periods.flatMap { period in indices.map { $0.during(period) } }
     }
 

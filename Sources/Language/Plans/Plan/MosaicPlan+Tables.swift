@@ -3,11 +3,26 @@ import Requests
 
 // Provides the dates, scenes and notes for the zonal statistics tables of a plan.
 extension MosaicPlan {
+    /// Whether the plan makes tables instead of rasters.
+    public var makesTables: Bool {
+        if case .tables = result { true } else { false }
+    }
+
+    /// Whether the plan makes one table with a row for each pixel.
+    public var listsPixels: Bool {
+        if case .tables(let tables, _) = result { tables.kind == .pixels } else { false }
+    }
+
+    /// The number of fields, or nil if the plan makes no tables.
+    public var fieldCount: Int? {
+        if case .tables(let tables, _) = result { tables.fields.count } else { nil }
+    }
+
     /// Returns the first and last day of a mosaic's period in ISO 8601, or empty strings if no scene has a
     /// date.
     public func days(ofMosaic number: Int) -> (from: String, to: String) {
         let acquired = days(ofScenes: periodScenes(ofMosaic: number))
-        guard let name = periods?[number].name else { return acquired }
+        guard let name = period(ofMosaic: number)?.name else { return acquired }
         let ends = name.split(separator: "_").map { String($0) }
         if ends.count == 2 { return (ends[0], ends[1]) }
         let parts = name.split(separator: "-").compactMap { Int($0) }
@@ -32,7 +47,7 @@ extension MosaicPlan {
 
     /// Returns the scenes acquired in a mosaic's period, although its formulas may also read other periods.
     public func periodScenes(ofMosaic number: Int) -> [Int] {
-        guard let period = periods?[number] else { return Array(scenes.indices) }
+        guard let period = period(ofMosaic: number) else { return Array(scenes.indices) }
         guard period.span != nil, let time = rules.time else { return period.scenes }
         return period.scenes.filter { time.period(ofObservation: scenes[$0].acquired ?? .nan) == period.name }
     }
@@ -49,19 +64,22 @@ extension MosaicPlan {
     }
 
     /// A message that says how the fields are named, if that is known.
-    public var fieldNaming: String? { fields?.nameColumn.map(FieldOutlines.naming) }
+    public var fieldNaming: String? {
+        guard case .tables(let tables, _) = result else { return nil }
+        return tables.fields.nameColumn.map(FieldOutlines.naming)
+    }
 
     /// Notes for the user on how the table's rows were computed, or nil if the job makes a mosaic.
     public var fieldNotes: [String]? {
-        guard let fields else { return nil }
+        guard case .tables(let tables, _) = result else { return nil }
         let combinesDates = (0..<mosaicCount).contains { number in
             let times = periodScenes(ofMosaic: number).compactMap { scenes[$0].acquired }
             return (times.max() ?? 0) - (times.min() ?? 0) >= 30 * 60
         }
         guard combinesDates, rules.select != .first || !indices.allSatisfy(\.isOverTime) else {
-            return fields.notes
+            return tables.fields.notes
         }
-        return fields.notes + [
+        return tables.fields.notes + [
             rules.select == .first
                 ? "for each table row, each pixel is taken from its first clear scene; for the mean of all "
                     + "scenes, add `select=mean`"

@@ -33,7 +33,7 @@ extension MosaicPlan {
         let dates = tasks.map { Set($0.scenes.map { passNumbers[$0] }).count }.max() ?? 1
         guard rules.time?.step != nil, rules.select != .count else { return dates }
         let timeline = timeline
-        return (periods?.map(\.name) ?? [nil]).map { timeline.steps(for: $0).count }.max() ?? 1
+        return (0..<mosaicCount).map { timeline.steps(for: period(ofMosaic: $0)?.name).count }.max() ?? 1
     }
 
     /// - Throws: `PlanError` for a scene without the date that a formula needs, a period without scenes, and

@@ -5,7 +5,10 @@ import Requests
 extension MosaicPlan {
     /// All warnings, with identical warnings of several scenes merged.
     public var mergedWarnings: [JobWarning] {
-        var all = (fields?.warnings ?? []).map { JobWarning(.fields, $0) } + (jobWarnings ?? [])
+        var all = jobWarnings ?? []
+        if case .tables(let tables, _) = result {
+            all = tables.fields.warnings.map { JobWarning(.fields, $0) } + all
+        }
         var known: [String: Int] = [:]
         for scene in scenes {
             for text in scene.warnings {

@@ -2,32 +2,82 @@ public import Basics
 
 /// Gives each zone of a plan a plan of its own, and validates the zones.
 extension MosaicPlan {
+    /// The zones, which are groups of fields on one grid. It is empty if all tasks use the plan's grid.
+    public var zones: [FieldZone] {
+        switch result {
+        case .rasters, .functionOverview: []
+        case .tables(let tables, _): tables.zones
+        case .chunks(let zones, _): zones
+        }
+    }
+
+    /// Whether tasks use the grids of their zones instead of the plan's grid.
+    public var hasZones: Bool { !zones.isEmpty }
+
     /// Returns the plan with a zone's grid, extents and fields, or unchanged for nil. Scenes and tasks keep
     /// their numbers.
     public func zone(_ number: Int?) -> MosaicPlan {
-        guard let number, let zone = zones?[number] else { return self }
+        guard let number, hasZones else { return self }
+        let zone = zones[number]
         var plan = self
-        (plan.grid, plan.fields, plan.zones, plan.rules.maskBuffer) = (
-            zone.grid, zone.fields, nil, zone.maskBuffer
-        )
+        switch result {
+        case .tables(let tables, let computation):
+            plan.result = .tables(PlannedTables(tables.kind, of: zone.fields), computation)
+        case .rasters, .functionOverview, .chunks: plan.result = .rasters(computation)
+        }
+        plan.grid = zone.grid
+        plan.rules.maskBuffer = zone.maskBuffer
         plan.extents = Array(repeating: .nowhere, count: scenes.count)
         for (scene, extent) in zip(zone.scenes, zone.extents) { plan.extents[scene] = extent }
         return plan
     }
 
     /// One plan per zone, or just this plan if it has no zones.
-    public var zonePlans: [MosaicPlan] { zones?.indices.map(zone) ?? [self] }
+    public var zonePlans: [MosaicPlan] { hasZones ? zones.indices.map(zone) : [self] }
+
+    /// The grids on which tasks render: that of each zone, or just the plan's.
+    public var taskGrids: [Grid] { hasZones ? zones.map(\.grid) : [grid] }
 
     /// The grid of which a task's window is a part.
-    public func grid(of task: MosaicTask) -> Grid { task.zone.flatMap { zones?[$0].grid } ?? grid }
+    public func grid(of task: MosaicTask) -> Grid {
+        guard let zone = task.zone, hasZones else { return grid }
+        return zones[zone].grid
+    }
+
+    /// Returns the fields on the grid of a zone, or on the plan's grid for nil. Only tables have any.
+    func fields(inZone number: Int?) -> FieldOutlines? {
+        guard case .tables(let tables, _) = result else { return nil }
+        guard let number, !tables.zones.isEmpty else { return tables.fields }
+        return tables.zones[number].fields
+    }
+
+    /// Returns the indices among the plan's fields of those that touch a task, in ascending order.
+    public func fieldNumbers(of task: MosaicTask) -> [Int] {
+        let inZone = fields(of: task)?.fields(in: task.window) ?? []
+        guard let zone = task.zone, hasZones else { return inZone }
+        let rows = zones[zone].rows
+        return inZone.map { rows[$0] }
+    }
+
+    /// Restricts the zones to some scenes, given a map from old to new scene indices.
+    mutating func renumberScenesOfZones(_ numbers: [Int: Int]) {
+        let renumbered = zones.map { $0.renumbered(numbers) }
+        switch result {
+        case .rasters, .functionOverview: break
+        case .tables(let tables, let computation):
+            result = .tables(PlannedTables(tables.kind, of: tables.fields, zones: renumbered), computation)
+        case .chunks(_, let periods): result = .chunks(renumbered, periods: periods)
+        }
+    }
 
     /// Returns each field's zone (0 if the plan has no zones) and its index in that zone. An entry is nil if
     /// no scene touches the field.
     public func zoneAndIndexOfFields(ofMosaic mosaic: Int) -> [(zone: Int, field: Int)?] {
-        let count = fields?.count ?? 0
-        guard let zones else { return (0..<count).map { (0, $0) } }
+        guard case .tables(let tables, _) = result else { return [] }
+        let count = tables.fields.count
+        guard hasZones else { return (0..<count).map { (0, $0) } }
         var places = [(zone: Int, field: Int)?](repeating: nil, count: count)
-        for (number, zone) in zones.enumerated() where zone.isActive(in: periods?[mosaic].name) {
+        for (number, zone) in zones.enumerated() where zone.isActive(in: period(ofMosaic: mosaic)?.name) {
             for (field, row) in zone.rows.enumerated() { places[row] = (number, field) }
         }
         return places
@@ -36,13 +86,14 @@ extension MosaicPlan {
     /// The distinct CRSs of the grids on which tasks render.
     public var distinctCRSs: [CRS] {
         var seen: Set<CRS> = []
-        return (zones?.map(\.grid.crs) ?? [grid.crs]).filter { seen.insert($0).inserted }
+        return taskGrids.map(\.crs).filter { seen.insert($0).inserted }
     }
 
     /// - Parameter check: throws for an invalid grid.
     /// - Throws: `PlanError` if the zones are inconsistent.
     func checkZones(by check: (Grid) throws -> Void) throws {
-        guard let zones else { return }
+        guard case .tables(let tables, _) = result else { return }
+        let zones = tables.zones
         let names = Set(zones.flatMap { $0.periods ?? [] } + [""])
         // No field may belong to two zones in the same period.
         var isValid = Set(names.map { name in zones.map { $0.isActive(in: name) } }).allSatisfy { isActive in
@@ -54,10 +105,10 @@ extension MosaicPlan {
             let maxCoordinate = 1e15 * min(zone.grid.pixelWidth, zone.grid.pixelHeight)
             isValid =
                 isValid && zone.rows == zone.rows.sorted()
-                && zone.rows.allSatisfy((0..<(fields?.count ?? 0)).contains)
+                && zone.rows.allSatisfy((0..<tables.fields.count).contains)
                 && zone.rows.count == zone.fields.count
                 && (zone.fields.columns, zone.fields.rows) == (zone.grid.columns, zone.grid.rows)
-                && zone.fields.listsPixels == fields?.listsPixels && (0...512).contains(zone.maskBuffer)
+                && (0...512).contains(zone.maskBuffer)
                 && zone.scenes.count == zone.extents.count && Set(zone.scenes).count == zone.scenes.count
                 && zone.scenes.allSatisfy(scenes.indices.contains)
                 && zone.extents.allSatisfy {
@@ -65,9 +116,7 @@ extension MosaicPlan {
                         && max(abs($0.left), abs($0.right), abs($0.bottom), abs($0.top)) < maxCoordinate
                 }
         }
-        guard isValid, fields != nil, !zones.isEmpty else {
-            throw PlanError("the plan's fields have invalid grids")
-        }
+        guard isValid else { throw PlanError("the plan's fields have invalid grids") }
     }
 }
 

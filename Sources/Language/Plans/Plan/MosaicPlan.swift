@@ -3,7 +3,7 @@ public import Requests
 
 /// The complete specification of a job: grid, scenes, outputs, rules and tasks. It is a pure function of the
 /// request and its scenes, and every node renders the same bytes from it.
-public struct MosaicPlan: Codable, Hashable, Sendable {
+public struct MosaicPlan: Hashable, Sendable {
     /// The job grid.
     public var grid: Grid
     /// The scenes in compositing priority, which is called plan order.
@@ -18,20 +18,19 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
     /// Tasks that touch a scene, in an order in which neighbours share source blocks. Cells that no scene
     /// touches have no task: they are empty. With periods, each has its own tasks over the same grid.
     public var tasks: [MosaicTask]
-    /// The periods in chronological order, each with at least one scene, or nil for a single mosaic.
-    public internal(set) var periods: [MosaicPeriod]?
-    /// The polygons of a zonal statistics job. Only grid cells under a polygon have tasks.
-    public internal(set) var fields: FieldOutlines?
-    /// Is set for zonal statistics on scenes with different grids. A zone is a group of polygons on one grid.
-    /// Tasks then use the grids of their zones, and `grid`, `extents` and `fields` are an overview in
-    /// degrees.
-    public internal(set) var zones: [FieldZone]?
+    /// What the plan produces.
+    public internal(set) var result: PlanResult
     /// The warnings that do not concern a particular scene.
     public var jobWarnings: [JobWarning]?
-    /// The user's function that computes `indices`, if the job has one.
-    public internal(set) var function: PlannedFunction?
-    /// Is true for the plan that renders a function's chunks, which are whole windows also under fields.
-    var isFunctionInput: Bool?
+
+    /// How the values of the outputs are computed. An overview has the function of its sheets.
+    public var computation: PlanResult.Computation {
+        switch result {
+        case .rasters(let computation), .tables(_, let computation): computation
+        case .functionOverview(let function, _): .function(function)
+        case .chunks(_, let periods): PlanResult.Computation(periods: periods)
+        }
+    }
 
     /// Is false for the plan of a finished result whose input scenes are unavailable.
     public var hasScenes: Bool { scenes.contains { !$0.outline.bands.isEmpty } }
@@ -46,8 +45,7 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
     /// - Parameter isByPeriod: orders tasks by period even if periods share time steps, as older plans do.
     public init(
         grid: Grid, scenes: [Scene], extents: [Bounds], indices: [OutputLayer], rules: RenderRules,
-        taskEdge: Int, periods: [MosaicPeriod]? = nil, fields: FieldOutlines? = nil,
-        zones: [FieldZone]? = nil, isByPeriod: Bool = false, function: PlannedFunction? = nil
+        taskEdge: Int, result: PlanResult = .rasters(.mosaic), isByPeriod: Bool = false
     ) {
         self.grid = grid
         self.scenes = scenes
@@ -55,41 +53,44 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
         self.indices = indices
         self.rules = rules
         self.taskEdge = taskEdge
-        (self.fields, self.zones, self.function) = (fields, zones, function)
+        self.result = result
         tasks = []
         let (bands, all) = (usedBands, Array(scenes.indices))
-        let cutters =
-            (zones?.map { ($0.grid, $0.scenes, $0.extents, $0.fields) } ?? [(grid, all, extents, fields)])
-            .map { (grid: Grid, numbers: [Int], extents: [Bounds], fields: FieldOutlines?) in
-                let sources = numbers.flatMap { number in bands.compactMap { scenes[number].bands[$0]?.grid }
-                }
-                return TaskCutter(
-                    grid, Array(zip(numbers, extents)), edge: taskEdge,
-                    TaskOrder(grid, sources: sources, edge: taskEdge), under: fields,
-                    margin: function?.margin ?? 0)
-            }
+        let zones = zones
+        let areas = hasZones ? zones.map { ($0.grid, $0.scenes, $0.extents) } : [(grid, all, extents)]
+        let cutters = areas.enumerated().map { [self] zone, area in
+            let (grid, numbers, extents) = area
+            let sources = numbers.flatMap { number in bands.compactMap { scenes[number].bands[$0]?.grid } }
+            return TaskCutter(
+                grid, Array(zip(numbers, extents)), edge: taskEdge,
+                TaskOrder(grid, sources: sources, edge: taskEdge), under: fields(inZone: zone), margin: margin
+            )
+        }
         var newTasks: [MosaicTask] = []
         func add(_ sceneNumbers: [Int], period: String?, name: String? = nil) {
             let sceneNumbers = Set(sceneNumbers)
-            for (zone, cutter) in cutters.enumerated() where zones?[zone].isActive(in: name) ?? true {
+            for (zone, cutter) in cutters.enumerated() where zones.isEmpty || zones[zone].isActive(in: name) {
                 for (window, scenes) in cutter.squares(of: sceneNumbers) {
                     newTasks.append(
                         MosaicTask(
                             number: newTasks.count, window: window, scenes: scenes, period: period,
-                            zone: zones == nil ? nil : zone))
+                            zone: zones.isEmpty ? nil : zone))
                 }
             }
         }
-        if periods == nil { add(all, period: nil) }
-        self.periods = periods?.map { period in
-            let first = newTasks.count
-            add(period.scenes, period: period.span == nil ? nil : period.name, name: period.name)
-            var counted = period
-            (counted.taskCount, counted.taskNumbers) = (newTasks.count - first, nil)
-            return counted
+        switch computation {
+        case .mosaic, .function: add(all, period: nil)
+        case .series(var periods):
+            for (number, period) in periods.enumerated() {
+                let first = newTasks.count
+                add(period.scenes, period: period.span == nil ? nil : period.name, name: period.name)
+                periods[number].taskCount = newTasks.count - first
+                periods[number].taskNumbers = nil
+            }
+            self.result = result.fromScenes(periods: periods)
         }
         tasks = newTasks
-        if sharesSteps || periods != nil && hasDeepChunks, !isByPeriod {
+        if sharesSteps || isSeries && hasDeepChunks, !isByPeriod {
             orderByPlace(cutters.map { $0.squares(of: Set(all)).map(\.window) })
         }
     }
@@ -104,11 +105,9 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
         tasks.sort { keys[$0.number] < keys[$1.number] }
         let numbers = Dictionary(grouping: tasks.indices) { mosaics[tasks[$0].number] }
         for number in tasks.indices { tasks[number].number = number }
-        periods = periods?.enumerated().map { mosaic, period in
-            var period = period
-            period.taskNumbers = numbers[mosaic] ?? []
-            return period
-        }
+        guard case .series(var periods) = computation else { return }
+        for mosaic in periods.indices { periods[mosaic].taskNumbers = numbers[mosaic] ?? [] }
+        result = result.fromScenes(periods: periods)
     }
 }
 

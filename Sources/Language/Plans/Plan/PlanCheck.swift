@@ -11,13 +11,14 @@ extension MosaicPlan {
     ///   - inAnyOrder: accepts any task order, which cannot be derived without decoding the scenes' bands.
     /// - Throws: `RequestError` or `PlanError` for the first invalid value.
     public func check(answering request: MosaicRequest, inAnyOrder: Bool = false) throws {
-        if let function { return try check(function, answering: request) }
+        if case .function(let function) = computation { return try check(function, answering: request) }
         try checkInputs(answering: request) { periods in
             let remade = MosaicPlan(
                 grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules,
-                taskEdge: taskEdge, periods: periods, fields: fields, zones: zones,
-                isByPeriod: self.periods?.first?.taskNumbers == nil)
-            return inAnyOrder ? hasTasks(of: remade) : remade.tasks == tasks && remade.periods == self.periods
+                taskEdge: taskEdge, result: result.fromScenes(periods: periods),
+                isByPeriod: self.periods.first?.taskNumbers == nil)
+            return inAnyOrder
+                ? hasTasks(of: remade) : remade.tasks == tasks && remade.computation == computation
         }
         // A sheet may have no scene in a period that an expression names.
         try checkCost()
@@ -67,7 +68,7 @@ extension MosaicPlan {
         guard taskEdge.nonzeroBitCount == 1, (Grid.blockEdge...65_536).contains(taskEdge) else {
             throw PlanError("the plan has an invalid task size of \(taskEdge) pixels")
         }
-        if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: taskEdge) }
+        if !makesTables { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: taskEdge) }
         try checkZones { try Self.check($0, "a grid of fields") }
         guard !scenes.isEmpty, scenes.count == extents.count else {
             throw PlanError("the plan has \(scenes.count) scenes and \(extents.count) extents")
@@ -89,9 +90,9 @@ extension MosaicPlan {
         else { throw PlanError("the plan's condition, dates or layers differ from those of its request") }
         for (name, band) in rules.layers ?? [:] { try Self.check(band, of: "layer \(name)") }
         let periods = try MosaicPeriod.all(
-            of: scenes, request.timeRules, indices: indices, isTable: fields != nil)
-        guard request.makesTables == (fields != nil),
-            fields.map({ $0.columns == grid.columns && $0.rows == grid.rows }) ?? true
+            of: scenes, request.timeRules, indices: indices, isTable: makesTables)
+        guard request.makesTables == makesTables,
+            fields(inZone: nil).map({ $0.columns == grid.columns && $0.rows == grid.rows }) ?? true
         else { throw PlanError("the plan's fields do not match its request and grid") }
         guard hasTasksFor(periods) else {
             throw PlanError("the plan's tasks do not match its grid and scenes")
@@ -109,9 +110,9 @@ extension MosaicPlan {
                 })
         }
         var expected = other.periods
-        guard expected?.count == periods?.count else { return false }
-        for (number, period) in (periods ?? []).enumerated() {
-            expected?[number].taskNumbers = period.taskNumbers
+        guard other.isSeries == isSeries, expected.count == periods.count else { return false }
+        for (number, period) in periods.enumerated() {
+            expected[number].taskNumbers = period.taskNumbers
         }
         let all = Array(other.tasks.indices)
         return expected == periods && tasks.map(\.number) == all

@@ -53,7 +53,7 @@ extension MosaicPlan {
     /// - Throws: `PlanError` if the part is outside the mosaic, or no scene touches it.
     public func part(_ part: SheetPart, each rule: PeriodRule?, isOverview: Bool = false) throws -> MosaicPlan
     {
-        guard fields == nil, grid.window.contains(part.window), !part.window.isEmpty, part.scale > 0 else {
+        guard !makesTables, grid.window.contains(part.window), !part.window.isEmpty, part.scale > 0 else {
             throw PlanError("the sheet is not a part of its mosaic")
         }
         var partGrid = grid.part(part.window)
@@ -61,12 +61,12 @@ extension MosaicPlan {
         (partGrid.pixelWidth, partGrid.pixelHeight) = (grid.pixelWidth * scale, grid.pixelHeight * scale)
         partGrid.columns = (part.window.width + part.scale - 1) / part.scale
         partGrid.rows = (part.window.height + part.scale - 1) / part.scale
-        let reach = partGrid.bounds(of: partGrid.window.padded(by: function?.margin ?? 0))
+        let reach = partGrid.bounds(of: partGrid.window.padded(by: margin))
         var touching = scenes.indices.filter { extents[$0].intersects(reach) }
         guard !touching.isEmpty else { throw PlanError("no scene overlaps this sheet") }
         if rules.provenance {
             // Every sheet keeps all scenes of a period, so that `provenance.tif` numbers them consistently.
-            let (near, all) = (Set(touching), periods?.map(\.scenes) ?? [Array(scenes.indices)])
+            let (near, all) = (Set(touching), isSeries ? periods.map(\.scenes) : [Array(scenes.indices)])
             touching = Set(all.filter { $0.contains(where: near.contains) }.joined()).sorted()
         }
         var rules = rules
@@ -75,27 +75,28 @@ extension MosaicPlan {
             rules.maskBuffer /= scale
         }
         let scenes = touching.map { self.scenes[$0] }
-        if var function {
+        if case .function(var function) = computation {
             let time = rules.time ?? TimeRules(each: function.periods == nil ? nil : rule)
             function.periods = try MosaicPeriod.all(of: scenes, time, indices: function.inputs)
             function.whole = isOverview ? nil : grid.window.offset(x: -part.window.x, y: -part.window.y)
-            function.overview =
-                isOverview ? .init(side: part.side, scale: part.scale, sheets: part.plan) : nil
             guard part.side % part.scale == 0 else {
                 throw PlanError(
                     "the sheets are too small to build the overview of this mosaic; choose larger `sheets`")
             }
+            let sheets = PlanResult.FinishedSheets(side: part.side, scale: part.scale, digest: part.plan)
             return MosaicPlan(
                 grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices,
-                rules: rules, taskEdge: taskEdge, function: function)
+                rules: rules, taskEdge: taskEdge,
+                result: isOverview ? .functionOverview(function, sheets) : .rasters(.function(function)))
         }
         // The other sheets keep all nodes busy. With smaller tasks, several would decode the same tile.
         let minTaskEdge = part.scale > 1 ? 0 : min(taskEdge, 1024)
+        let periods = try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), indices: indices)
         return MosaicPlan(
             grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices,
             rules: rules,
             taskEdge: max(minTaskEdge, Planner.taskEdge(columns: partGrid.columns, rows: partGrid.rows)),
-            periods: try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), indices: indices))
+            result: .rasters(.init(periods: periods)))
     }
 
     /// The downsampling factor of the mosaic's overview. It is a power of two, like the overviews in files.

@@ -42,13 +42,6 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
         public let start, end: Double
     }
 
-    /// The size of the sheets from which an overview is made, and its downsampling factor.
-    public struct Overview: Codable, Hashable, Sendable {
-        public let side, scale: Int
-        /// The hash of the whole mosaic's task keys, which determine the sheets.
-        let sheets: String
-    }
-
     /// The most rasters that a function may give, because one task result lists all of them.
     public static let maxRasters = 5000
 
@@ -70,8 +63,6 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
     var whole: PixelWindow?
     /// Is true if the grid ends at the outermost fields, whose margins then reach to the edge of the scenes.
     var readsBeyondGrid = false
-    /// Is set in the plan of an overview, whose tasks shrink the finished sheets and call no function.
-    public internal(set) var overview: Overview?
 
     /// The number of planes in a chunk.
     public var inputPlanes: Int { steps.count * inputs.reduce(0) { $0 + ($1.isTrueColour ? 3 : 1) } }
@@ -95,7 +86,8 @@ extension PlannedFunction {
         func step(_ name: String?, _ times: [Double]) -> Step {
             Step(period: name, start: times.min()?.rounded() ?? 0, end: times.max()?.rounded() ?? 0)
         }
-        let steps = plan.periods?.map { period in
+        let periods = plan.computation.inputPeriods
+        let steps = periods?.map { period in
             let span = period.span.map { [$0.lowerBound, $0.upperBound] }
             return step(period.name, span ?? period.scenes.compactMap { plan.scenes[$0].acquired })
         }
@@ -103,7 +95,7 @@ extension PlannedFunction {
             margin: request.margin ?? 0,
             steps: steps?.sorted { ($0.start, $0.period ?? "") < ($1.start, $1.period ?? "") }
                 ?? [step(nil, plan.scenes.compactMap(\.acquired))],
-            inputs: plan.indices, periods: plan.periods?.map(\.withoutTasks))
+            inputs: plan.indices, periods: periods?.map(\.withoutTasks))
         readsBeyondGrid = request.fields != nil && request.area == nil && request.like == nil
         allowance = request.functionMemory.map { Int($0 * 1e6) }
         timeout = request.functionTimeout ?? timeout

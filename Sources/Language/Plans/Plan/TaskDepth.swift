@@ -36,9 +36,7 @@ extension MosaicPlan {
     }
 
     /// Returns the fields on the grid of a task, or nil for a mosaic.
-    public func fields(of task: MosaicTask) -> FieldOutlines? {
-        isFunctionInput == true ? nil : task.zone.flatMap { zones?[$0].fields } ?? fields
-    }
+    public func fields(of task: MosaicTask) -> FieldOutlines? { fields(inZone: task.zone) }
 
     /// Whether all outputs take the first valid scene, so that tasks usually read only a few scenes.
     public var stopsEarly: Bool { rules.select.pick == .first && !hasTimeFormulas }
@@ -80,7 +78,7 @@ extension MosaicPlan {
         else { return self }
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules,
-            taskEdge: edge, periods: periods, fields: fields)
+            taskEdge: edge, result: result)
     }
 }
 

@@ -66,10 +66,11 @@ extension MosaicPlan {
     /// Returns what affects the result of a function's task beside its input, which the caller adds.
     public func description(of task: MosaicTask, _ chunk: FunctionInput.Chunk) -> CanonicalBytes {
         var bytes = CanonicalBytes("arbutus function 1")
-        guard let function else { return bytes }
+        guard case .function(let function) = computation else { return bytes }
         bytes.append(function.program?.identity)
         bytes.append("\(function.environment ?? 0) \(function.probe?.localModules ?? "")")
-        bytes.append(function.overview?.sheets)
+        let sheets: String? = if case .functionOverview(_, let sheets) = result { sheets.digest } else { nil }
+        bytes.append(sheets)
         bytes.append(grid(of: task).part(task.window))
         for window in [chunk.inner, chunk.window] {
             for value in [window.x, window.y, window.width, window.height] { bytes.append(value) }
@@ -223,6 +224,6 @@ extension MosaicPlan {
     /// The bands that the indices use, the condition, and the index that chooses between scenes, sorted.
     public var usedBands: [String] {
         let others = [rules.guide?.formula, rules.condition?.formula].flatMap { $0?.bands ?? [] }
-        return Set((function?.inputs ?? indices).flatMap(\.bands) + others).sorted()
+        return Set(renderedLayers.flatMap(\.bands) + others).sorted()
     }
 }

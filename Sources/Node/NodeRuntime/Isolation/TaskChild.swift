@@ -97,7 +97,7 @@ public struct TaskChild: Sendable {
     private func render(_ work: ChildChannel.Work, _ job: RenderPlan) throws -> ChildChannel.Report {
         let store = try BlobStore(folder: work.store, limit: .max)
         Downloads.cache(in: work.store)
-        let session = job.plan.function?.program.flatMap { program in
+        let session = job.plan.functionProgram.flatMap { program in
             work.python.map { FunctionSession(program, in: PythonPool($0, slots: 1)) { _ in } }
         }
         let open = OpenJob(

@@ -15,7 +15,7 @@ extension JobShell {
     ///
     /// - Throws: `PlanError` when there would be too many.
     func cutIfNeeded(_ content: JobContent, of job: JobID) throws -> JobContent {
-        guard content.request.fields == nil, content.plan.fields == nil else { return content }
+        guard content.request.fields == nil, !content.plan.makesTables else { return content }
         let freeBytes = maxFreeBytes.withLock { $0 }
         let side =
             content.request.sheets ?? formerPlan(of: job)?.sheet?.side

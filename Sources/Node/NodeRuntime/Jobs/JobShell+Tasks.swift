@@ -41,7 +41,7 @@ extension JobShell {
         let throttle = Throttle(every: .seconds(1))
         let name = TaskCrashLog.Name(job, plan, task)
         // An overview of a function's sheets reads no scene, and a child could not reach the sheets.
-        let isolated = isolated && open.job.plan.function?.overview == nil
+        let isolated = isolated && !open.job.plan.isFunctionOverview
         let renderer: TaskPool.CustomRenderer? = isolated ? childRenderer(task, plan, open) : nil
         startedTasks.add(1, ordering: .relaxed)
         pool.start(task.index, of: open, customRenderer: renderer) { [self] blocks in

@@ -43,7 +43,7 @@ public struct JobPlans: Sendable {
     ///
     /// - Throws: an error when no node that has the plan can be reached.
     public func fields(of job: JobView) async throws -> Data? {
-        guard let plan = try await content(of: job)?.plan, plan.fields != nil else { return nil }
+        guard let plan = try await content(of: job)?.plan, plan.makesTables else { return nil }
         return try await peerQueries.blocking { try FieldFeatures.geoJSON(of: plan) }
     }
 

@@ -106,7 +106,7 @@ public struct PixelQueries: Sendable {
         return try await node.peerQueries.blocking {
             let loaded = try node.shell.contents.planToShow(digest, of: job.id, from: nodes)
             var (scenes, doubt): ([PixelSeries.SceneValue], String?) = ([], point.doubt)
-            if loaded.renderPlan.plan.periods == nil, loaded.renderPlan.request.function == nil {
+            if !loaded.renderPlan.plan.isSeries, loaded.renderPlan.request.function == nil {
                 do {
                     let found = try node.queryHandler.images.sceneValues(
                         longitude: longitude, latitude: latitude, loaded, "\(digest.hash)")

@@ -21,7 +21,7 @@ extension MosaicImages {
         let shown = plan.outputs
         let sources = pixels(of: header, loaded.renderPlan)
         guard sources.count == shown.count || header.sheet?.isPartition == true && !sources.isEmpty,
-            plan.fields == nil
+            !plan.makesTables
         else { return nil }
         return try pool.run { [self] context in
             let (pixel, place) = try Self.pixel(longitude, latitude, plan.grid)
@@ -43,7 +43,7 @@ extension MosaicImages {
             return PointAnswer(
                 longitude: longitude, latitude: latitude, column: pixel.x, row: pixel.y,
                 crs: "\(plan.grid.crs)", x: place.x, y: place.y,
-                task: plan.periods == nil ? plan.tasks.first { $0.window.contains(pixel) }?.number : nil,
+                task: plan.isSeries ? nil : plan.tasks.first { $0.window.contains(pixel) }?.number,
                 isFinished: header.state.outcome.outputs != nil,
                 values: sources.keys.sorted().map {
                     Self.value(values[$0], verdicts.found[$0], plan, shown, $0)
@@ -75,15 +75,15 @@ extension MosaicImages {
     ) -> (found: [PixelVerdict?], doubt: String?) {
         var found = [PixelVerdict?](repeating: nil, count: values.count)
         // Only the function could explain its result, and showing a result never runs it.
-        guard plan.function == nil, plan.indices.first?.result == nil else { return (found, nil) }
+        guard !plan.hasFunction, plan.indices.first?.result == nil else { return (found, nil) }
         var doubt: String?
         let end = ContinuousClock.now + timeout
         do {
-            let isQuick = plan.periods != nil || !values.contains(where: \.isNaN)
+            let isQuick = plan.isSeries || !values.contains(where: \.isNaN)
             let probe = try makeProbe(isQuick)
             for mosaic in 0..<plan.mosaicCount {
                 let layers = mosaic * plan.indices.count..<(mosaic + 1) * plan.indices.count
-                if plan.periods != nil, !layers.contains(where: { values[$0].isNaN }) { continue }
+                if plan.isSeries, !layers.contains(where: { values[$0].isNaN }) { continue }
                 guard mosaic == 0 || .now < end else { break }
                 let verdicts = probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)
                 guard verdicts.allSatisfy({ $0.reason != "\(Reason.readFailed)" }) else {
@@ -106,7 +106,7 @@ extension MosaicImages {
     private static func value(
         _ value: Float, _ verdict: PixelVerdict?, _ plan: MosaicPlan, _ shown: [OutputLayer], _ number: Int
     ) -> PointAnswer.Value {
-        let period = plan.periods?[plan.origin(ofOutput: number).mosaic]
+        let period = plan.period(ofMosaic: plan.origin(ofOutput: number).mosaic)
         // If a period has only one scene, the value must come from it, so the scene need not be read.
         let onlyScene = value.isNaN || period?.scenes.count != 1 ? nil : period?.scenes[0]
         let scene = (verdict?.scene ?? onlyScene).map { plan.scenes[$0] }

@@ -156,7 +156,7 @@ final class MosaicImages: Sendable {
         return layers.indices.reduce(into: [:]) { pixels, number in
             if let file = files["\(layers[number].name).tif"].flatMap({ ContentHash(hexadecimal: $0) }) {
                 pixels[number] = .cog(path: outputs.path(of: file))
-            } else if job.plan.periods != nil || layers[number].result?.period != nil,
+            } else if job.plan.isSeries || layers[number].result?.period != nil,
                 partition?.hasRaster(ofOutput: number, in: job.plan) != false
             {
                 pixels[number] = .empty

@@ -97,9 +97,9 @@ final class NodeFunctions: Sendable {
 
     /// Returns what the tasks of a plan need for its function, or nil without a function or an interpreter.
     func tasks(of content: JobContent, job: JobID?) -> FunctionTasks? {
-        guard let function = content.plan.function, let program = function.program else { return nil }
-        if let overview = function.overview, let cut = content.cut {
-            return .overview { [self] in try read($0, $1, scale: overview.scale, from: cut) }
+        guard let program = content.plan.functionProgram else { return nil }
+        if case .functionOverview(_, let sheets) = content.plan.result, let cut = content.cut {
+            return .overview { [self] in try read($0, $1, scale: sheets.scale, from: cut) }
         }
         return pool.map { .chunks(FunctionSession(program, in: $0) { [self] in log($0, of: job) }) }
     }

@@ -72,7 +72,9 @@ extension JobPlan {
                 }
             })
         (sharedMemory, assemblyMemory) = (shared, shared + job.memoryNeed.worker)
-        if let function = job.plan.function, function.overview == nil { python = function.environment }
+        if case .function(let function) = job.plan.computation, !job.plan.isFunctionOverview {
+            python = function.environment
+        }
         partitions = OutputPartition.all(of: job).map {
             PlannedPartition(tasks: TaskSet($0.tasks(in: job.plan).map(TaskID.init)), bytes: $0.bytes)
         }

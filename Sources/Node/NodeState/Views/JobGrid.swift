@@ -46,11 +46,11 @@ public struct JobGrid: Sendable {
         periods =
             results.contains { $0 != nil }
             ? results
-            : (indices.isEmpty ? [] : plan.periods ?? []).flatMap {
+            : (indices.isEmpty ? [] : plan.periods).flatMap {
                 Array(repeating: $0.name, count: plan.indices.count)
             }
         scenes = try JobPreview.Footprint.all(of: plan)
-        taskPeriods = plan.mosaicsOfTasks.compactMap { plan.periods?[$0].name }
+        taskPeriods = plan.mosaicsOfTasks.compactMap { plan.period(ofMosaic: $0)?.name }
         (warnings, brackets) = (plan.mergedWarnings, plan.timeline.brackets)
         windows = plan.tasks.map(\.window)
         var outlines = [[Double]](repeating: [], count: windows.count)

@@ -90,7 +90,7 @@ public struct Blob: Hashable, Sendable {
 extension Blob {
     /// Whether the blob has the shape of a task's result.
     public func fits(_ task: MosaicTask, of plan: MosaicPlan) -> Bool {
-        guard plan.fields == nil else {
+        guard !plan.makesTables else {
             return columns == task.window.width && rows == task.window.height
                 && fields.count == plan.indices.count
         }

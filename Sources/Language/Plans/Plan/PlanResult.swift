@@ -1,0 +1,56 @@
+/// What a plan produces, and how the values in it are computed (Plans.md).
+///
+/// A job of several stages has one plan for each. A stage that reads the rasters of an earlier one gets a
+/// case of `Computation` that names them, so that it can produce rasters and tables alike. The numbers of an
+/// earlier table need no case, because they become constants in the formulas of the next plan.
+public enum PlanResult: Hashable, Sendable {
+    /// One raster for each output of each mosaic.
+    case rasters(Computation)
+    /// Tables of the values under polygons or points. Only the grid cells under them have tasks.
+    case tables(PlannedTables, Computation)
+    /// The overview of a function's sheets. Its tasks shrink the finished sheets, and call no function.
+    case functionOverview(PlannedFunction, FinishedSheets)
+    /// The input of a function whose tables have zones: whole windows on the grids of these zones, whatever
+    /// their fields cover. It exists only within a `FunctionInput`, and is never stored.
+    case chunks([FieldZone], periods: [MosaicPeriod]?)
+
+    /// How the values of the outputs are computed.
+    public enum Computation: Hashable, Sendable {
+        /// All scenes make one mosaic.
+        case mosaic
+        /// Each period makes a mosaic with tasks of its own. The periods are in chronological order, and each
+        /// has at least one scene.
+        case series([MosaicPeriod])
+        /// A user's function gets all periods of a chunk in one task, so there is only one mosaic.
+        case function(PlannedFunction)
+
+        /// Makes a series of the periods, or one mosaic for nil.
+        public init(periods: [MosaicPeriod]?) { self = periods.map(Self.series) ?? .mosaic }
+
+        /// The periods by which the scenes are grouped, also for a function, or nil if they form one group.
+        public var inputPeriods: [MosaicPeriod]? {
+            switch self {
+            case .mosaic: nil
+            case .series(let periods): periods
+            case .function(let function): function.periods
+            }
+        }
+    }
+
+    /// The sheets from which an overview is made.
+    public struct FinishedSheets: Hashable, Sendable {
+        /// The side of a sheet in pixels, and the downsampling factor.
+        public let side, scale: Int
+        /// The hash of the whole mosaic's task keys, which determine the sheets.
+        let digest: String
+    }
+
+    /// Returns the same kind of result, rendered straight from the scenes of these periods.
+    func fromScenes(periods: [MosaicPeriod]?) -> PlanResult {
+        switch self {
+        case .rasters, .functionOverview: .rasters(Computation(periods: periods))
+        case .tables(let tables, _): .tables(tables, Computation(periods: periods))
+        case .chunks(let zones, _): .chunks(zones, periods: periods)
+        }
+    }
+}
