@@ -136,6 +136,12 @@ import Testing
         #expect(error?.description.contains(message) == true)
     }
 
+    @Test func everyRuleIsStoredUnderItsReleasedKey() {
+        let properties = Mirror(reflecting: RenderRules()).children.compactMap(\.label)
+        let released = properties.map { $0 == "auxiliaryLayers" ? "layers" : $0 }
+        #expect(RenderRules.CodingKeys.allCases.map(\.rawValue) == released)
+    }
+
     @Test func theInputOfAFunctionInZonesHasWholeWindowsAndIsNeverStored() throws {
         let plan = try PlanKind.functionInZones.plan()
         let input = try #require(FunctionInput(of: plan)).plan

@@ -39,14 +39,14 @@ final class Batch: Sendable {
     let context: RenderContext
     let pool: BufferPool
     /// For each block, the auxiliary rasters that formulas refer to by name.
-    let layers: [Result<[String: PooledPlane<Float>], RasterError>]
+    let auxiliaryLayers: [Result<[String: PooledPlane<Float>], RasterError>]
     /// The trained models. If they cannot be loaded, this is empty and `totals` has the error.
     let models: ModelEvaluators
     private let state = Mutex(Totals())
 
     init(
         _ blocks: [PixelWindow], rows: Range<Int>?, sparse: [SparsePixels?], of task: MosaicTask,
-        finishedWindows: [PixelWindow], layers names: [String],
+        finishedWindows: [PixelWindow], auxiliaryLayers names: [String],
         _ memory: TaskMemory, _ context: RenderContext, pool: BufferPool
     ) {
         (self.blocks, self.rows, self.sparse) = (blocks, rows, sparse)
@@ -55,11 +55,12 @@ final class Batch: Sendable {
         self.pool = pool
         let loaded = Result { try context.models() }
         models = (try? loaded.get()) ?? [:]
-        layers = blocks.map { block in
+        auxiliaryLayers = blocks.map { block in
             guard !names.isEmpty else { return .success([:]) }
             return Result {
                 try context.withObserver { observer in
-                    try observer.layers.values(in: block).filter { names.contains($0.key) }.mapValues {
+                    try observer.auxiliaryLayers.values(in: block).filter { names.contains($0.key) }.mapValues
+                    {
                         values in
                         let plane = PooledPlane<Float>(count: block.count, from: pool)
                         plane.values.update(from: values, count: block.count)
@@ -92,9 +93,9 @@ final class Batch: Sendable {
         return rows.lowerBound * width / Int(ARB_GROUP) * Int(ARB_GROUP)..<rows.upperBound * width
     }
 
-    /// Returns nil if the layer could not be read; `layers` has the reason.
-    func layer(_ name: String?, of block: Int) -> PooledPlane<Float>? {
-        name.flatMap { try? layers[block].get()[$0] }
+    /// Returns nil if the layer could not be read; `auxiliaryLayers` has the reason.
+    func auxiliaryLayer(_ name: String?, of block: Int) -> PooledPlane<Float>? {
+        name.flatMap { try? auxiliaryLayers[block].get()[$0] }
     }
 
     /// Creates a series store with `pixelBytes` for each pixel.
@@ -117,7 +118,8 @@ final class Batch: Sendable {
         guard !stage.targets.isEmpty else { return blocks.map { _ in [:] } }
         let sources = blocks.indices.map { block in
             stage.sources.map {
-                $0.layer == nil ? given(block, $0.node) : [layer($0.layer, of: block).map(Row.whole)]
+                $0.auxiliaryLayer == nil
+                    ? given(block, $0.node) : [auxiliaryLayer($0.auxiliaryLayer, of: block).map(Row.whole)]
             }
         }
         let planes = blocks.map { block in

@@ -35,7 +35,7 @@ struct BatchRendering: Sendable {
         let faults = batch.totals.faults
         return blockValues?.enumerated().map { block, values in
             let layerErrors: [RasterError] =
-                if case .failure(let error) = batch.layers[block] { [error] } else { [] }
+                if case .failure(let error) = batch.auxiliaryLayers[block] { [error] } else { [] }
             let planes = zip(task.graph.outputs, task.outputReasons).map { output, reasons in
                 guard faults.isEmpty, layerErrors.isEmpty || output.isComposite else {
                     return FinishedPlane(
@@ -80,7 +80,7 @@ struct BatchRendering: Sendable {
         }
         let steps = Array(zip(task.steps, slots.compactMap(\.values)))
         for fault in steps.flatMap(\.1.faults) { batch.fail(fault) }
-        let count = stage.sources.first { $0.layer == nil }?.rows ?? 0
+        let count = stage.sources.first { $0.auxiliaryLayer == nil }?.rows ?? 0
         func rows(_ block: Int, _ node: Int) -> [Batch.Row?] {
             var rows = [Batch.Row?](repeating: nil, count: count)
             for (step, values) in steps {

@@ -97,7 +97,8 @@ final class BlockRenderer {
         let (graph, memory) = graph(of: task, over: blocks)
         let sharedState = Batch(
             blocks, rows: rows, sparse: blocks.map { rows == nil ? sparsePixels(of: $0, task, graph) : nil },
-            of: task, finishedWindows: finishedWindows, layers: graph.graph.layers, memory, context,
+            of: task, finishedWindows: finishedWindows, auxiliaryLayers: graph.graph.auxiliaryLayers, memory,
+            context,
             pool: pool)
         let rendering = BatchRendering(sharedState, graph, ahead: ahead)
         // Release cached steps that would pile up: a pixel probe moves from window to window, and a task may

@@ -211,7 +211,11 @@ final class SweepRendering: Sendable {
             scratch.floats(.operand($0), atLeast: batch.blocks[block].count)
         }
         let given = stage.sources.map {
-            [RowValues(planes[$0.node] ?? UnsafePointer(batch.layer($0.layer, of: block)?.values))]
+            [
+                RowValues(
+                    planes[$0.node]
+                        ?? UnsafePointer(batch.auxiliaryLayer($0.auxiliaryLayer, of: block)?.values))
+            ]
         }
         stage.compute(batch.pixels(of: block), from: given, into: results, models: batch.models)
         for (node, plane) in zip(stage.targets, results) { planes[node] = UnsafePointer(plane) }

@@ -5,7 +5,7 @@ import Requests
 enum IndexKernel {
     /// The inputs of a formula other than bands.
     struct Environment {
-        var layers: [String: UnsafePointer<Float>] = [:]
+        var auxiliaryLayers: [String: UnsafePointer<Float>] = [:]
         var date = DateNumbers(secondsSince1970: nil)
         var models: ModelEvaluators = [:]
     }
@@ -115,7 +115,7 @@ enum IndexKernel {
                         inputs[a], inputs[b], from: start, clamp, count: size, out: slot, reason: reasons)
                     arb_blank(slot, reasons, slot, size)
                 case .layer(let name):
-                    var row = arb_row(values: setting.layers[name], present: nil, empty: .nan)
+                    var row = arb_row(values: setting.auxiliaryLayers[name], present: nil, empty: .nan)
                     arb_gather_rows(&row, 1, start, size, slot, size)
                 case .day, .year, .month, .seasonDay:
                     slot.update(repeating: setting.date[operation], count: size)

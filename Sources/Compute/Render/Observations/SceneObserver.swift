@@ -64,7 +64,7 @@ final class SceneObserver {
     let scratch = Scratch()
     let sampler: BandSampler
     let masks: BlockMasks
-    let layers: LayerPlanes
+    let auxiliaryLayers: AuxiliaryPlanes
     /// The groups of outputs that take a pixel from the same scene. Scenes are composited per group.
     let choices: SceneChoices
     private let usedBands: [String]
@@ -82,7 +82,7 @@ final class SceneObserver {
         sampler = BandSampler(job: plan.grid, reader: reader, scratch: scratch)
         (choices, usedBands) = (plan.choices, plan.usedBands)
         masks = BlockMasks(plan.rules, of: choices, sampler: sampler)
-        layers = LayerPlanes(plan, sampler: sampler)
+        auxiliaryLayers = AuxiliaryPlanes(plan, sampler: sampler)
     }
 
     /// Computes the values of a scene in a window.
@@ -416,7 +416,7 @@ final class SceneObserver {
         guard group.problem == nil, !wanted.isEmpty else { return sampled }
         sampled.setting = Result {
             IndexKernel.Environment(
-                layers: try layers.values(in: window), date: scene.date,
+                auxiliaryLayers: try auxiliaryLayers.values(in: window), date: scene.date,
                 models: try models.get(of: plan, from: sources))
         }
         let names = Set(wanted.flatMap { choices.all[$0].reads }).sorted()

@@ -111,7 +111,8 @@ final class ZonalAggregator {
         try context.withObserver { observer in
             guard
                 let values = try plane.map({ UnsafePointer($0.values) })
-                    ?? observer.layers.values(in: block.offset(x: inner.x - window.x, y: inner.y - window.y))[
+                    ?? observer.auxiliaryLayers.values(
+                        in: block.offset(x: inner.x - window.x, y: inner.y - window.y))[
                         name]
             else { return }
             for row in 0..<block.height {

@@ -70,7 +70,7 @@ public struct SceneResolver: Sendable {
     /// The request's layers by their names; nil without any.
     ///
     /// - Throws: `SceneError` for one that cannot be used.
-    public func layers(over mosaic: Grid) throws -> [String: Band]? {
+    public func auxiliaryLayers(over mosaic: Grid) throws -> [String: Band]? {
         try AuxiliaryRasters(request: request, providers: providers, registry: registry).layers(over: mosaic)
     }
 

@@ -36,9 +36,9 @@ extension MosaicPlan {
     /// Warns that classes cannot be averaged, so a coarse pixel takes the class at its centre.
     private var samplingWarnings: [String] {
         guard rules.resampling != .nearest, let job = taskGrids.first else { return [] }
-        let layers = (rules.layers ?? [:]).filter { $1.isClasses ?? $1.sample.isInteger }
+        let auxiliaryLayers = (rules.auxiliaryLayers ?? [:]).filter { $1.isClasses ?? $1.sample.isInteger }
         let bands = (scenes.first?.bands ?? [:]).filter { $1.isClasses == true }
-        return layers.merging(bands) { layer, _ in layer }.sorted { $0.key < $1.key }.compactMap {
+        return auxiliaryLayers.merging(bands) { layer, _ in layer }.sorted { $0.key < $1.key }.compactMap {
             name, band in
             let middle = job.bounds(of: PixelWindow(x: job.columns / 2, y: job.rows / 2, width: 1, height: 1))
             guard let pixel = try? CoordinateTransform(from: job.crs, to: band.grid.crs).bounds(of: middle)

@@ -51,7 +51,7 @@ public struct InputCheck: Sendable {
                 files.append(file.address)
             }
         }
-        return files + plan.layers.map(\.file.address).filter { known.insert($0).inserted }
+        return files + plan.auxiliaryBands.map(\.file.address).filter { known.insert($0).inserted }
     }
 
     private static func verdict(on file: String, _ sources: any SourceOpener) throws

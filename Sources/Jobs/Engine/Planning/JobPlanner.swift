@@ -227,7 +227,7 @@ public struct JobPlanner {
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
         var rules = try rules(
             for: indices, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
-        rules.layers = try inputs.resolver.layers(over: grid)
+        rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: grid)
         let computation = PlanResult.Computation(
             periods: try MosaicPeriod.all(
                 of: scenes, request.timeRules, indices: indices, isTable: request.makesTables))
@@ -261,7 +261,7 @@ public struct JobPlanner {
             maskBuffer: maskBuffer)
         let map = try zoning.map(of: area)
         var rules = try rules(for: indices, maskBuffer: 0, clip: clip?.text, inputs)
-        rules.layers = try inputs.resolver.layers(over: map.grid)
+        rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: map.grid)
         let note =
             "some table rows combine scenes with different pixel grids, so these scenes "
             + "are resampled (see `resampling`)"
@@ -358,6 +358,6 @@ public struct JobPlanner {
 extension MosaicPlan {
     /// The addresses of all files that the tasks read.
     fileprivate var addresses: Set<String> {
-        Set((scenes.flatMap(\.allBands) + layers).flatMap(\.files).map(\.address))
+        Set((scenes.flatMap(\.allBands) + auxiliaryBands).flatMap(\.files).map(\.address))
     }
 }

@@ -52,7 +52,8 @@ public struct MemoryNeed: Sendable {
         // A task with few scenes keeps its temporally resampled values in its worker's memory.
         let stepPixels = deepestTask.map(plan.readsBySweep) == false ? block : 0
         let graphBytes = memory.map { $0.reservedBytes + $0.workBytes + stepPixels * $0.stepBytes } ?? 0
-        let perBlock = block * (4 * plan.usedBands.count + 32 + results + 20 * plan.layers.count) + graphBytes
+        let perBlock =
+            block * (4 * plan.usedBands.count + 32 + results + 20 * plan.auxiliaryBands.count) + graphBytes
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
         let pngStrip = png && !job.makesTables ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0
@@ -64,7 +65,7 @@ public struct MemoryNeed: Sendable {
         let outline = plan.outline
         let largestSourceBlock =
             (outline.scenes.flatMap { $0.allBands.compactMap(\.file.blockMemory) }
-            + plan.layers.compactMap(\.file.blockMemory)).max()
+            + plan.auxiliaryBands.compactMap(\.file.blockMemory)).max()
         let source = min(max(0, largestSourceBlock ?? 0), 1 << 40)
         let function = Self.functionBytes(of: job)
         worker =

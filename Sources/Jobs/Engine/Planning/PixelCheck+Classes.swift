@@ -15,8 +15,8 @@ extension PixelCheck {
     /// - Throws: `EngineError` if classes would be averaged or rounded.
     func checkClasses() throws -> [JobWarning] {
         var warnings: [String] = []
-        for name in plan.usedBands + (plan.rules.layers ?? [:]).keys.sorted() {
-            guard let band = plan.rules.layers?[name] ?? firstBand(name), band.radiometry.scale == 1,
+        for name in plan.usedBands + (plan.rules.auxiliaryLayers ?? [:]).keys.sorted() {
+            guard let band = plan.rules.auxiliaryLayers?[name] ?? firstBand(name), band.radiometry.scale == 1,
                 band.sample.bytes >= 4, band.sample != .float32,
                 band.isClasses == true || band.sample.isInteger,
                 uses.longCodes.contains(name) || numbers(of: band).contains(where: { abs($0) > 0x1p24 })

@@ -20,10 +20,10 @@ struct PixelCheck {
     var warnings: [JobWarning] {
         var lines: [String?] = []
         for name in Set(plan.usedBands + uses.thresholds.map(\.name)).sorted() {
-            let layer = plan.rules.layers?[name]
-            let bands = layer.map { [$0] } ?? plan.scenes.compactMap { $0.bands[name] }
+            let auxiliaryLayer = plan.rules.auxiliaryLayers?[name]
+            let bands = auxiliaryLayer.map { [$0] } ?? plan.scenes.compactMap { $0.bands[name] }
             let limits = uses.thresholds.filter { $0.name == name }.map(\.value)
-            guard let first = bands.first, layer != nil || first.radiometry.keepsSign == true else {
+            guard let first = bands.first, auxiliaryLayer != nil || first.radiometry.keepsSign == true else {
                 lines += limits.map { ratioWarning(name, comparedWith: $0, isIndex: bands.isEmpty) }
                 continue
             }
@@ -34,7 +34,7 @@ struct PixelCheck {
             let scale = unscaledIndexWarning(
                 name, values, isDeclared: ![.plain, .scaleOption].contains(first.radiometry.origin))
             lines += scale.map { [$0] } ?? limits.map { unreachableThreshold($0, by: name, bands, values) }
-            guard layer == nil else { continue }
+            guard auxiliaryLayer == nil else { continue }
             lines.append(samples.lazy.compactMap { undeclaredFill(in: name, $0.band, $0.numbers) }.first)
             lines += [
                 blendedClassesWarning(name, bands, samples[0].numbers), maskedZero(in: name, first),

@@ -38,7 +38,9 @@ final class UnfinishedTasks: Sendable {
             mosaicsOfScene = nil
             return
         }
-        let layers = plan.layers.filter { $0.chunks != nil }.reduce(into: [String: Set<Int>]()) {
+        let auxiliaryLayers = plan.auxiliaryBands.filter { $0.chunks != nil }.reduce(
+            into: [String: Set<Int>]()
+        ) {
             $0[$1.cacheName] = Set(taskMosaics)
         }
         var mosaicsOfScene = [Set<Int>](repeating: [], count: plan.scenes.count)
@@ -46,7 +48,7 @@ final class UnfinishedTasks: Sendable {
             for scene in task.scenes { mosaicsOfScene[scene].insert(mosaic) }
         }
         self.mosaicsOfScene = mosaicsOfScene
-        mosaicsOfFile.withLock { $0 = layers }
+        mosaicsOfFile.withLock { $0 = auxiliaryLayers }
         add(plan.scenes.indices.filter { plan.scenes[$0].isDecoded }, of: plan)
     }
 

@@ -14,7 +14,7 @@ public struct GraphStage: Sendable {
         /// The value that fills a missing row.
         public let empty: Float
         /// The layer's name, if the node reads a static raster layer.
-        public let layer: String?
+        public let auxiliaryLayer: String?
     }
 
     /// The approximate size of the working set, which fits the L2 cache of most processors.
@@ -44,10 +44,12 @@ public struct GraphStage: Sendable {
         for (number, node) in graph.nodes.enumerated().reversed() where needed.contains(number) {
             rows[number] = graph.axes[number] == .pixel ? 1 : series[graph.axes[number]]?.count ?? 0
             let isInput = if case .read = node.operation { true } else { false }
-            let layer: String? = if case .apply(.layer(let name)) = node.operation { name } else { nil }
-            if isInput || layer != nil || isGiven(number) {
+            let auxiliaryLayer: String? =
+                if case .apply(.layer(let name)) = node.operation { name } else { nil }
+            if isInput || auxiliaryLayer != nil || isGiven(number) {
                 let empty = node.statistic?.empty ?? .nan
-                sources.append(Source(node: number, rows: rows[number], empty: empty, layer: layer))
+                sources.append(
+                    Source(node: number, rows: rows[number], empty: empty, auxiliaryLayer: auxiliaryLayer))
                 continue
             }
             computed.append(number)

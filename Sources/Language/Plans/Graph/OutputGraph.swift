@@ -68,7 +68,7 @@ public struct OutputGraph: Sendable {
     }
 
     /// The names of the static raster layers that the graph reads.
-    public var layers: [String] {
+    public var auxiliaryLayers: [String] {
         nodes.compactMap { if case .apply(.layer(let name)) = $0.operation { name } else { nil } }
     }
 

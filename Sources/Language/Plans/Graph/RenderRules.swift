@@ -20,8 +20,8 @@ public struct RenderRules: Codable, Hashable, Sendable {
     public var condition: SceneCondition?
     /// The time options, if the job has a month filter or formulas over time.
     public var time: TimeRules?
-    /// Rasters without a date, by their names; nil without any.
-    public var layers: [String: Band]?
+    /// The request's `layers`, which are input rasters without a date, by their names; nil without any.
+    public var auxiliaryLayers: [String: Band]?
     /// The sorted band codes and index names that scenes store as bands, such as a precomputed `ndvi`.
     public var ownBands: [String]?
     /// Is true if the plan lists scenes by compositing priority, and not by satellite pass. Temporal
@@ -38,6 +38,12 @@ public struct RenderRules: Codable, Hashable, Sendable {
     public var season: SeasonStart?
     /// The optional columns and grouping of a zonal statistics table.
     public var areas: AreaRules?
+
+    enum CodingKeys: String, CodingKey, CaseIterable {
+        case select, mask, maskBuffer, clamp, resampling, averaging, clip, provenance, guide, condition, time
+        case auxiliaryLayers = "layers"
+        case ownBands, keepsOrder, loneBands, maskBands, models, season, areas
+    }
 
     public init(
         select: SelectionRule = .first, mask: MaskRule = .automatic, maskBuffer: Double = 0,

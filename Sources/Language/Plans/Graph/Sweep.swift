@@ -99,7 +99,9 @@ public struct Sweep: Sendable {
         stage = GraphStage(
             graph, on: series, targets: Set(targets).subtracting(given).sorted(), isGiven: given.contains)
         storedSeriesRows = Dictionary(
-            uniqueKeysWithValues: stage.sources.filter { $0.layer == nil && !given.contains($0.node) }.map {
+            uniqueKeysWithValues: stage.sources.filter {
+                $0.auxiliaryLayer == nil && !given.contains($0.node)
+            }.map {
                 ($0.node, $0.rows)
             })
         planes = needed.reduce(into: [:]) { planes, node in

@@ -91,7 +91,7 @@ public struct TaskGraph: Sendable {
     }
 
     /// The nodes that are computed for each time step.
-    public var stepNodes: [Int] { overSteps?.sources.filter { $0.layer == nil }.map(\.node) ?? [] }
+    public var stepNodes: [Int] { overSteps?.sources.filter { $0.auxiliaryLayer == nil }.map(\.node) ?? [] }
 
     /// Returns the sweep that computes a step. It has a status plane for each input.
     public func sweep(of step: Step) -> Sweep {

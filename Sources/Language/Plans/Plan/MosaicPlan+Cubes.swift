@@ -20,7 +20,7 @@ extension MosaicPlan {
         return cubes.flatMap { scene in
             (names.map { scene.bands[$0] } + [scene.classification] + (scene.classification?.parts ?? []))
                 .compactMap { $0?.chunks == nil ? nil : $0 }
-        } + layers.filter { $0.chunks != nil }
+        } + auxiliaryBands.filter { $0.chunks != nil }
     }
 
     /// Whether chunks hold many dates of a small area. Tasks are then small and ordered by location.

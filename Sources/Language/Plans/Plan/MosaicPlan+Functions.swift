@@ -84,7 +84,9 @@ extension MosaicPlan {
 
     /// Checks that `by` names a layer or a variable, given the variables without time (`single`) and with it.
     private func checkGroups(single: [String], series: [String]) throws {
-        guard let by = rules.areas?.by, !single.contains(by), rules.layers?[by] == nil else { return }
+        guard let by = rules.areas?.by, !single.contains(by), rules.auxiliaryLayers?[by] == nil else {
+            return
+        }
         guard series.contains(by) else {
             throw PlanError(
                 "`by` \(RequestError.quoted(by)) is neither a layer nor a variable that the function "

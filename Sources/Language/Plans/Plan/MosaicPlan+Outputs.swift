@@ -16,7 +16,9 @@ extension MosaicPlan {
         }
         for (place, index) in indices.enumerated() {
             guard let source = uses.sources[index.name] else { continue }
-            let bands = rules.layers?[source.name].map { [$0] } ?? scenes.compactMap { $0.bands[source.name] }
+            let bands =
+                rules.auxiliaryLayers?[source.name].map { [$0] }
+                ?? scenes.compactMap { $0.bands[source.name] }
             let units = Set(bands.compactMap(\.unit))
             indices[place].bandUnit = units.count == 1 ? units.first : nil
             if source.isExact, bands.contains(where: { $0.isClasses == true }) {

@@ -86,9 +86,9 @@ extension MosaicPlan {
         }
         guard try SceneCondition(of: request) == rules.condition,
             request.timeRules(for: indices) == rules.time,
-            request.layers?.keys.sorted() ?? [] == rules.layers?.keys.sorted() ?? []
+            request.layers?.keys.sorted() ?? [] == rules.auxiliaryLayers?.keys.sorted() ?? []
         else { throw PlanError("the plan's condition, dates or layers differ from those of its request") }
-        for (name, band) in rules.layers ?? [:] { try Self.check(band, of: "layer \(name)") }
+        for (name, band) in rules.auxiliaryLayers ?? [:] { try Self.check(band, of: "layer \(name)") }
         let periods = try MosaicPeriod.all(
             of: scenes, request.timeRules, indices: indices, isTable: makesTables)
         guard request.makesTables == makesTables,

@@ -125,7 +125,7 @@ extension MosaicPlan {
         if let time = rules.time, hasTimeFormulas {
             bytes.append("\(time.sentence), each \(time.each?.rawValue ?? "")")
         }
-        for (name, band) in (rules.layers ?? [:]).sorted(by: { $0.key < $1.key }) {
+        for (name, band) in (rules.auxiliaryLayers ?? [:]).sorted(by: { $0.key < $1.key }) {
             bytes.append("layer \(name)")
             describe(band, &bytes)
         }
@@ -212,14 +212,16 @@ extension MosaicPlan {
         return files(of: usedBands).union(masks).union(sideFiles)
     }
 
-    /// The paths or URLs of the plan's layers and models.
+    /// The paths or URLs of the plan's auxiliary layers and models.
     public var sideFiles: [String] {
-        layers.map(\.file.address)
+        auxiliaryBands.map(\.file.address)
             + (rules.models?.values.map(\.source).filter(PlannedModel.isAddress).sorted() ?? [])
     }
 
-    /// The static raster layers, sorted by name.
-    public var layers: [Band] { (rules.layers ?? [:]).sorted { $0.key < $1.key }.map(\.value) }
+    /// The band of each auxiliary layer, sorted by the layers' names.
+    public var auxiliaryBands: [Band] {
+        (rules.auxiliaryLayers ?? [:]).sorted { $0.key < $1.key }.map(\.value)
+    }
 
     /// The bands that the indices use, the condition, and the index that chooses between scenes, sorted.
     public var usedBands: [String] {

@@ -23,7 +23,7 @@ public struct TaskMemory: Sendable {
         // A sweep reads a set of scenes once. The time step with the most scenes has the largest sweep.
         let deepestStep = task.steps.max { $0.cacheKey.scenes.count < $1.cacheKey.scenes.count }
         let sweeps = task.sweeps.map(\.sweep) + [deepestStep.map(task.sweep)].compactMap(\.self)
-        let outputBytes = task.graph.outputs.reduce(4 * task.graph.layers.count) {
+        let outputBytes = task.graph.outputs.reduce(4 * task.graph.auxiliaryLayers.count) {
             $0 + 4 * $1.planes.count + 3
         }
         let overStepsBytes = task.overSteps.map { 4 * $0.targets.count + task.reasons.count } ?? 0

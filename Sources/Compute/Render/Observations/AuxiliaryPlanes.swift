@@ -4,7 +4,7 @@ import Requests
 
 /// Resamples a job's layers (auxiliary rasters, such as elevation) to windows of the output grid, and caches
 /// the latest windows. It is not thread-safe.
-final class LayerPlanes {
+final class AuxiliaryPlanes {
     /// A task with many scenes renders up to this many blocks together.
     private static let maxWindows = 4
 
@@ -29,7 +29,7 @@ final class LayerPlanes {
     ///
     /// - Throws: `RasterError` when a layer cannot be read.
     func values(in window: PixelWindow) throws -> [String: UnsafePointer<Float>] {
-        guard let layers = rules.layers else { return [:] }
+        guard let layers = rules.auxiliaryLayers else { return [:] }
         if !cached.contains(where: { $0.window == window }) {
             let planes = try layers.mapValues { try sample($0, window) }
             cached = cached.suffix(Self.maxWindows - 1) + [(window, planes)]
