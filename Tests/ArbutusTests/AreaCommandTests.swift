@@ -96,14 +96,14 @@ import Testing
     @Test func anExpressionTakesItsRangeFromTheScenes() throws {
         let scene = try scenes.write()
         let words = ["--expression", "sum=nir+red", "--expression", "own=(nir-red)/(nir+red)"]
-        let indices = try plan(scene, words[0], words[1], words[2], words[3]).indices
+        let layers = try plan(scene, words[0], words[1], words[2], words[3]).layers
         // Samples of 2000 to 5000, each a ten-thousandth: sums of 0.4 to 1 that are rarely at the ends.
-        #expect(indices[0].range.low >= 0.4 && indices[0].range.low < 0.5)
-        #expect(indices[0].range.high > 0.9 && indices[0].range.high <= 1)
-        #expect(indices[1].range == ValueRange(low: -1, high: 1))
-        #expect(try plan(scene, words[0], words[1], words[2], words[3]).indices == indices)
+        #expect(layers[0].range.low >= 0.4 && layers[0].range.low < 0.5)
+        #expect(layers[0].range.high > 0.9 && layers[0].range.high <= 1)
+        #expect(layers[1].range == ValueRange(low: -1, high: 1))
+        #expect(try plan(scene, words[0], words[1], words[2], words[3]).layers == layers)
         #expect(
-            try plan(scene, words[0], words[1], "--range", "0,2").indices[0].range
+            try plan(scene, words[0], words[1], "--range", "0,2").layers[0].range
                 == ValueRange(low: 0, high: 2))
     }
 

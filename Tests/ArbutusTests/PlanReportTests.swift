@@ -31,7 +31,7 @@ import Testing
         let plan = MosaicPlan(
             grid: jobGrid, scenes: Array(repeating: scene, count: depth),
             extents: Array(repeating: grid.bounds, count: depth),
-            indices: try OutputLayer.resolve(MosaicRequest()), rules: RenderRules(mask: mask), taskEdge: 512
+            layers: try OutputLayer.resolve(MosaicRequest()), rules: RenderRules(mask: mask), taskEdge: 512
         )
         return RenderPlan(request: MosaicRequest(), plan: plan, fingerprint: "test")
     }

@@ -112,7 +112,7 @@ import Testing
         let trial = try TrialJob([ProductFile("\(name)_2020.tif", [10, 40, 80], type: GDT_Float32)], formula)
         trial.request.resolution = 15
         #expect(Set(try trial.run().values()) == [10, 40, 80])
-        #expect(try trial.job().plan.indices[0].isDiscrete)
+        #expect(try trial.job().plan.layers[0].isDiscrete)
     }
 
     @Test func aMaskMayLieInSeveralFilesAndOtherFilesAreNoScenes() throws {

@@ -276,7 +276,7 @@ import Testing
         trial.request.fields = nil
         let mosaic = try trial.run(into: "mosaic")
         let finished = try FinishedMosaic(in: mosaic.folder)
-        #expect(finished.indices == ["shown"])
+        #expect(finished.layerNames == ["shown"])
         var request = MosaicRequest()
         request.fields = fields
         let job = try finished.job(measuring: request, of: [], fingerprint: "test")

@@ -70,7 +70,7 @@ import Testing
             #expect(picture.failures == [])
             for (index, plane) in picture.planes.enumerated() {
                 var numbers = Array(UnsafeBufferPointer(start: plane.scenes, count: plane.count))
-                if job.plan.picksScene(ofIndex: index) {
+                if job.plan.picksScene(ofLayer: index) {
                     numbers = numbers.map { $0 == 0 ? .max : UInt16(task.scenes[Int($0) - 1]) }
                 }
                 found[job.plan.outputs[mosaic * picture.planes.count + index].name] = [

@@ -32,7 +32,7 @@ import Testing
         return trial
     }
 
-    private func names(_ job: RenderPlan) -> [[String]] { job.parts.map { $0.plan.indices.map(\.name) } }
+    private func names(_ job: RenderPlan) -> [[String]] { job.parts.map { $0.plan.layers.map(\.name) } }
 
     @Test func indicesThatShareABandFormOnePart() throws {
         let trial = try trial(["ndvi", "ndsi"])
@@ -69,7 +69,7 @@ import Testing
         try classes.write("\(trial.folder)/a/SCL.tif")
         let job = try trial.job()
         let names = { (bytes: Int) in
-            job.passes(cacheBytes: bytes).map { $0.flatMap { $0.plan.indices.map(\.name) } }
+            job.passes(cacheBytes: bytes).map { $0.flatMap { $0.plan.layers.map(\.name) } }
         }
         #expect(names(2_100_000) == [["ndvi"], ["ndsi"]])
         #expect(names(2_000_000) == [["ndvi", "ndsi"]])

@@ -192,7 +192,7 @@ extension TrialJob {
         trial.request.select = .count
         trial.request.range = nil
         #expect(
-            try trial.job().plan.indices[0].range
+            try trial.job().plan.layers[0].range
                 == ValueRange(low: 0, high: Double(trial.request.scenes.count)))
     }
 

@@ -138,7 +138,7 @@ final class TrialJob {
         var plan = planned.plan
         if let edge {
             plan = MosaicPlan(
-                grid: plan.grid, scenes: plan.scenes, extents: plan.extents, indices: plan.indices,
+                grid: plan.grid, scenes: plan.scenes, extents: plan.extents, layers: plan.layers,
                 rules: plan.rules, taskEdge: edge, result: plan.result)
         }
         return RenderPlan(request: request, plan: plan, fingerprint: "test", sources: planned.sources)

@@ -142,7 +142,7 @@ import Testing
         let trial = try noise()
         let outcome = try trial.run()
         let (job, store) = (try trial.job(), try trial.store())
-        let number = try #require(job.plan.indices.firstIndex { $0.isTrueColour })
+        let number = try #require(job.plan.layers.firstIndex { $0.isTrueColour })
         let file = try CogPixels(path: "\(outcome.folder)/truecolor.tif", grid: job.plan.grid)
         let blobs = BlobPixels(plan: job.plan, index: number) { task in
             store.find(job.keys[task], verify: false).flatMap {

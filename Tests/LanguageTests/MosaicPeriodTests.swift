@@ -19,9 +19,11 @@ import Testing
 
     private func plan(_ scenes: [Scene], each rule: PeriodRule?, _ grid: Grid) throws -> MosaicPlan {
         let one = try TinyPlan.plan(grid, scenes)
-        let periods = try rule.map { try MosaicPeriod.all(of: scenes, each: $0, indices: one.indices.count) }
+        let periods = try rule.map {
+            try MosaicPeriod.all(of: scenes, each: $0, layerCount: one.layers.count)
+        }
         return MosaicPlan(
-            grid: grid, scenes: scenes, extents: one.extents, indices: one.indices, rules: one.rules,
+            grid: grid, scenes: scenes, extents: one.extents, layers: one.layers, rules: one.rules,
             taskEdge: 512, result: .rasters(.init(periods: periods)))
     }
 
@@ -82,7 +84,7 @@ import Testing
             try scene("e", "2024-07-03T10:00:20Z", grid),
         ]
         func periods(_ rule: PeriodRule) throws -> [String: [Int]] {
-            let found = try MosaicPeriod.all(of: scenes, each: rule, indices: 1)
+            let found = try MosaicPeriod.all(of: scenes, each: rule, layerCount: 1)
             #expect(found.map(\.name) == found.map(\.name).sorted())
             return Dictionary(uniqueKeysWithValues: found.map { ($0.name, $0.scenes) })
         }
@@ -95,9 +97,9 @@ import Testing
 
     @Test func impossibleInputIsAnError() throws {
         let grid = TinyPlan.grid(8, 8)
-        func errorMessage(_ scenes: [Scene], indices: Int = 1) -> String {
+        func errorMessage(_ scenes: [Scene], layerCount: Int = 1) -> String {
             do {
-                _ = try MosaicPeriod.all(of: scenes, each: .date, indices: indices)
+                _ = try MosaicPeriod.all(of: scenes, each: .date, layerCount: layerCount)
                 return ""
             } catch { return "\(error)" }
         }
@@ -107,8 +109,8 @@ import Testing
                 == "cannot make a mosaic for each date: scene bare has no acquisition date; "
                 + "put its STAC item next to its files, remove the scene, or leave out `each`"
                 + FormulaNames.inspectHint)
-        #expect(errorMessage([dated], indices: 10001).contains("would make 10001 mosaics"))
-        #expect(errorMessage([dated], indices: 2000) == "")
+        #expect(errorMessage([dated], layerCount: 10001).contains("would make 10001 mosaics"))
+        #expect(errorMessage([dated], layerCount: 2000) == "")
     }
 
     /// A period's tasks are those of a job of its scenes alone: their results are shared.

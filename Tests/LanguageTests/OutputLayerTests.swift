@@ -22,19 +22,19 @@ import Testing
     @Test func everyBuiltInIndexResolves() throws {
         var request = MosaicRequest()
         request.indices = OutputLayer.builtInNames
-        let indices = try OutputLayer.resolve(request)
-        #expect(indices.map(\.name) == ["ndvi", "ndsi", "ndwi", "ndmi", "nbr", "evi", "savi"])
+        let layers = try OutputLayer.resolve(request)
+        #expect(layers.map(\.name) == ["ndvi", "ndsi", "ndwi", "ndmi", "nbr", "evi", "savi"])
         #expect(
-            indices.prefix(5).map(\.formula) == [
+            layers.prefix(5).map(\.formula) == [
                 .normalisedDifference("nir", "red"), .normalisedDifference("green", "swir16"),
                 .normalisedDifference("green", "nir"), .normalisedDifference("nir", "swir16"),
                 .normalisedDifference("nir", "swir22"),
             ])
-        #expect(indices.map(\.bands.count) == [2, 2, 2, 2, 2, 3, 2])
-        #expect(indices[0].bands == ["nir", "red"])
-        #expect(indices.map(\.canMaskSnow) == [true, false, true, true, true, true, true])
-        #expect(indices.map(\.colormap) == [.rdylgn, .blues, .water, .water, .rdylgn, .rdylgn, .rdylgn])
-        #expect(indices.allSatisfy { $0.range == ValueRange(low: -1, high: 1) })
+        #expect(layers.map(\.bands.count) == [2, 2, 2, 2, 2, 3, 2])
+        #expect(layers[0].bands == ["nir", "red"])
+        #expect(layers.map(\.canMaskSnow) == [true, false, true, true, true, true, true])
+        #expect(layers.map(\.colormap) == [.rdylgn, .blues, .water, .water, .rdylgn, .rdylgn, .rdylgn])
+        #expect(layers.allSatisfy { $0.range == ValueRange(low: -1, high: 1) })
     }
 
     /// An older node, which lacks the colour map `water`, decodes the plan and compares it with its own.
@@ -44,18 +44,18 @@ import Testing
         request.indices = ["ndwi"]
         let grid = TinyPlan.grid(600, 500)
         var plan = try TinyPlan.plan(grid, [TinyPlan.scene("a", grid)])
-        plan.indices = try OutputLayer.resolve(request)
+        plan.layers = try OutputLayer.resolve(request)
         let text = String(decoding: try JSONEncoder().encode(plan), as: UTF8.self)
         #expect(text.contains(#""colormap":"rdylgn""#) && text.contains(#""ownColormap":"water""#))
-        #expect(try JSONDecoder().decode(MosaicPlan.self, from: Data(text.utf8)).indices == plan.indices)
+        #expect(try JSONDecoder().decode(MosaicPlan.self, from: Data(text.utf8)).layers == plan.layers)
 
         // The plan of such a node still matches its request, and keeps the colours of its image.
         let former = text.replacingOccurrences(of: #""ownColormap":"water""#, with: #""unknown":0"#)
         let old = try JSONDecoder().decode(MosaicPlan.self, from: Data(former.utf8))
         try old.check(answering: request)
-        #expect(old.indices.map(\.colormap) == [.rdylgn])
+        #expect(old.layers.map(\.colormap) == [.rdylgn])
         request.colormap = .rdylgn
-        #expect(try OutputLayer.resolve(request) == old.indices)
+        #expect(try OutputLayer.resolve(request) == old.layers)
     }
 
     @Test func ndviIsTheDefaultOnlyWhenNothingIsAskedFor() throws {
@@ -74,11 +74,11 @@ import Testing
         ]
         request.range = ValueRange(low: 0, high: 1)
         request.colormap = .viridis
-        let indices = try OutputLayer.resolve(request)
-        #expect(indices.map(\.name) == ["ndsi", "ndvi", "x", "a"])
-        #expect(indices.allSatisfy { $0.colormap == .viridis })
+        let layers = try OutputLayer.resolve(request)
+        #expect(layers.map(\.name) == ["ndsi", "ndvi", "x", "a"])
+        #expect(layers.allSatisfy { $0.colormap == .viridis })
         // The range that expressions must have is not that of the others.
-        #expect(indices.map(\.range.low) == [-1, -1, 0, 0])
+        #expect(layers.map(\.range.low) == [-1, -1, 0, 0])
         request.expressions = []
         #expect(try OutputLayer.resolve(request).map(\.range.low) == [0, 0])
     }
@@ -110,11 +110,11 @@ import Testing
         (request.indices, request.select) = (["NIR08", "truecolor", "ndvi"], .max)
         #expect(throws: RequestError.self) { try OutputLayer.resolve(request) }
         request.select = .highest("ndvi")
-        let indices = try OutputLayer.resolve(request)
-        #expect(indices.map(\.name) == ["nir08", "truecolor", "ndvi"])
-        #expect(indices.map(\.bands) == [["nir08"], ["blue", "green", "red"], ["nir", "red"]])
-        #expect(indices.map(\.isTrueColour) == [false, true, false])
-        #expect(indices[0].range == ValueRange(low: 0, high: 0.5) && indices[0].colormap == .grey)
+        let layers = try OutputLayer.resolve(request)
+        #expect(layers.map(\.name) == ["nir08", "truecolor", "ndvi"])
+        #expect(layers.map(\.bands) == [["nir08"], ["blue", "green", "red"], ["nir", "red"]])
+        #expect(layers.map(\.isTrueColour) == [false, true, false])
+        #expect(layers[0].range == ValueRange(low: 0, high: 0.5) && layers[0].colormap == .grey)
         #expect(try request.neededBands() == ["blue", "green", "red", "nir", "nir08"])
     }
 
@@ -155,15 +155,15 @@ import Testing
     @Test func masks() throws {
         var request = MosaicRequest()
         request.indices = ["ndvi", "ndsi"]
-        let indices = try OutputLayer.resolve(request)
-        let standard = try #require(CloudMask(.automatic, for: indices[0]))
+        let layers = try OutputLayer.resolve(request)
+        let standard = try #require(CloudMask(.automatic, for: layers[0]))
         #expect(standard.table.count == 256)
         #expect((0...12).filter { standard.isMasked(UInt8($0)) } == [0, 1, 3, 8, 9, 10, 12])
         #expect(standard.isMasked(255))
-        #expect(CloudMask(.none, for: indices[0]) == nil)
-        let snowy = try #require(CloudMask(.classes([8, 11]), for: indices[0]))
+        #expect(CloudMask(.none, for: layers[0]) == nil)
+        let snowy = try #require(CloudMask(.classes([8, 11]), for: layers[0]))
         #expect((0...12).filter { snowy.isMasked(UInt8($0)) } == [8, 11, 12])
-        let snowIndex = try #require(CloudMask(.classes([8, 11]), for: indices[1]))
+        let snowIndex = try #require(CloudMask(.classes([8, 11]), for: layers[1]))
         #expect((0...12).filter { snowIndex.isMasked(UInt8($0)) } == [8, 12])
     }
 }

@@ -33,7 +33,7 @@ enum TinyPlan {
     static func plan(_ grid: Grid, _ scenes: [Scene], edge: Int = 512) throws -> MosaicPlan {
         MosaicPlan(
             grid: grid, scenes: scenes, extents: scenes.map { $0.bands["red"]!.grid.bounds },
-            indices: try OutputLayer.resolve(MosaicRequest()), rules: RenderRules(), taskEdge: edge)
+            layers: try OutputLayer.resolve(MosaicRequest()), rules: RenderRules(), taskEdge: edge)
     }
 
     /// Plans a request over scenes acquired at the given times, each from a separate overpass.
@@ -46,11 +46,11 @@ enum TinyPlan {
             return scene
         }
         var rules = RenderRules(select: request.select)
-        let indices = try OutputLayer.resolve(request)
-        rules.time = request.timeRules(for: indices)
-        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices)
+        let layers = try OutputLayer.resolve(request)
+        rules.time = request.timeRules(for: layers)
+        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, layers: layers)
         return MosaicPlan(
-            grid: grid, scenes: scenes, extents: scenes.map { _ in grid.bounds }, indices: indices,
+            grid: grid, scenes: scenes, extents: scenes.map { _ in grid.bounds }, layers: layers,
             rules: rules,
             taskEdge: edge, result: .rasters(.init(periods: periods)))
     }

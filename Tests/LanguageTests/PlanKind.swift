@@ -41,12 +41,12 @@ enum PlanKind: CaseIterable {
     func plan() throws -> MosaicPlan {
         var scene = Scene(id: "a", sensor: .plain, bands: [:])
         scene.acquired = 1_720_000_000
-        let indices = try OutputLayer.resolve(request)
-        let periods = try MosaicPeriod.all(of: [scene], request.timeRules, indices: indices)
+        let layers = try OutputLayer.resolve(request)
+        let periods = try MosaicPeriod.all(of: [scene], request.timeRules, layers: layers)
         let computation = PlanResult.Computation(periods: periods)
         let result: PlanResult = tables.map { .tables($0, computation) } ?? .rasters(computation)
         var plan = MosaicPlan(
-            grid: Self.grid, scenes: [scene], extents: [Self.grid.bounds], indices: indices,
+            grid: Self.grid, scenes: [scene], extents: [Self.grid.bounds], layers: layers,
             rules: RenderRules(), taskEdge: 512, result: result)
         if self == .series { plan.jobWarnings = [JobWarning(.time, "late")] }
         guard hasFunction else { return plan }
@@ -64,7 +64,7 @@ enum PlanKind: CaseIterable {
         function.probe = FunctionProbe(
             outputs: [output], imports: [], python: "3.11", localModules: "", baseBytes: 1, bytesPerPixel: 2)
         let variable = OutputLayer(
-            output, of: request, inputs: input.indices, sampled: ValueRange(low: 0, high: 1))
+            output, of: request, inputs: input.layers, sampled: ValueRange(low: 0, high: 1))
         return try input.applying(function, giving: [variable])
     }
 }

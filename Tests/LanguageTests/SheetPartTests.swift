@@ -57,7 +57,7 @@ import Testing
     @Test func smallSheetsHaveTheTasksOfTheWhole() throws {
         let small = try whole()
         let whole = MosaicPlan(
-            grid: small.grid, scenes: small.scenes, extents: small.extents, indices: small.indices,
+            grid: small.grid, scenes: small.scenes, extents: small.extents, layers: small.layers,
             rules: small.rules, taskEdge: 1024)
         #expect(try whole.part(sheet(whole.grid.window), each: nil).taskEdge == 1024)
     }

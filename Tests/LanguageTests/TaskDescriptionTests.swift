@@ -83,7 +83,7 @@ import Testing
         var shown = MosaicRequest()
         shown.colormap = .viridis
         let colours = try OutputLayer.resolve(shown)
-        #expect(changed { $0.indices = colours } == left, "colours are the assembler's")
+        #expect(changed { $0.layers = colours } == left, "colours are the assembler's")
     }
 
     @Test func whatDecidesAByteChangesTheKey() throws {
@@ -102,8 +102,8 @@ import Testing
             ("buffer", { $0.rules.maskBuffer = 2 }), ("clamp", { $0.rules.clamp = .keep }),
             ("resampling", { $0.rules.resampling = .cubic }),
             ("means", { $0.rules.averaging = .wavelet }), ("clip", { $0.rules.clip = "{}" }),
-            ("provenance", { $0.rules.provenance = true }), ("range", { $0.indices = ranged }),
-            ("indices", { $0.indices = two }), ("no SCL", { $0.scenes[0].classification = nil }),
+            ("provenance", { $0.rules.provenance = true }), ("range", { $0.layers = ranged }),
+            ("indices", { $0.layers = two }), ("no SCL", { $0.scenes[0].classification = nil }),
         ]
         let ofBand: [(String, (inout Band) -> Void)] = [
             ("address", { $0.file.address = "/x" }), ("size", { $0.file.size = 1001 }),

@@ -67,7 +67,7 @@ import Testing
         let plan = try TinyPlan.plan(request, times: days(90), edge: 512)
         #expect(plan.tasks(ofMosaic: 1) == [1, 4, 7, 10] && plan.mosaicsOfTasks.prefix(4) == [0, 1, 2, 0])
         let stored = MosaicPlan(
-            grid: plan.grid, scenes: plan.scenes, extents: plan.extents, indices: plan.indices,
+            grid: plan.grid, scenes: plan.scenes, extents: plan.extents, layers: plan.layers,
             rules: plan.rules,
             taskEdge: 512, result: plan.result, isByPeriod: true)
         #expect(stored.tasks(ofMosaic: 1) == [4, 5, 6, 7] && stored.mosaic(1).plan == plan.mosaic(1).plan)
@@ -78,9 +78,9 @@ import Testing
         let request = request("count(ndvi)")
         var (plan, outputs) = (try TinyPlan.plan(request, times: days(3)), try RequestedOutputs(request))
         try plan.check(answering: request)
-        #expect(plan.indices.map(\.isOverTime) == [false, true])
+        #expect(plan.layers.map(\.isOverTime) == [false, true])
         outputs.areAllOverTime = true
-        plan.indices = try outputs.indices(ranges: [:]).map(\.index)
+        plan.layers = try outputs.layers(ranges: [:]).map(\.layer)
         try plan.check(answering: request)
     }
 }

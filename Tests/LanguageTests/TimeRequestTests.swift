@@ -88,9 +88,9 @@ import Testing
     }
 
     @Test func severalRulesNameTheirFilesAndShareTheirInputs() throws {
-        let indices = try OutputLayer.resolve(request(#""select": "p10, median,std""#))
-        #expect(indices.map(\.name) == ["ndvi_p10", "ndvi_median", "ndvi_std"])
-        #expect(SceneChoices(indices, pick: nil, guide: nil).all.count == 1)
+        let layers = try OutputLayer.resolve(request(#""select": "p10, median,std""#))
+        #expect(layers.map(\.name) == ["ndvi_p10", "ndvi_median", "ndvi_std"])
+        #expect(SceneChoices(layers, pick: nil, guide: nil).all.count == 1)
         #expect(try OutputLayer.resolve(request(#""select": "p90""#)).map(\.name) == ["ndvi"])
         #expect(try request(#""step": "year""#).select == .median)
     }
@@ -104,9 +104,9 @@ import Testing
             ("(mean(ndvi[2026]) - mean(ndvi)) / std(ndvi)", .score, -3, 3), ("ndwi > 0", .condition, 0, 1),
         ] as [(String, OutputKind, Double, Double)])
     func outputsKnowTheirKind(text: String, kind: OutputKind, low: Double, high: Double) throws {
-        let index = try output(text)
-        #expect(index.kind == kind && index.range == ValueRange(low: low, high: high))
-        #expect(index.colormap == (kind.isSigned ? .diverging : .viridis))
+        let layer = try output(text)
+        #expect(layer.kind == kind && layer.range == ValueRange(low: low, high: high))
+        #expect(layer.colormap == (kind.isSigned ? .diverging : .viridis))
     }
 
     @Test func snowStaysInWhatUsesNdsi() throws {

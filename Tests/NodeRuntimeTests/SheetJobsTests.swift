@@ -40,7 +40,7 @@ import Testing
                 columns: 20_000,
                 rows: 20_000)
             let plan = MosaicPlan(
-                grid: grid, scenes: [], extents: [], indices: try OutputLayer.resolve(MosaicRequest()),
+                grid: grid, scenes: [], extents: [], layers: try OutputLayer.resolve(MosaicRequest()),
                 rules: RenderRules(), taskEdge: 1024)
             return SheetCut.side(for: plan) { _ in freeBytes }
         }

@@ -56,8 +56,8 @@ public final class BlobPixels: MosaicPixels {
     public init(plan: MosaicPlan, index: Int, locate: @escaping (Int) -> BlobAccess?) {
         (self.plan, self.index, self.locate) = (plan, index, locate)
         grid = plan.grid
-        isTrueColour = plan.indices[index].isTrueColour
-        isStretched = plan.indices[index].isStretched == true
+        isTrueColour = plan.layers[index].isTrueColour
+        isStretched = plan.layers[index].isStretched == true
         levelCount = Blob.levelCount(taskEdge: plan.taskEdge)
         let edge = plan.taskEdge
         let columns = (plan.grid.columns + edge - 1) / edge

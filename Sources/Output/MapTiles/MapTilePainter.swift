@@ -28,11 +28,11 @@ public final class MapTilePainter {
     ///
     /// - Parameters:
     ///   - row: the tile's row, counted from the north.
-    ///   - index: the output whose range and colours are used.
+    ///   - layer: the output whose range and colours are used.
     /// - Returns: the file's bytes; nil when no pixel of the tile has a value.
     /// - Throws: `RasterError` when pixels cannot be read.
     public func tile(
-        zoom: Int, column: Int, row: Int, of pixels: any MosaicPixels, index: OutputLayer
+        zoom: Int, column: Int, row: Int, of pixels: any MosaicPixels, layer: OutputLayer
     ) throws -> [UInt8]? {
         values.withUnsafeMutableBufferPointer { $0.update(repeating: .nan) }
         var isTouched = false
@@ -42,11 +42,11 @@ public final class MapTilePainter {
             isTouched = try fill(from: pixels, mesh) || isTouched
         }
         guard isTouched else { return nil }
-        if index.isTrueColour { return try colourTile() }
+        if layer.isTrueColour { return try colourTile() }
         let side = Self.side
-        index.quantise(values, columns: side, rows: side, into: &indices, rowBytes: side)
+        layer.quantise(values, columns: side, rows: side, into: &indices, rowBytes: side)
         guard indices.contains(where: { $0 != 0 }) else { return nil }
-        return try png(indices, index.palette)
+        return try png(indices, layer.palette)
     }
 
     /// Samples 256 × 256 values of the mosaic within a bounding box, with NaN for nodata.

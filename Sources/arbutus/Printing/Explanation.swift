@@ -75,12 +75,12 @@ struct Explanation: Codable {
         (column, row, x, y) = (pixel.x, pixel.y, centre.x, centre.y)
         crs = plan.grid.crs.name
         (select, condition) = (plan.rules.select, plan.rules.condition?.text)
-        indices = plan.indices.map(\.name)
+        indices = plan.layers.map(\.name)
         mosaics =
             plan.isSeries
-            ? plan.periods.flatMap { period in plan.indices.map { $0.during(period).name } } : nil
+            ? plan.periods.flatMap { period in plan.layers.map { $0.during(period).name } } : nil
         let observed = plan.withSceneInputsAsOutputs(allInputs: true)
-        inputs = plan.hasTimeFormulas ? observed.indices.map(\.name) : nil
+        inputs = plan.hasTimeFormulas ? observed.layers.map(\.name) : nil
         statistics = try plan.statistics.map { try Self.statistics(of: $0, at: pixel, from: sources) }
         let sceneProbe = plan.hasTimeFormulas ? try PixelProbe(plan: observed, sources: sources) : probe
         scenes = try sceneProbe.findings(column: column, row: row).map { finding in
@@ -111,7 +111,7 @@ struct Explanation: Codable {
     ) throws -> [Statistic] {
         let probe = try PixelProbe(plan: plan, sources: sources)
         return (0..<plan.mosaicCount).flatMap { mosaic in
-            zip(plan.indices, probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)).map {
+            zip(plan.layers, probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)).map {
                 Statistic(text: $0.name, period: plan.period(ofMosaic: mosaic)?.name, verdict: $1)
             }
         }

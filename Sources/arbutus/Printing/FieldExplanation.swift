@@ -47,7 +47,7 @@ struct FieldExplanation: Codable {
         self.field = name
         (from, to) = plan.days(ofMosaic: number)
         crs = plan.taskGrids[plan.zoneAndIndexOfFields(ofMosaic: number)[field]?.zone ?? 0].crs.name
-        indices = plan.indices.map(\.name)
+        indices = plan.layers.map(\.name)
         scenes = plan.scenes.map(\.id)
         pixels = try FieldProbe.pixels(of: field, ofMosaic: number, in: plan, from: sources)
     }

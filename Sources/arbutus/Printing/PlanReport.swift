@@ -63,7 +63,7 @@ struct PlanReport: Codable {
         periods = plan.isSeries ? plan.periods : nil
         time = plan.rules.time.flatMap { $0.sentence.isEmpty ? nil : $0.sentence }
         brackets = plan.brackets.isEmpty ? nil : plan.brackets
-        outputs = plan.hasTimeFormulas ? plan.indices.map(Self.formatted) : nil
+        outputs = plan.hasTimeFormulas ? plan.layers.map(Self.formatted) : nil
         tasks = job.parts.reduce(0) { $0 + $1.plan.tasks.count }
         tasksFinished = finished.count
         taskEdge = plan.taskEdge
@@ -124,14 +124,14 @@ struct PlanReport: Codable {
     }
 
     /// Describes an output, such as `wet: share of observations, coloured from 0 to 1 (viridis)`.
-    private static func formatted(_ index: OutputLayer) -> String {
-        if let classes = index.classes { return "\(index.name): \(classes.count) classes" }
-        guard !index.isTrueColour else {
-            return "\(index.name): \(index.isStretched == true ? "three values" : "reflectance")"
+    private static func formatted(_ layer: OutputLayer) -> String {
+        if let classes = layer.classes { return "\(layer.name): \(classes.count) classes" }
+        guard !layer.isTrueColour else {
+            return "\(layer.name): \(layer.isStretched == true ? "three values" : "reflectance")"
         }
         return
-            "\(index.name): \(index.unit.map { $0 + ", " } ?? "")coloured from "
-            + "\(formatted(index.range.low)) to \(formatted(index.range.high)) (\(index.colormap.rawValue))"
+            "\(layer.name): \(layer.unit.map { $0 + ", " } ?? "")coloured from "
+            + "\(formatted(layer.range.low)) to \(formatted(layer.range.high)) (\(layer.colormap.rawValue))"
     }
 
     /// Lists periods, such as `2024-06 (2 scenes), 2024-07 (1 scene)`, omitting the middle of a long list.

@@ -38,7 +38,7 @@ import Testing
         #expect(
             bytes.count
                 == Blob.directoryBytes(
-                    indices: 2, columns: 1100, rows: 700, taskEdge: 2048, provenance: provenance))
+                    layerCount: 2, columns: 1100, rows: 700, taskEdge: 2048, provenance: provenance))
         #expect(try parse(bytes) == blob)
         #expect(try parse(bytes + [1, 2, 3]) == blob)
     }

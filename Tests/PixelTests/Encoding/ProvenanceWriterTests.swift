@@ -17,7 +17,7 @@ import Testing
             let path = NSTemporaryDirectory() + "arbutus-provenance-\(UUID().uuidString).tif"
             defer { unlink(path) }
             let writer = try ProvenanceWriter(
-                path: path, called: path, grid: grid, indices: ["ndvi"], scenes: ["a"])
+                path: path, called: path, grid: grid, layerNames: ["ndvi"], scenes: ["a"])
             for window in [
                 PixelWindow(x: 0, y: 0, width: 512, height: 8),
                 PixelWindow(x: 512, y: 0, width: 88, height: 8),

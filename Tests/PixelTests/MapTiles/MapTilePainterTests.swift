@@ -87,7 +87,7 @@ import Testing
         // The mosaic begins at 0°, 0° and goes south-east: tile 8/8 of zoom 4 begins there too.
         let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
         let painter = MapTilePainter()
-        let png = try #require(try painter.tile(zoom: 4, column: 8, row: 8, of: pixels, index: try ndvi()))
+        let png = try #require(try painter.tile(zoom: 4, column: 8, row: 8, of: pixels, layer: try ndvi()))
         let entries = try entries(png)
         for (row, column) in [(0, 0), (0, 1), (50, 128), (99, 255), (99, 254)] {
             #expect(entries[row * 256 + column] == (column % 2 == 0 ? 1 : 255), "\(row), \(column)")
@@ -104,11 +104,11 @@ import Testing
         // Zoom 6 has 64 tiles of 5.6°; the equator lies between rows 31 and 32.
         for column in [0, 63] {
             let png = try #require(
-                try MapTilePainter().tile(zoom: 6, column: column, row: 32, of: pixels, index: try ndvi()))
+                try MapTilePainter().tile(zoom: 6, column: column, row: 32, of: pixels, layer: try ndvi()))
             #expect(try entries(png)[column == 0 ? 5 : 250] != 0)
         }
         let world = try #require(
-            try MapTilePainter().tile(zoom: 0, column: 0, row: 0, of: pixels, index: try ndvi()))
+            try MapTilePainter().tile(zoom: 0, column: 0, row: 0, of: pixels, layer: try ndvi()))
         let row = try entries(world)[128 * 256..<129 * 256]
         #expect(row.first != 0 && row.last != 0)
         #expect(row.allSatisfy { $0 != 0 } == (columns == 360))
@@ -119,7 +119,7 @@ import Testing
         let painter = MapTilePainter()
         for (column, row) in [(7, 8), (8, 7), (10, 8), (8, 9)] {
             #expect(
-                try painter.tile(zoom: 4, column: column, row: row, of: pixels, index: try ndvi()) == nil,
+                try painter.tile(zoom: 4, column: column, row: row, of: pixels, layer: try ndvi()) == nil,
                 "\(column), \(row)")
         }
         #expect(try entries(try painter.emptyTile()).allSatisfy { $0 == 0 })
@@ -129,7 +129,7 @@ import Testing
         // At zoom 1 the 300 × 100 pixels of zoom 4 are 37.5 × 12.5.
         let pixels = StripedMosaic(zoom: 4, columns: 300, rows: 100)
         let png = try #require(
-            try MapTilePainter().tile(zoom: 1, column: 1, row: 1, of: pixels, index: try ndvi()))
+            try MapTilePainter().tile(zoom: 1, column: 1, row: 1, of: pixels, layer: try ndvi()))
         let entries = try entries(png)
         #expect(entries[5 * 256 + 5] != 0 && entries[11 * 256 + 36] != 0)
         #expect(entries[13 * 256 + 5] == 0 && entries[5 * 256 + 38] == 0)

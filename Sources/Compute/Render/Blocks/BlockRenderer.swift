@@ -31,7 +31,7 @@ final class BlockRenderer {
         clip = try plan.rules.clip.map { try ClipMask(geoJSON: $0, grid: plan.grid) }
         // The pool holds two overview levels, a row of blocks of palette indices, and one block's planes.
         let (task, edge) = (plan.taskEdge, Grid.blockEdge)
-        let planes = max(plan.indices.count, context.graph.choices.planeCount)
+        let planes = max(plan.layers.count, context.graph.choices.planeCount)
         // A time series revisits all blocks of a window for each period.
         let pixels = context.steps == nil ? edge * edge : min(task * task, 4 * edge * edge)
         pool = BufferPool(limit: planes * (task * task * 5 / 4 + task * edge + 24 * pixels))
@@ -157,7 +157,7 @@ final class BlockRenderer {
 
     /// Returns a block whose pixels are marked as unreadable, except those outside the clip.
     func unreadable(_ window: PixelWindow, for failures: [RasterError]) -> RenderedBlock {
-        var planes = context.plan.indices.map {
+        var planes = context.plan.layers.map {
             FinishedPlane(
                 depth: $0.isTrueColour ? 3 : 1, unreadable: window.count,
                 provenance: context.plan.rules.provenance, from: pool)

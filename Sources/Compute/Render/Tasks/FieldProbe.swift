@@ -58,7 +58,7 @@ public enum FieldProbe {
                         FieldPixel(
                             column: column, row: row, share: share,
                             verdicts: rendered.planes.enumerated().map {
-                                verdict($1, pixel, scenes, isPicked: plan.picksScene(ofIndex: $0))
+                                verdict($1, pixel, scenes, isPicked: plan.picksScene(ofLayer: $0))
                             }))
                 }
             }

@@ -5,7 +5,7 @@ import Writers
 
 /// Encodes one output of a task into the task's blob (its stored result), with overviews and statistics.
 protocol TaskLayer: AnyObject {
-    var layer: Blob.Layer { get }
+    var encoded: Blob.Layer { get }
 
     /// Takes the block at `part` of the task; blocks come row by row.
     func add(_ plane: FinishedPlane, at part: PixelWindow, _ planes: PlaneCoder, to sink: ByteSink)
@@ -20,8 +20,8 @@ protocol TaskLayer: AnyObject {
 
 /// Encodes finished blocks row by row, and keeps only the pixels that the overviews need.
 final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
-    private(set) var layer = Blob.Layer()
-    private let index: OutputLayer
+    private(set) var encoded = Blob.Layer()
+    private let layer: OutputLayer
     private let coder: Coder
     private let columns: Int
     private let rows: Int
@@ -51,45 +51,45 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
 
     /// - Parameter coder: the worker's encoder, which all its tasks share.
     init(
-        index: OutputLayer, coder: Coder, columns: Int, rows: Int, taskEdge: Int, memory: BufferPool
+        layer: OutputLayer, coder: Coder, columns: Int, rows: Int, taskEdge: Int, memory: BufferPool
     ) {
-        (self.memory, self.index, self.coder) = (memory, index, coder)
+        (self.memory, self.layer, self.coder) = (memory, layer, coder)
         (self.columns, self.rows) = (columns, rows)
         levelCount = Blob.levelCount(taskEdge: taskEdge)
         overview = Plane(columns: (columns + 1) / 2, rows: (rows + 1) / 2, memory: memory)
         palette = memory.plane(count: columns * Grid.blockEdge * Coder.imagePixelBytes)
-        layer.levels = [[Blob.Part]](repeating: [], count: levelCount)
+        encoded.levels = [[Blob.Part]](repeating: [], count: levelCount)
     }
 
     deinit { memory.recycle(palette, count: columns * Grid.blockEdge * Coder.imagePixelBytes) }
 
     func add(_ plane: FinishedPlane, at part: PixelWindow, _ planes: PlaneCoder, to sink: ByteSink) {
         let (width, height) = (part.width, part.height)
-        let pixels = coder.pixels(of: plane, index)
-        layer.levels[0].append(encode(pixels, stride: width, width, height, to: sink))
-        layer.statistics.append(coder.statistics(pixels, columns: width, rows: height))
-        layer.reasons.append(planes.encode(plane.reasons, count: part.count, to: sink))
+        let pixels = coder.pixels(of: plane, layer)
+        encoded.levels[0].append(encode(pixels, stride: width, width, height, to: sink))
+        encoded.statistics.append(coder.statistics(pixels, columns: width, rows: height))
+        encoded.reasons.append(planes.encode(plane.reasons, count: part.count, to: sink))
         if let scenes = plane.scenes {
-            layer.scenes.append(planes.encode(scenes, count: part.count, to: sink))
+            encoded.scenes.append(planes.encode(scenes, count: part.count, to: sink))
         }
-        planes.count(plane.reasons, count: part.count, into: &layer.counts)
-        layer.counts[.outside] -= plane.clippedCount
-        if layer.levels[0][layer.levels[0].count - 1].length > 0 { paletteIsEmpty = false }
+        planes.count(plane.reasons, count: part.count, into: &encoded.counts)
+        encoded.counts[.outside] -= plane.clippedCount
+        if encoded.levels[0][encoded.levels[0].count - 1].length > 0 { paletteIsEmpty = false }
         coder.draw(
-            pixels, columns: width, rows: height, index, into: palette + part.x * Coder.imagePixelBytes,
+            pixels, columns: width, rows: height, layer, into: palette + part.x * Coder.imagePixelBytes,
             rowBytes: columns * Coder.imagePixelBytes)
         Coder.Pixel.halve(
-            pixels, isDiscrete: index.isDiscrete, stride: width, columns: width, rows: height,
+            pixels, isDiscrete: layer.isDiscrete, stride: width, columns: width, rows: height,
             into: overview.pixels + part.y / 2 * overview.columns + part.x / 2, stride: overview.columns)
     }
 
     func closeRow(height: Int, to sink: ByteSink) {
         if paletteIsEmpty {
-            layer.palette.append(.none)
+            encoded.palette.append(.none)
         } else {
             let bytes = UnsafeRawBufferPointer(
                 start: palette, count: columns * height * Coder.imagePixelBytes)
-            layer.palette.append(Blob.Part(offset: sink.count, length: bytes.count))
+            encoded.palette.append(Blob.Part(offset: sink.count, length: bytes.count))
             sink.append(bytes)
         }
         paletteIsEmpty = true
@@ -103,14 +103,14 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
                     let start = overview.pixels + y * overview.columns + x
                     let width = min(edge, overview.columns - x)
                     let height = min(edge, overview.rows - y)
-                    layer.levels[level].append(
+                    encoded.levels[level].append(
                         encode(start, stride: overview.columns, width, height, to: sink))
                 }
             }
             let next = Plane(
                 columns: (overview.columns + 1) / 2, rows: (overview.rows + 1) / 2, memory: memory)
             Coder.Pixel.halve(
-                overview.pixels, isDiscrete: index.isDiscrete, stride: overview.columns,
+                overview.pixels, isDiscrete: layer.isDiscrete, stride: overview.columns,
                 columns: overview.columns,
                 rows: overview.rows,
                 into: next.pixels, stride: next.columns)
@@ -120,7 +120,7 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
         guard !Coder.Pixel.areMissing(overview.pixels, count: count) else { return }
         let bytes = UnsafeRawBufferPointer(
             start: overview.pixels, count: count * MemoryLayout<Coder.Pixel>.stride)
-        layer.remnant = Blob.Part(offset: sink.count, length: bytes.count)
+        encoded.remnant = Blob.Part(offset: sink.count, length: bytes.count)
         sink.append(bytes)
     }
 

@@ -8,21 +8,21 @@ protocol LayerCoder: BlockCoder {
     static var imagePixelBytes: Int { get }
 
     /// A block's pixels as the file holds them, row by row; valid until the next call.
-    func pixels(of plane: FinishedPlane, _ index: OutputLayer) -> UnsafePointer<Pixel>
+    func pixels(of plane: FinishedPlane, _ layer: OutputLayer) -> UnsafePointer<Pixel>
 
     /// Returns the statistics of a block, or `none` for colour outputs.
     func statistics(_ pixels: UnsafePointer<Pixel>, columns: Int, rows: Int) -> PixelStatistics
 
     /// Draws a block into the PNG image, whose rows are `rowBytes` apart.
     func draw(
-        _ pixels: UnsafePointer<Pixel>, columns: Int, rows: Int, _ index: OutputLayer,
+        _ pixels: UnsafePointer<Pixel>, columns: Int, rows: Int, _ layer: OutputLayer,
         into target: UnsafeMutablePointer<UInt8>, rowBytes: Int)
 }
 
 extension FloatBlockCoder: LayerCoder {
     static var imagePixelBytes: Int { 1 }
 
-    func pixels(of plane: FinishedPlane, _ index: OutputLayer) -> UnsafePointer<Float> {
+    func pixels(of plane: FinishedPlane, _ layer: OutputLayer) -> UnsafePointer<Float> {
         UnsafePointer(plane.values)
     }
 
@@ -31,21 +31,21 @@ extension FloatBlockCoder: LayerCoder {
     }
 
     func draw(
-        _ pixels: UnsafePointer<Float>, columns: Int, rows: Int, _ index: OutputLayer,
+        _ pixels: UnsafePointer<Float>, columns: Int, rows: Int, _ layer: OutputLayer,
         into target: UnsafeMutablePointer<UInt8>, rowBytes: Int
     ) {
-        index.quantise(pixels, columns: columns, rows: rows, into: target, rowBytes: rowBytes)
+        layer.quantise(pixels, columns: columns, rows: rows, into: target, rowBytes: rowBytes)
     }
 }
 
 extension ColourBlockCoder: LayerCoder {
     static var imagePixelBytes: Int { 3 }
 
-    func pixels(of plane: FinishedPlane, _ index: OutputLayer) -> UnsafePointer<ColourPixel> {
+    func pixels(of plane: FinishedPlane, _ layer: OutputLayer) -> UnsafePointer<ColourPixel> {
         precondition(
             plane.depth == 3 && plane.count <= block.count, "\(plane.depth) planes of \(plane.count)")
         let (values, count) = (plane.values, plane.count)
-        let scale = ColourScale(index)
+        let scale = ColourScale(layer)
         for pixel in 0..<count {
             block[pixel] = scale.pixel(values[pixel], values[count + pixel], values[2 * count + pixel])
         }
@@ -57,12 +57,12 @@ extension ColourBlockCoder: LayerCoder {
     }
 
     func draw(
-        _ pixels: UnsafePointer<ColourPixel>, columns: Int, rows: Int, _ index: OutputLayer,
+        _ pixels: UnsafePointer<ColourPixel>, columns: Int, rows: Int, _ layer: OutputLayer,
         into target: UnsafeMutablePointer<UInt8>, rowBytes: Int
     ) {
         for row in 0..<rows {
             ColourImage.draw(
-                pixels + row * columns, count: columns, isStretched: index.isStretched == true,
+                pixels + row * columns, count: columns, isStretched: layer.isStretched == true,
                 into: target + row * rowBytes)
         }
     }

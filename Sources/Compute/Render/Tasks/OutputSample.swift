@@ -24,7 +24,7 @@ public enum OutputSample {
             plan: thinned(plan), cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing)
         if let models { context.use(models) }
         let renderer = try BlockRenderer(context, ahead: ReadAhead([context]))
-        var samples = plan.indices.map { _ in [Double]() }
+        var samples = plan.layers.map { _ in [Double]() }
         let mosaics = plan.mosaicsOfTasks
         let bySceneCount = plan.tasks.sorted {
             ($1.scenes.count, mosaics[$0.number], $0.number) < (

@@ -25,20 +25,20 @@ public final class PaletteRenderer {
         let edge = Grid.blockEdge
         let grid = plan.grid
         let rows = min(edge, grid.rows - number * edge)
-        let index = plan.indices[0]
+        let layer = plan.layers[0]
         for x in stride(from: 0, to: grid.columns, by: edge) {
             let window = PixelWindow(x: x, y: number * edge, width: min(edge, grid.columns - x), height: rows)
             let task = MosaicTask(number: 0, window: window, scenes: Array(plan.scenes.indices))
             let image = blocks.render(window, of: task, rows: 0..<rows)
             defer { image.recycle() }
             if let failure = image.failures.first { throw failure }
-            if index.isTrueColour {
+            if layer.isTrueColour {
                 colours.draw(
-                    colours.pixels(of: image.planes[0], index), columns: window.width, rows: rows, index,
+                    colours.pixels(of: image.planes[0], layer), columns: window.width, rows: rows, layer,
                     into: target + 3 * x, rowBytes: 3 * grid.columns)
                 continue
             }
-            index.quantise(
+            layer.quantise(
                 image.planes[0].values, columns: window.width, rows: rows, into: target + x,
                 rowBytes: grid.columns)
         }

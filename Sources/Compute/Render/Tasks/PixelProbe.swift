@@ -143,10 +143,10 @@ public final class PixelProbe {
         let verdicts = image.planes.enumerated().map { index, plane in
             let reason = Reason(rawValue: plane.reasons[place]) ?? .undefined
             let sceneInTask =
-                withSourceScene && plan.picksScene(ofIndex: index)
+                withSourceScene && plan.picksScene(ofLayer: index)
                 ? plane.scenes.map { Int($0[place]) } ?? 0 : 0
             let values = (0..<plane.depth).map { Double(plane.values[$0 * plane.count + place]) }
-            let output = plan.indices[index]
+            let output = plan.layers[index]
             let colour =
                 reason == .valid && plane.depth > 1
                 ? ColourScale(output).pixel(Float(values[0]), Float(values[1]), Float(values[2])) : nil

@@ -63,7 +63,7 @@ public enum SelfTest {
             top: bounds.top + 1e5)
         return MosaicPlan(
             grid: grid, scenes: [Scene(id: "self-test", sensor: .plain, bands: bands)], extents: [extent],
-            indices: try OutputLayer.resolve(MosaicRequest()),
+            layers: try OutputLayer.resolve(MosaicRequest()),
             rules: RenderRules(mask: .none, resampling: resampling),
             taskEdge: Grid.blockEdge)
     }

@@ -42,7 +42,7 @@ extension TaskRenderer {
                     let reasons = try write(
                         chunk, of: input, function, progress: progress, isCancelled: isCancelled,
                         to: process.send)
-                    try process.awaitResult(planes: plan.indices.count)
+                    try process.awaitResult(planes: plan.layers.count)
                     return try encode(task, clipMask: clipMask) { output, plane in
                         try process.read(
                             into: UnsafeMutableRawBufferPointer(start: plane.values, count: 4 * plane.count))
@@ -163,17 +163,18 @@ extension TaskRenderer {
         guard !plan.makesTables else {
             var whole = RenderedBlock(planes: [], failures: [])
             defer { whole.recycle() }
-            for output in plan.indices { whole.planes.append(try plane(output)) }
+            for output in plan.layers { whole.planes.append(try plane(output)) }
             return build(task) { whole.part($0.offset(x: -window.x, y: -window.y), columns: window.width) }
         }
         let reserved = beginBlob(of: window)
-        let layers = try plan.indices.map { output in
-            let (finished, layer) = (try plane(output), layer(of: output, window))
+        let layers = try plan.layers.map { output in
+            let finished = try plane(output)
+            let builder = builder(of: output, window)
             defer { finished.recycle() }
-            layer.add(finished, at: window.offset(x: -window.x, y: -window.y), planeCoder, to: sink)
-            layer.closeRow(height: window.height, to: sink)
-            layer.finish(to: sink)
-            return layer.layer
+            builder.add(finished, at: window.offset(x: -window.x, y: -window.y), planeCoder, to: sink)
+            builder.closeRow(height: window.height, to: sink)
+            builder.finish(to: sink)
+            return builder.encoded
         }
         return finishBlob(of: window, layers, reserved: reserved, failures: [])
     }

@@ -46,7 +46,7 @@ public final class TaskRenderer {
         (planContext, self.ahead, zone) = (context, ahead, context.plan.tasks.first?.zone)
         blocks = try BlockRenderer(context.zone(zone), ahead: ahead)
         aggregator =
-            context.jobPlan.makesTables ? ZonalAggregator(indices: context.jobPlan.indices.count) : nil
+            context.jobPlan.makesTables ? ZonalAggregator(layerCount: context.jobPlan.layers.count) : nil
     }
 
     /// A renderer that works alone, on the calling thread.
@@ -159,28 +159,29 @@ public final class TaskRenderer {
         if let aggregator { return aggregator.measure(task, of: plan, blocks.context, into: sink, image) }
         let window = task.window
         let reserved = beginBlob(of: window)
-        let layers = plan.indices.map { layer(of: $0, window) }
+        let builders = plan.layers.map { builder(of: $0, window) }
         var failures: [RasterError] = []
         for block in window.blocks {
             guard let image = image(block) else { return nil }
             let part = block.offset(x: -window.x, y: -window.y)
             defer { image.recycle() }
             for failure in image.failures where !failures.contains(failure) { failures.append(failure) }
-            for index in layers.indices {
-                layers[index].add(image.planes[index], at: part, planeCoder, to: sink)
+            for index in builders.indices {
+                builders[index].add(image.planes[index], at: part, planeCoder, to: sink)
             }
             guard part.endX == window.width else { continue }
-            for layer in layers { layer.closeRow(height: part.height, to: sink) }
+            for builder in builders { builder.closeRow(height: part.height, to: sink) }
         }
-        for layer in layers { layer.finish(to: sink) }
-        return finishBlob(of: window, layers.map(\.layer), reserved: reserved, failures: failures)
+        for builder in builders { builder.finish(to: sink) }
+        return finishBlob(of: window, builders.map(\.encoded), reserved: reserved, failures: failures)
     }
 
     /// Empties the sink, and returns the bytes that it reserves for the directory.
     func beginBlob(of window: PixelWindow) -> Int {
         sink.truncate()
         let reserved = Blob.directoryBytes(
-            indices: plan.indices.count, columns: window.width, rows: window.height, taskEdge: plan.taskEdge,
+            layerCount: plan.layers.count, columns: window.width, rows: window.height,
+            taskEdge: plan.taskEdge,
             provenance: plan.rules.provenance)
         _ = sink.reserve(reserved)
         sink.advance(by: reserved)
@@ -198,13 +199,13 @@ public final class TaskRenderer {
         return RenderedTask(blob: sink, counts: blob.layers.map(\.counts), failures: failures)
     }
 
-    func layer(of index: OutputLayer, _ window: PixelWindow) -> any TaskLayer {
+    func builder(of layer: OutputLayer, _ window: PixelWindow) -> any TaskLayer {
         let (columns, rows, edge) = (window.width, window.height, plan.taskEdge)
-        return index.isTrueColour
+        return layer.isTrueColour
             ? LayerBuilder(
-                index: index, coder: colourCoder, columns: columns, rows: rows, taskEdge: edge,
+                layer: layer, coder: colourCoder, columns: columns, rows: rows, taskEdge: edge,
                 memory: blocks.pool)
             : LayerBuilder(
-                index: index, coder: coder, columns: columns, rows: rows, taskEdge: edge, memory: blocks.pool)
+                layer: layer, coder: coder, columns: columns, rows: rows, taskEdge: edge, memory: blocks.pool)
     }
 }

@@ -29,7 +29,7 @@ final class ZonalAggregator {
     /// The maximum size of an element that `arb_field_pack` writes.
     private static let elementBytes = 14
 
-    init(indices: Int) { planes = (0..<indices).map { _ in FieldPlane() } }
+    init(layerCount: Int) { planes = (0..<layerCount).map { _ in FieldPlane() } }
 
     /// - Parameter render: renders a block that contains fields, or returns nil to cancel the task.
     func measure(
@@ -47,8 +47,8 @@ final class ZonalAggregator {
                 failures.append(RasterError(error))
             }
         }
-        let classOutputs = plan.indices.indices.filter {
-            plan.indices[$0].result.map { $0.period != nil && $0.variable == plan.rules.areas?.by } == true
+        let classOutputs = plan.layers.indices.filter {
+            plan.layers[$0].result.map { $0.period != nil && $0.variable == plan.rules.areas?.by } == true
         }
         for block in plan.blocks(of: task) {
             guard let rendered = render(block) else { return nil }
@@ -56,18 +56,18 @@ final class ZonalAggregator {
             for failure in rendered.failures where !failures.contains(failure) { failures.append(failure) }
             for (plane, finished) in zip(planes, rendered.planes) { plane.copyBlock(finished, at: block) }
             guard let by = plan.rules.areas?.by, classOutputs.isEmpty else { continue }
-            let plane = plan.indices.firstIndex { $0.name == by }.map { rendered.planes[$0] }
+            let plane = plan.layers.firstIndex { $0.name == by }.map { rendered.planes[$0] }
             do { try copyBlock(by, plane, at: block, of: task, context) } catch {
                 failures.append(RasterError(error))
             }
         }
         // Where a function's classes change with time, the outputs of each period are grouped by its own.
         for number in classOutputs {
-            let period = plan.indices[number].result?.period
+            let period = plan.layers[number].result?.period
             planes[number].copy(to: classes.pointer(for: task.window.count))
             measure(
                 fields, in: task, of: plan,
-                zip(planes, plan.indices).filter { $1.result?.period == period }.map(\.0))
+                zip(planes, plan.layers).filter { $1.result?.period == period }.map(\.0))
         }
         if classOutputs.isEmpty { measure(fields, in: task, of: plan, planes) }
         write(task.window, edge: plan.taskEdge, to: sink)
@@ -191,7 +191,7 @@ final class ZonalAggregator {
 
     private func write(_ window: PixelWindow, edge: Int, to sink: ByteSink) {
         var blob = Blob(columns: window.width, rows: window.height, taskEdge: edge, layers: [])
-        var place = Blob.fieldDirectoryBytes(indices: planes.count)
+        var place = Blob.fieldDirectoryBytes(layerCount: planes.count)
         for plane in planes {
             blob.fields.append(Blob.Part(offset: place, length: plane.records.count))
             place += plane.records.count

@@ -39,7 +39,7 @@ final class AssemblyPhase: Sendable {
     /// An output whose files are not finished yet.
     private struct Draft: Sendable {
         /// The output, whose name is the base name of its files.
-        let index: OutputLayer
+        let layer: OutputLayer
         let part: RenderedPart
         /// The output's position in the part.
         let number: Int
@@ -52,9 +52,9 @@ final class AssemblyPhase: Sendable {
         var isLeftOut: Bool { period != nil && totals.counts[.valid] == 0 }
 
         /// The output as the plan names it, without the period.
-        var band: OutputLayer { part.job.plan.indices[number].variable }
+        var band: OutputLayer { part.job.plan.layers[number].variable }
 
-        var period: MosaicPeriod? { part.job.plan.period(of: index) }
+        var period: MosaicPeriod? { part.job.plan.period(of: layer) }
     }
 
     private struct DraftFiles: Sendable {
@@ -82,21 +82,21 @@ final class AssemblyPhase: Sendable {
     /// - Throws: `EngineError` if the disk has too little free space.
     func add(_ part: RenderedPart, only partition: OutputPartition? = nil, into folder: OutputFolder) throws {
         if let tables = state.withLock({ $0.tables }) { return tables.add(part) }
-        let indices = partition?.indices ?? part.job.plan.indices.indices
+        let layers = partition?.layers ?? part.job.plan.layers.indices
         let (hasCog, hasPng) = (
             partition?.hasRasters != false, partition?.hasImages != false && part.job.request.png
         )
-        let bytes = Self.bytes(of: part, indices, cog: hasCog, png: hasPng)
+        let bytes = Self.bytes(of: part, layers, cog: hasCog, png: hasPng)
         let (written, expected) = progress
         try folder.checkFreeSpace(for: bytes + max(0, expected - written) + (1 << 20))
         self.expected.add(bytes, ordering: .relaxed)
         let uncoveredPixels = try pixelsWithoutTask(in: part.blobs)
-        for (number, index) in part.job.plan.outputs.enumerated() where indices.contains(number) {
+        for (number, layer) in part.job.plan.outputs.enumerated() where layers.contains(number) {
             let totals = part.blobs.totals(of: number, rest: uncoveredPixels)
             state.withLock {
                 $0.drafts.append(
                     Draft(
-                        index: index, part: part, number: number, totals: totals, hasCog: hasCog,
+                        layer: layer, part: part, number: number, totals: totals, hasCog: hasCog,
                         hasPng: hasPng))
             }
         }
@@ -147,23 +147,23 @@ final class AssemblyPhase: Sendable {
     }
 
     private func files(of draft: Draft, _ folder: OutputFolder) throws -> DraftFiles {
-        let (index, number, part) = (draft.index, draft.number, draft.part)
+        let (layer, number, part) = (draft.layer, draft.number, draft.part)
         let blobs = try part.blobs.opened()
-        let cog = try draft.hasCog ? folder.stream("\(index.name).tif") : nil
-        let png = try draft.hasPng ? folder.stream("\(index.name).png") : nil
+        let cog = try draft.hasCog ? folder.stream("\(layer.name).tif") : nil
+        let png = try draft.hasPng ? folder.stream("\(layer.name).png") : nil
         let strips = try png.map { png in
             try StripWriter(
                 blobs: part.blobs, index: number, file: png.writer,
-                palette: index.isTrueColour ? nil : index.palette)
+                palette: layer.isTrueColour ? nil : layer.palette)
         }
         return DraftFiles(
             cog: cog, png: png, spool: try SpoolFile(in: folder.path), strips: strips, blobs: blobs)
     }
 
     /// Returns an upper bound of the outputs' size: the COG blocks plus the uncompressed PNG pixels.
-    private static func bytes(of part: RenderedPart, _ indices: Range<Int>, cog: Bool, png: Bool) -> Int {
+    private static func bytes(of part: RenderedPart, _ layers: Range<Int>, cog: Bool, png: Bool) -> Int {
         part.results.reduce(0) { total, result in
-            result.blob.layers[indices].reduce(total) { sum, layer in
+            result.blob.layers[layers].reduce(total) { sum, layer in
                 let blocks = layer.levels.joined().reduce(0) { $0 + $1.length }
                 return sum + (cog ? blocks : 0) + (png ? layer.palette.reduce(0) { $0 + $1.length } : 0)
             }
@@ -183,7 +183,7 @@ final class AssemblyPhase: Sendable {
         while let (draft, files) = takeCog() {
             do {
                 let cog = try writeCog(draft, files)
-                state.withLock { $0.cogs[draft.index.name] = cog }
+                state.withLock { $0.cogs[draft.layer.name] = cog }
             } catch {
                 fail(with: error)
             }
@@ -226,13 +226,13 @@ final class AssemblyPhase: Sendable {
         } while state.withLock({ $0.nextDraft < $0.drafts.count })
         return state.withLock { state in
             state.drafts.map { draft in
-                let cog = state.cogs[draft.index.name]
+                let cog = state.cogs[draft.layer.name]
                 precondition(
-                    (cog == nil) == (draft.isLeftOut || !draft.hasCog), "\(draft.index.name) has no COG")
+                    (cog == nil) == (draft.isLeftOut || !draft.hasCog), "\(draft.layer.name) has no COG")
                 return WrittenOutput(
-                    index: draft.index, band: draft.band.name, period: draft.period,
-                    scenes: draft.part.job.plan.scenes(of: draft.index), counts: draft.totals.counts,
-                    statistics: draft.totals.statistics, cog: cog, png: state.pngs[draft.index.name])
+                    layer: draft.layer, band: draft.band.name, period: draft.period,
+                    scenes: draft.part.job.plan.scenes(of: draft.layer), counts: draft.totals.counts,
+                    statistics: draft.totals.statistics, cog: cog, png: state.pngs[draft.layer.name])
             }
         }
     }
@@ -255,7 +255,7 @@ final class AssemblyPhase: Sendable {
         try checkCancellation()
         for (draft, files) in round {
             let png = try files.png?.seal()
-            state.withLock { $0.pngs[draft.index.name] = png }
+            state.withLock { $0.pngs[draft.layer.name] = png }
         }
         state.withLock { ($0.round, $0.startedCogs) = ([], 0) }
     }

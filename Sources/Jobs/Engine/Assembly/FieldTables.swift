@@ -13,7 +13,7 @@ extension MosaicPlan {
     var tableNames: [String] { listsPixels ? ["pixels"] : variables.map(\.name) }
 
     /// A placeholder output that represents `pixels.csv`, which combines all outputs.
-    fileprivate var pixelsOutput: OutputLayer { indices[0].renamed("pixels", title: "Pixels") }
+    fileprivate var pixelsOutput: OutputLayer { layers[0].renamed("pixels", title: "Pixels") }
 }
 
 /// Writes one table per output, such as `ndvi.csv`, with a row per period and field, or else `pixels.csv`.
@@ -52,8 +52,8 @@ final class FieldTables: Sendable {
     func add(_ part: RenderedPart) {
         let listsPixels = plan.listsPixels
         mosaics.withLock { mosaics in
-            for (number, index) in part.job.plan.indices.enumerated() {
-                mosaics[listsPixels ? index.name : index.variable.name, default: []].append(
+            for (number, layer) in part.job.plan.layers.enumerated() {
+                mosaics[listsPixels ? layer.name : layer.variable.name, default: []].append(
                     Mosaic(part: part, index: number))
             }
         }
@@ -74,10 +74,10 @@ final class FieldTables: Sendable {
                 }
                 guard number < files.count else { return }
                 var table = TableText(files[number], checkCancellation)
-                let index = plan.listsPixels ? plan.pixelsOutput : plan.variables[number]
-                let counts = try plan.listsPixels ? writePixels(to: &table) : write(index, to: &table)
+                let layer = plan.listsPixels ? plan.pixelsOutput : plan.variables[number]
+                let counts = try plan.listsPixels ? writePixels(to: &table) : write(layer, to: &table)
                 let product = WrittenOutput(
-                    index: index, band: index.name, period: nil, scenes: [], counts: counts,
+                    layer: layer, band: layer.name, period: nil, scenes: [], counts: counts,
                     statistics: .none, cog: nil, png: nil, table: try table.seal())
                 written.withLock { $0.append(product) }
             }
@@ -85,7 +85,7 @@ final class FieldTables: Sendable {
         return written.withLock { $0 }
     }
 
-    private func write(_ index: OutputLayer, to table: inout TableText) throws -> ReasonCounts {
+    private func write(_ layer: OutputLayer, to table: inout TableText) throws -> ReasonCounts {
         let fields = tables.fields
         let outlines = tables.fieldsByZone
         var areaCells = AreaCells(plan)
@@ -95,8 +95,8 @@ final class FieldTables: Sendable {
         let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
         var counts = [Double](repeating: 0, count: Reason.allCases.count)
         var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
-        for mosaic in mosaics.withLock({ $0[index.name, default: []] }) {
-            let plan = mosaic.part.job.plan.during(periodOf: mosaic.part.job.plan.indices[mosaic.index])
+        for mosaic in mosaics.withLock({ $0[layer.name, default: []] }) {
+            let plan = mosaic.part.job.plan.during(periodOf: mosaic.part.job.plan.layers[mosaic.index])
             let (days, scenes) = (plan.days(ofMosaic: 0), plan.periodScenes(ofMosaic: 0))
             let zones = plan.zonePlans
             // Taking a plan out of an array copies it, which costs more than a row does.
@@ -155,14 +155,14 @@ final class FieldTables: Sendable {
 
     private func writePixels(to table: inout TableText) throws -> ReasonCounts {
         let mosaics = mosaics.withLock { $0 }
-        let count = plan.indices.count * plan.mosaicCount
+        let count = plan.layers.count * plan.mosaicCount
         var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
         // The columns have the names and the order of the corresponding rasters.
         let columns = (0..<plan.mosaicCount).flatMap { period in
-            plan.indices.compactMap { index in
-                mosaics[index.name].map { series in
+            plan.layers.compactMap { layer in
+                mosaics[layer.name].map { series in
                     PixelTable.Column(
-                        name: plan.period(ofMosaic: period).map { index.during($0).name } ?? index.name,
+                        name: plan.period(ofMosaic: period).map { layer.during($0).name } ?? layer.name,
                         records: FieldRecords(
                             series[period].part, index: series[period].index, beside: count,
                             fields: &fieldsByPlace)

@@ -6,18 +6,18 @@ public import Requests
 /// Plans zonal statistics from the rasters that a finished job lists in `mosaic.json`, without its scenes.
 public struct FinishedMosaic {
     /// The names of the mosaic's outputs.
-    public let indices: [String]
+    public let layerNames: [String]
     private let folder: String
     /// Whether it has a mosaic for each period.
     private let isSeries: Bool
-    private let rasters: [IndexRaster]
+    private let rasters: [LayerRaster]
     /// The rasters of a function's variables without time, beside a series.
-    private let timeless: [IndexRaster]
+    private let timeless: [LayerRaster]
     /// The classes of categorical outputs, keyed by output name.
     private let classes: [String: [OutputClass]]
 
-    private struct IndexRaster {
-        let index: String
+    private struct LayerRaster {
+        let layerName: String
         /// The period in the form of `MosaicPeriod.name`. It is set even if the job has only one mosaic.
         let period: String
         /// The raster's path, or nil if the period has no valid pixel.
@@ -43,34 +43,36 @@ public struct FinishedMosaic {
         let colours = Set(item.assets.values.filter { $0.bands?.count == 3 }.map(\.href))
         let imageNames = item.mosaics?.filter { colours.contains($0.href ?? "") }.map(\.index) ?? []
         timeless = item.assets.values.filter { $0.isTimeless && item.mosaics != nil }.compactMap { asset in
-            asset.bands?.first.map { IndexRaster(index: $0.name, period: days, path: path(asset.href)) }
+            asset.bands?.first.map { LayerRaster(layerName: $0.name, period: days, path: path(asset.href)) }
         }
         rasters =
             item.mosaics?.filter {
                 $0.index != OutputLayer.trueColour && !imageNames.contains($0.index)
             }.map {
-                IndexRaster(index: $0.index, period: $0.period, path: $0.href.map(path))
+                LayerRaster(layerName: $0.index, period: $0.period, path: $0.href.map(path))
             }
             ?? item.assets.values.filter { $0.roles == ["data"] && $0.isRaster && !colours.contains($0.href) }
             .compactMap {
                 asset in
-                asset.bands?.first.map { IndexRaster(index: $0.name, period: days, path: path(asset.href)) }
+                asset.bands?.first.map {
+                    LayerRaster(layerName: $0.name, period: days, path: path(asset.href))
+                }
             }
-        indices = Set((rasters + timeless).map(\.index)).sorted()
+        layerNames = Set((rasters + timeless).map(\.layerName)).sorted()
         guard (rasters + timeless).contains(where: { $0.path != nil }) else {
             throw EngineError("the mosaic in \(folder.onOneLine) has no raster with index or band values")
         }
     }
 
     /// Returns the rasters of some outputs. One without time is measured in each period of the others.
-    private func rasters(named names: [String]) -> [IndexRaster] {
+    private func rasters(named names: [String]) -> [LayerRaster] {
         let (series, withoutTime) = (
-            rasters.filter { names.contains($0.index) }, timeless.filter { names.contains($0.index) }
+            rasters.filter { names.contains($0.layerName) }, timeless.filter { names.contains($0.layerName) }
         )
         guard !series.isEmpty else { return withoutTime }
         return series
             + Set(series.filter { $0.path != nil }.map(\.period)).sorted().flatMap { period in
-                withoutTime.map { IndexRaster(index: $0.index, period: period, path: $0.path) }
+                withoutTime.map { LayerRaster(layerName: $0.layerName, period: period, path: $0.path) }
             }
     }
 
@@ -84,12 +86,12 @@ public struct FinishedMosaic {
         measuring fields: MosaicRequest, of wanted: [String], fingerprint: String
     ) throws -> RenderPlan {
         let by = [fields.by].compactMap(\.self).filter { !wanted.contains($0) }
-        if let unknown = (wanted + by).first(where: { !indices.contains($0) }) {
+        if let unknown = (wanted + by).first(where: { !layerNames.contains($0) }) {
             throw EngineError(
                 "the mosaic in \(folder.onOneLine) has no index \(unknown.quoted); it has "
-                    + indices.joined(separator: ", "))
+                    + layerNames.joined(separator: ", "))
         }
-        let names = wanted.isEmpty ? indices : wanted + by
+        let names = wanted.isEmpty ? layerNames : wanted + by
         let bands = names.indices.map { "value\($0)" }
         let selected = rasters(named: names)
         var request = fields
@@ -112,7 +114,7 @@ public struct FinishedMosaic {
         let grid = planned.grid.bounds
         let outside = Bounds(left: grid.right + 1, bottom: grid.bottom, right: grid.right + 2, top: grid.top)
         for (period, group) in Dictionary(grouping: selected, by: \.period).sorted(by: { $0.key < $1.key }) {
-            let sceneNumbers = names.compactMap { name in files[group.first { $0.index == name }?.path] }
+            let sceneNumbers = names.compactMap { name in files[group.first { $0.layerName == name }?.path] }
             guard sceneNumbers.isEmpty || sceneNumbers.count == names.count else {
                 throw EngineError("some indices have no raster for \(period); choose one index at a time")
             }
@@ -135,12 +137,12 @@ public struct FinishedMosaic {
         let computation: PlanResult.Computation =
             request.pixels == true && !isSeries ? .mosaic : .series(periods)
         var plan = MosaicPlan(
-            grid: planned.grid, scenes: scenes, extents: extents, indices: formulas, rules: planned.rules,
+            grid: planned.grid, scenes: scenes, extents: extents, layers: formulas, rules: planned.rules,
             taskEdge: planned.taskEdge,
             result: .tables(PlannedTables(tables.kind, of: tables.fields), computation))
         plan.rules.areas?.by = fields.by
         request.by = fields.by
-        for (place, name) in names.enumerated() { plan.indices[place].classes = classes[name] }
+        for (place, name) in names.enumerated() { plan.layers[place].classes = classes[name] }
         for number in plan.periods.indices {
             let start = Timestamp.seconds(plan.days(ofMosaic: number).from)
             for scene in periods[number].scenes { plan.scenes[scene].acquired = start }

@@ -97,7 +97,7 @@ public final class JobAssembler {
             try phase.add(parts[parts.count - 1], only: partition, into: folder)
         }
         let products = try writeProducts()
-        let isFirst = partition.hasRasters && partition.indices.contains(0)
+        let isFirst = partition.hasRasters && partition.layers.contains(0)
         let record = PartitionRecord(
             products, overlays: try writeOverlays(products),
             provenance: isFirst ? try writeProvenanceRasters() : [],
@@ -130,7 +130,7 @@ public final class JobAssembler {
 
     private func writeProducts() throws -> [WrittenOutput] {
         let made = try phase.finish(in: folder, threads: threads)
-        let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.index.name, $0) })
+        let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.layer.name, $0) })
         let order = job.plan.makesTables ? job.plan.tableNames : job.plan.outputs.map(\.name)
         return order.compactMap { byName[$0] }
     }
@@ -139,7 +139,7 @@ public final class JobAssembler {
         try products.flatMap { product -> [WrittenFile] in
             guard let overlay, let cog = product.cog else { return [] }
             return try overlay.write(
-                product.index, mosaic: job.plan.grid, cogPath: folder.temporaryPath(of: cog.name),
+                product.layer, mosaic: job.plan.grid, cogPath: folder.temporaryPath(of: cog.name),
                 into: folder, checkCancellation: phase.checkCancellation)
         }
     }

@@ -10,7 +10,7 @@ extension RenderPlan {
         let kinds =
             [".tif", ".qml"]
             + ["", ".3857"].flatMap { kind in [".png", ".pgw", ".png.aux.xml"].map { kind + $0 } }
-        return plan.outputs.flatMap { index in kinds.map { index.name + $0 } }
+        return plan.outputs.flatMap { layer in kinds.map { layer.name + $0 } }
             + Set(plan.variables.map(\.name) + plan.tableNames).sorted().map { "\($0).csv" } + [
                 "mosaic.json", "provenance.json",
             ]

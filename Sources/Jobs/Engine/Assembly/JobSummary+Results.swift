@@ -58,7 +58,7 @@ extension JobSummary {
         return overview.map { product in
             var whole = product
             (whole.counts, whole.statistics) = (ReasonCounts(), .none)
-            for part in parts[product.index.name, default: []] {
+            for part in parts[product.layer.name, default: []] {
                 whole.counts += part.counts
                 guard let low = part.minimum, let high = part.maximum, let mean = part.mean,
                     let spread = part.standardDeviation

@@ -50,18 +50,18 @@ struct Overlay {
 
     /// Renders an output's unpublished COG at `cogPath` into `folder`.
     func write(
-        _ index: OutputLayer, mosaic: Grid, cogPath: String, into folder: OutputFolder,
+        _ layer: OutputLayer, mosaic: Grid, cogPath: String, into folder: OutputFolder,
         checkCancellation: () throws -> Void
     ) throws -> [WrittenFile] {
-        let name = "\(index.name).3857"
+        let name = "\(layer.name).3857"
         let image = try folder.stream("\(name).png")
-        let palette = index.isTrueColour ? nil : index.palette
-        let pixelBytes = index.isTrueColour ? 3 : 1
+        let palette = layer.isTrueColour ? nil : layer.palette
+        let pixelBytes = layer.isTrueColour ? 3 : 1
         let rowBytes = grid.columns * pixelBytes
         var writer = try PngWriter(
             to: image.writer, columns: grid.columns, rows: grid.rows, palette: palette)
         let renderer = try PaletteRenderer(
-            plan: plan(index, mosaic, cogPath), cache: BlockCache(limit: 64 << 20))
+            plan: plan(layer, mosaic, cogPath), cache: BlockCache(limit: 64 << 20))
         let encoder = PngStripEncoder()
         let plane = UnsafeMutablePointer<UInt8>.allocate(capacity: rowBytes * PngStrip.rows)
         defer { plane.deallocate() }
@@ -83,37 +83,37 @@ struct Overlay {
         ]
     }
 
-    private func plan(_ index: OutputLayer, _ mosaic: Grid, _ cogPath: String) throws -> MosaicPlan {
+    private func plan(_ layer: OutputLayer, _ mosaic: Grid, _ cogPath: String) throws -> MosaicPlan {
         var request = MosaicRequest()
         let names: [String]
-        if index.isTrueColour {
+        if layer.isTrueColour {
             names = ["red", "green", "blue"]
-            (request.rgb, request.range) = (names, index.isStretched == true ? index.range : nil)
+            (request.rgb, request.range) = (names, layer.isStretched == true ? layer.range : nil)
         } else {
             request.expressions = [NamedExpression(name: "overlay", formula: "red")]
-            request.range = index.range
+            request.range = layer.range
             names = ["red"]
         }
-        let colours = ColourScale(index)
+        let colours = ColourScale(layer)
         var shown = try OutputLayer.resolve(request)
-        shown[0].classes = index.classes
+        shown[0].classes = layer.classes
         let bands = names.enumerated().map { number, name in
             let band = Band(
                 file: SourceFile(address: cogPath, size: nil, version: nil), number: number + 1, grid: mosaic,
-                sample: index.isTrueColour ? .uint16 : .float32, nodata: index.isTrueColour ? 0 : nil,
+                sample: layer.isTrueColour ? .uint16 : .float32, nodata: layer.isTrueColour ? 0 : nil,
                 radiometry: Radiometry(
-                    scale: index.isTrueColour ? colours.scale : 1, offset: colours.offset / colours.scale,
+                    scale: layer.isTrueColour ? colours.scale : 1, offset: colours.offset / colours.scale,
                     origin: .assumed))
             return (name, band)
         }
         let scene = Scene(
-            id: index.name, sensor: .plain, bands: Dictionary(uniqueKeysWithValues: bands))
+            id: layer.name, sensor: .plain, bands: Dictionary(uniqueKeysWithValues: bands))
         return MosaicPlan(
             grid: grid, scenes: [scene],
             extents: [grid.bounds],
-            indices: shown,
+            layers: shown,
             rules: RenderRules(
-                mask: .none, clamp: .keep, resampling: index.isDiscrete ? .nearest : .bilinear),
+                mask: .none, clamp: .keep, resampling: layer.isDiscrete ? .nearest : .bilinear),
             taskEdge: Grid.blockEdge)
     }
 }

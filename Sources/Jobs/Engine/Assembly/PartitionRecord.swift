@@ -31,7 +31,7 @@ public struct PartitionRecord: Codable, Sendable {
                 Double(statistics.count), Double(statistics.minimum), Double(statistics.maximum),
                 statistics.sum, statistics.deviations,
             ]
-            products[product.index.name] = Product(
+            products[product.layer.name] = Product(
                 counts: product.counts, statistics: numbers.map(\.bitPattern), cog: product.cog,
                 png: product.png)
         }
@@ -65,7 +65,7 @@ public struct PartitionRecord: Codable, Sendable {
 
     /// Returns the products of one period.
     func products(of mosaic: MosaicPlan) throws -> [WrittenOutput] {
-        try zip(mosaic.outputs, mosaic.indices).map { output, index in
+        try zip(mosaic.outputs, mosaic.layers).map { output, layer in
             let numbers = products[output.name]?.statistics.map(Double.init(bitPattern:)) ?? []
             guard let product = products[output.name], numbers.count == 5,
                 let count = Int(exactly: numbers[0])
@@ -76,8 +76,8 @@ public struct PartitionRecord: Codable, Sendable {
             )
             (statistics.sum, statistics.deviations) = (numbers[3], numbers[4])
             return WrittenOutput(
-                index: output, band: index.variable.name, period: mosaic.period(of: index),
-                scenes: mosaic.scenes(of: index),
+                layer: output, band: layer.variable.name, period: mosaic.period(of: layer),
+                scenes: mosaic.scenes(of: layer),
                 counts: product.counts, statistics: statistics, cog: product.cog, png: product.png)
         }
     }

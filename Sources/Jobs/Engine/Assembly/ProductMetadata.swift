@@ -10,21 +10,21 @@ import Writers
 /// `provenance.json` records run times (Outputs.md, Equal bytes).
 enum ProductMetadata {
     /// The COG's metadata items.
-    static func items(_ plan: MosaicPlan, _ index: OutputLayer, in period: MosaicPeriod?) -> [(
+    static func items(_ plan: MosaicPlan, _ layer: OutputLayer, in period: MosaicPeriod?) -> [(
         key: String, value: String
     )] {
         var items = [
-            (key: "ARBUTUS_VERSION", value: ArbutusVersion.string), ("INDEX", index.name),
-            ("TITLE", index.title), ("FORMULA", index.formulaText),
-            ("SELECTION", selection(plan, index)),
+            (key: "ARBUTUS_VERSION", value: ArbutusVersion.string), ("INDEX", layer.name),
+            ("TITLE", layer.title), ("FORMULA", layer.formulaText),
+            ("SELECTION", selection(plan, layer)),
             ("MASK", mask(plan.rules.mask)), ("AREA_OR_POINT", "Area"),
         ]
         let more: [(String, String?)] = [
-            ("UNIT", index.unit), ("WHERE", plan.rules.condition?.text),
+            ("UNIT", layer.unit), ("WHERE", plan.rules.condition?.text),
             ("TIME", plan.rules.time?.sentence),
-            ("CLASSES", index.classes?.map(\.title).joined(separator: "; ")),
+            ("CLASSES", layer.classes?.map(\.title).joined(separator: "; ")),
             ("MODELS", plan.rules.models?.map { "\($0) \($1.digest)" }.sorted().joined(separator: "; ")),
-            ("KIND", index.isClasses == true || index.classes != nil ? "classes" : index.kind?.rawValue),
+            ("KIND", layer.isClasses == true || layer.classes != nil ? "classes" : layer.kind?.rawValue),
             ("PERIOD", period?.name), ("FUNCTION", plan.functionProgram?.code.digest),
         ]
         for case (let key, let value?) in more where !value.isEmpty { items.append((key, value)) }
@@ -34,8 +34,8 @@ enum ProductMetadata {
             }
     }
 
-    private static func selection(_ plan: MosaicPlan, _ index: OutputLayer) -> String {
-        guard case .overTime(let formula) = index.formula else { return plan.rules.select.metadata }
+    private static func selection(_ plan: MosaicPlan, _ layer: OutputLayer) -> String {
+        guard case .overTime(let formula) = layer.formula else { return plan.rules.select.metadata }
         guard !formula.method.isEmpty else { return "by the formula" }
         return plan.rules.select.rules.count > 1 ? formula.method : plan.rules.select.metadata
     }
@@ -91,7 +91,7 @@ struct StacItemWriter {
         let item: [String: Any] = [
             "type": "Feature", "stac_version": "1.1.0",
             "stac_extensions": Self.extensions(
-                properties, hasColour: plan.indices.contains { $0.isTrueColour },
+                properties, hasColour: plan.layers.contains { $0.isTrueColour },
                 hasRasters: products.contains { $0.cog != nil }),
             "id": "arbutus-\(job.identity.description.prefix(16))", "geometry": footprint.geometry,
             "bbox": footprint.bbox, "properties": properties, "assets": try assets(plan),
@@ -245,7 +245,7 @@ struct StacItemWriter {
     /// Describes one mosaic of a time series. A mosaic without a valid pixel has no `href`.
     private static func mosaic(_ product: WrittenOutput) -> [String: Any] {
         var fields: [String: Any] = [
-            "name": product.index.name, "index": product.band, "period": product.period?.name ?? "",
+            "name": product.layer.name, "index": product.band, "period": product.period?.name ?? "",
             "scenes": product.scenes.map(\.id),
             "valid_percent": 100 * Double(product.counts[.valid]) / Double(max(1, product.counts.total)),
         ]
@@ -267,19 +267,19 @@ struct StacItemWriter {
         var assets: [String: Any] = [:]
         for product in products {
             if let table = product.table {
-                assets[product.index.name] = asset(
-                    table, "text/csv", ["data"], ["title": "\(product.index.title) of each field"])
+                assets[product.layer.name] = asset(
+                    table, "text/csv", ["data"], ["title": "\(product.layer.title) of each field"])
             }
             guard let cog = product.cog else { continue }
             var time = Self.time(of: product)
-            if product.index.result?.hasTime == false { time["arbutus:timeless"] = true }
+            if product.layer.result?.hasTime == false { time["arbutus:timeless"] = true }
             var band: [String: Any] = [
-                "name": product.band, "description": product.index.title, "data_type": "float32",
+                "name": product.band, "description": product.layer.title, "data_type": "float32",
                 "nodata": "nan",
                 "raster:spatial_resolution": metres,
             ]
-            band["unit"] = product.index.unit
-            band["arbutus:classes"] = Self.classes(of: product.index)
+            band["unit"] = product.layer.unit
+            band["arbutus:classes"] = Self.classes(of: product.layer)
             if product.statistics.count > 0 {
                 band["statistics"] = [
                     "minimum": Double(product.statistics.minimum),
@@ -289,20 +289,20 @@ struct StacItemWriter {
                         / Double(max(1, product.counts.total)),
                 ]
             }
-            let isColour = product.index.isTrueColour
-            let bands = isColour ? Self.colourBands(ColourScale(product.index), metres) : ["bands": [band]]
-            assets[product.index.name] = asset(
+            let isColour = product.layer.isTrueColour
+            let bands = isColour ? Self.colourBands(ColourScale(product.layer), metres) : ["bands": [band]]
+            assets[product.layer.name] = asset(
                 cog, "image/tiff; application=geotiff; profile=cloud-optimized",
-                isColour && product.index.isStretched != true ? ["data", "reflectance"] : ["data"],
-                time.merging(bands) { $1 }.merging(["title": product.index.title]) { $1 })
+                isColour && product.layer.isStretched != true ? ["data", "reflectance"] : ["data"],
+                time.merging(bands) { $1 }.merging(["title": product.layer.title]) { $1 })
             guard let png = product.png else { continue }
-            assets[key("\(product.index.name)-png", png)] = asset(
+            assets[key("\(product.layer.name)-png", png)] = asset(
                 png, "image/png", ["visual", "overview"],
                 time.merging([
                     "title": isColour
-                        ? "\(product.index.title), for display"
-                        : "\(product.index.title), coloured from \(product.index.range.low) to "
-                            + "\(product.index.range.high)"
+                        ? "\(product.layer.title), for display"
+                        : "\(product.layer.title), coloured from \(product.layer.range.low) to "
+                            + "\(product.layer.range.high)"
                 ]) { $1 })
         }
         for file in extra {
@@ -314,9 +314,9 @@ struct StacItemWriter {
         return assets
     }
 
-    private static func classes(of index: OutputLayer) -> [[String: Any]]? {
-        guard index.classes != nil else { return nil }
-        return index.legend.map { member, _, colour in
+    private static func classes(of layer: OutputLayer) -> [[String: Any]]? {
+        guard layer.classes != nil else { return nil }
+        return layer.legend.map { member, _, colour in
             var entry: [String: Any] = ["value": member.value, "color": colour.hex]
             entry["name"] = member.name
             return entry
@@ -342,7 +342,7 @@ struct StacItemWriter {
 
     /// Returns an image's asset key, or its file name if an output already has that key.
     private func key(_ wanted: String, _ file: WrittenFile) -> String {
-        products.contains { $0.index.name == wanted } ? file.name : wanted
+        products.contains { $0.layer.name == wanted } ? file.name : wanted
     }
 
     /// `file:checksum` is a multihash: 0xb220 (BLAKE2b-256) as a varint, 0x20 bytes, the digest

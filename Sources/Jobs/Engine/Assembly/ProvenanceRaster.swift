@@ -26,7 +26,7 @@ struct ProvenanceRaster {
         defer { close(file.descriptor) }
         let writer = try ProvenanceWriter(
             path: folder.temporaryPath(of: name), called: file.path, grid: plan.grid,
-            indices: plan.indices.map(\.name),
+            layerNames: plan.layers.map(\.name),
             scenes: plan.scenes.map(\.id))
         let coder = PlaneCoder()
         let scratch = ByteSink()
@@ -35,7 +35,7 @@ struct ProvenanceRaster {
             let blob = blobs.blob(task.number)
             let edge = Grid.blockEdge
             let across = (task.window.width + edge - 1) / edge
-            for index in plan.indices.indices {
+            for index in plan.layers.indices {
                 let layer = blob.layers[index]
                 for block in layer.reasons.indices {
                     let x = task.window.x + block % across * edge
@@ -75,7 +75,7 @@ struct ProvenanceRaster {
     private func numbers(_ local: [UInt16], _ task: MosaicTask, index: Int) -> (
         scenes: [UInt16], dates: [UInt16]
     ) {
-        guard job.plan.picksScene(ofIndex: index) else {
+        guard job.plan.picksScene(ofLayer: index) else {
             return (local, [UInt16](repeating: 0, count: local.count))
         }
         let scenes = [0] + task.scenes.map { UInt16(clamping: $0 + 1) }

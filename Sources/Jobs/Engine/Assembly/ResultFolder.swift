@@ -124,10 +124,10 @@ public struct ResultFolder {
         let centred = ranges.filter { signed.contains($0.key) }.mapValues {
             ValueRange(low: min($0.low, -$0.high), high: max(-$0.low, $0.high))
         }
-        var indices = try OutputLayer.resolve(request, ranges: ranges.merging(centred) { $1 }).map {
-            index in
-            var stored = index.stored
-            (stored.classes, stored.bandUnit) = (bands[index.name]?[0].classes, bands[index.name]?[0].unit)
+        var layers = try OutputLayer.resolve(request, ranges: ranges.merging(centred) { $1 }).map {
+            layer in
+            var stored = layer.stored
+            (stored.classes, stored.bandUnit) = (bands[layer.name]?[0].classes, bands[layer.name]?[0].unit)
             return stored
         }
         if let probe = request.functionProbe {
@@ -138,7 +138,7 @@ public struct ResultFolder {
             let series = (item.mosaics ?? []).compactMap { mosaic in
                 variables.first { $0.name == mosaic.index }?.during(functionPeriod: mosaic.period)
             }
-            indices =
+            layers =
                 variables.filter { variable in !series.contains { $0.variable.name == variable.name } }
                 + series
         }
@@ -147,7 +147,7 @@ public struct ResultFolder {
         let outside = grid.bounds(of: PixelWindow(x: -2, y: 0, width: 1, height: 1))
         let series = periods?.enumerated().map { MosaicPeriod(name: $1, scenes: [$0]) }
         let plan = MosaicPlan(
-            grid: grid, scenes: scenes, extents: scenes.map { _ in outside }, indices: indices,
+            grid: grid, scenes: scenes, extents: scenes.map { _ in outside }, layers: layers,
             rules: RenderRules(), taskEdge: Grid.blockEdge,
             result: .rasters(.init(periods: series)))
         return JobContent(request: request, plan: plan, fingerprint: fingerprint)

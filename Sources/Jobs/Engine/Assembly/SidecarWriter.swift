@@ -29,13 +29,13 @@ struct SidecarWriter {
         let grid = job.plan.grid
         var files: [WrittenFile] = []
         for product in products where product.cog != nil {
-            let index = product.index
-            let style = QgisStyle.xml(of: index)
-            files.append(try folder.write("\(index.name).qml", Array(style.utf8)))
+            let layer = product.layer
+            let style = QgisStyle.xml(of: layer)
+            files.append(try folder.write("\(layer.name).qml", Array(style.utf8)))
             guard product.png != nil else { continue }
-            files.append(try folder.write("\(index.name).pgw", Array(WorldFile.lines(for: grid).utf8)))
-            let projection = try WorldFile.auxiliaryXML(for: grid.crs, of: index)
-            files.append(try folder.write("\(index.name).png.aux.xml", Array(projection.utf8)))
+            files.append(try folder.write("\(layer.name).pgw", Array(WorldFile.lines(for: grid).utf8)))
+            let projection = try WorldFile.auxiliaryXML(for: grid.crs, of: layer)
+            files.append(try folder.write("\(layer.name).png.aux.xml", Array(projection.utf8)))
         }
         files += images
         let assetImages = images.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }

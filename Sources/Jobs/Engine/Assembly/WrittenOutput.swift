@@ -5,7 +5,7 @@ import Writers
 /// The written files and the pixel statistics of one output of a job, such as the NDVI of one month.
 struct WrittenOutput: Sendable {
     /// The output, whose name is the base name of its files.
-    let index: OutputLayer
+    let layer: OutputLayer
     /// The output's name without the period.
     let band: String
     /// The period, if the job makes a time series.
@@ -25,7 +25,7 @@ struct WrittenOutput: Sendable {
     /// A warning that explains why no file was written, or nil if there are files.
     var emptyWarning: String? {
         guard files.isEmpty else { return nil }
-        return "no \(index.name) file written, because it has no valid pixel (\(Self.percentages(counts)))"
+        return "no \(layer.name) file written, because it has no valid pixel (\(Self.percentages(counts)))"
     }
 
     /// Returns a warning for each output that is empty in all periods, with the cause and relevant options.
@@ -68,7 +68,7 @@ extension JobSummary.Product {
     init(_ product: WrittenOutput) {
         let statistics = product.statistics.count > 0 ? product.statistics : nil
         self.init(
-            name: product.index.name, counts: product.counts,
+            name: product.layer.name, counts: product.counts,
             minimum: statistics.map { Double($0.minimum) }, maximum: statistics.map { Double($0.maximum) },
             mean: statistics?.mean, standardDeviation: statistics?.standardDeviation,
             files: product.files.map(\.name))

@@ -19,7 +19,7 @@ extension MosaicPlan {
         var function = PlannedFunction(input: self, of: request)
         (function.program, function.probe, function.environment) = (program, probe, environment)
         let variables = probe.outputs.map {
-            OutputLayer($0, of: request, inputs: indices, sampled: SampledRange.range(of: $0))
+            OutputLayer($0, of: request, inputs: layers, sampled: SampledRange.range(of: $0))
         }
         return try applying(function, giving: variables)
     }

@@ -160,7 +160,7 @@ public struct JobPlanner {
         let sources = resolver.sources
         // The plan fixes the colour ranges that the request leaves unspecified.
         let ranges = try SampledRange.ranges(of: OutputLayer.unranged(request), in: plan, sources)
-        plan.indices = try OutputLayer.resolve(request, ranges: ranges)
+        plan.layers = try OutputLayer.resolve(request, ranges: ranges)
         let uses = try BandUses(request)
         plan.describeOutputs(by: uses)
         let check = PixelCheck(plan: plan, request: request, uses: uses, sources: sources)
@@ -198,10 +198,10 @@ public struct JobPlanner {
         let (bands, request) = (
             inputs.bands, try fields?.placed(near: scenes, inputs.bands) ?? inputs.request
         )
-        let indices = try OutputLayer.resolve(request)
+        let layers = try OutputLayer.resolve(request)
         let area = try JobArea(request, scenes, bands, clip: providers.clip(of: request))
         let crs = try like?.crs ?? requestedCRS ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
-        if ordersPasses(indices) {
+        if ordersPasses(layers) {
             scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
         }
         try CoordinateSystem.checkOutputs(in: crs)
@@ -221,22 +221,22 @@ public struct JobPlanner {
         let grid = try area.cut(like ?? uncutGrid)
         if request.resampling != .nearest { AdjoiningTiles.join(&scenes, &placements, on: grid) }
         let largest =
-            indices.count > TaskDepth.manyOutputs
+            layers.count > TaskDepth.manyOutputs
             ? Grid.blockEdge : request.makesTables ? JobFields.maxTaskEdge : .max
         let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
         var rules = try rules(
-            for: indices, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
+            for: layers, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
         rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: grid)
         let computation = PlanResult.Computation(
             periods: try MosaicPeriod.all(
-                of: scenes, request.timeRules, indices: indices, isTable: request.makesTables))
+                of: scenes, request.timeRules, layers: layers, isTable: request.makesTables))
         // Without fields, the whole area is measured as one.
         let tables =
             try fields?.tables(on: grid)
             ?? (request.makesTables ? PlannedTables(.statistics, of: FieldOutlines(covering: grid)) : nil)
         return MosaicPlan(
-            grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
+            grid: grid, scenes: scenes, extents: placements.map(\.extent), layers: layers, rules: rules,
             taskEdge: edge, result: tables.map { .tables($0, computation) } ?? .rasters(computation)
         ).fittedToDepth
     }
@@ -244,30 +244,30 @@ public struct JobPlanner {
     /// Plans zonal statistics in which each field is measured on the grid of its own scenes.
     private func inZones(_ inputs: ResolvedInputs, _ fields: JobFields) throws -> MosaicPlan {
         let (request, scenes) = (inputs.request, inputs.scenes)
-        let indices = try OutputLayer.resolve(request)
+        let layers = try OutputLayer.resolve(request)
         var fieldsRequest = request
         let area = try fields.area(within: Area(west: -180, south: -90, east: 180, north: 90))
         fieldsRequest.area = area
         let clip = try JobArea(fieldsRequest, scenes, inputs.bands, clip: providers.clip(of: request)).clip
         var zoning = try FieldZoning(request, fields, scenes, inputs.bands)
-        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices, isTable: true)
+        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, layers: layers, isTable: true)
         // Periods must share a grid if they share a row of a pixel table, fill each other's gaps, or form the
         // chunks of a function.
         let arePeriodsIndependent =
             request.pixels != true && request.fill == nil && request.function == nil && request.margin == nil
         let zones = try zoning.zones(
             for: arePeriodsIndependent ? periods : nil,
-            clip: clip, ordersPasses: ordersPasses(indices),
+            clip: clip, ordersPasses: ordersPasses(layers),
             maskBuffer: maskBuffer)
         let map = try zoning.map(of: area)
-        var rules = try rules(for: indices, maskBuffer: 0, clip: clip?.text, inputs)
+        var rules = try rules(for: layers, maskBuffer: 0, clip: clip?.text, inputs)
         rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: map.grid)
         let note =
             "some table rows combine scenes with different pixel grids, so these scenes "
             + "are resampled (see `resampling`)"
         let tables = try fields.tables(on: map.grid, zones: zones, notes: zoning.resamples ? [note] : [])
         return MosaicPlan(
-            grid: map.grid, scenes: scenes, extents: map.extents, indices: indices, rules: rules,
+            grid: map.grid, scenes: scenes, extents: map.extents, layers: layers, rules: rules,
             taskEdge: JobFields.maxTaskEdge, result: .tables(tables, .init(periods: periods)))
     }
 
@@ -291,12 +291,12 @@ public struct JobPlanner {
 
     /// Returns whether the scenes of each overpass are sorted by priority. A composite that selects among all
     /// scenes keeps the order of its compositing method.
-    private func ordersPasses(_ indices: [OutputLayer]) -> Bool {
-        request.select.countsPasses || indices.allSatisfy(\.isOverTime)
+    private func ordersPasses(_ layers: [OutputLayer]) -> Bool {
+        request.select.countsPasses || layers.allSatisfy(\.isOverTime)
     }
 
     private func rules(
-        for indices: [OutputLayer], maskBuffer: Double, clip: String?, _ inputs: ResolvedInputs
+        for layers: [OutputLayer], maskBuffer: Double, clip: String?, _ inputs: ResolvedInputs
     )
         throws -> RenderRules
     {
@@ -313,12 +313,12 @@ public struct JobPlanner {
         let masks = inputs.bands.filter { name in inputs.scenes.contains { $0.bands[name]?.isMask == true } }
         rules.maskBands = masks.isEmpty ? nil : masks.sorted()
         let formulas =
-            indices.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self)
+            layers.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self)
         if formulas.contains(where: { $0.operations.contains(.seasonDay) }) {
             rules.season = SeasonStart(of: request, scenes: inputs.scenes)
         }
-        rules.time = request.timeRules(for: indices)
-        rules.keepsOrder = !ordersPasses(indices) && indices.contains(where: \.isOverTime) ? true : nil
+        rules.time = request.timeRules(for: layers)
+        rules.keepsOrder = !ordersPasses(layers) && layers.contains(where: \.isOverTime) ? true : nil
         return rules
     }
 

@@ -38,7 +38,7 @@ public struct MemoryNeed: Sendable {
     public init(_ job: MosaicPlan, png: Bool) {
         let plan = FunctionInput(of: job, largestOnly: true)?.plan ?? job
         // Jobs with hundreds of outputs usually cover few pixels, so their actual window sizes are used.
-        let hasManyOutputs = plan.indices.count > TaskDepth.manyOutputs
+        let hasManyOutputs = plan.layers.count > TaskDepth.manyOutputs
         let block =
             hasManyOutputs
             ? plan.tasks.lazy.flatMap(plan.blocks).map(\.count).max() ?? 0
@@ -47,15 +47,15 @@ public struct MemoryNeed: Sendable {
         let deepestTask = plan.tasks.max { $0.scenes.count < $1.scenes.count }
         let memory = deepestTask.map { TaskMemory(PlanGraph(plan).graph(of: $0)) }
         // A true-colour pixel takes little more than one float in a blob, but three during rendering.
-        let indices = max(plan.indices.count, plan.choices.planeCount)
-        let results = max(20 * indices, memory?.resultBytes ?? 0)
+        let layerCount = max(plan.layers.count, plan.choices.planeCount)
+        let results = max(20 * layerCount, memory?.resultBytes ?? 0)
         // A task with few scenes keeps its temporally resampled values in its worker's memory.
         let stepPixels = deepestTask.map(plan.readsBySweep) == false ? block : 0
         let graphBytes = memory.map { $0.reservedBytes + $0.workBytes + stepPixels * $0.stepBytes } ?? 0
         let perBlock =
             block * (4 * plan.usedBands.count + 32 + results + 20 * plan.auxiliaryBands.count) + graphBytes
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
-        let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
+        let perTask = layerCount * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
         let pngStrip = png && !job.makesTables ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0
         // Reading a data cube needs one decoded tile and one stored chunk.
         let chunk =
@@ -96,7 +96,7 @@ public struct MemoryNeed: Sendable {
                     + "a coarser `resolution`"
             ),
             (chunk > perBlock + perTask, "save the cube in smaller chunks"),
-            (indices > 1, "choose fewer indices"),
+            (layerCount > 1, "choose fewer indices"),
         ]
         remedy = remedies.first(where: \.applies)?.text ?? "choose fewer bands"
     }
@@ -107,7 +107,7 @@ public struct MemoryNeed: Sendable {
             let window = plan.tasks.max(by: { $0.window.count < $1.window.count })?.window
         else { return 0 }
         // A raster has its compressed values, palette indices and overview. A table holds its planes twice.
-        let results = window.count * (plan.indices.count * (plan.makesTables ? 15 : 6) + 16)
+        let results = window.count * (plan.layers.count * (plan.makesTables ? 15 : 6) + 16)
         guard !plan.isFunctionOverview else { return results }
         let step = 4 * window.padded(by: function.margin).count * function.inputPlanes / function.steps.count
         return function.memoryLimit(for: window) + Sandbox.temporaryBytes + step

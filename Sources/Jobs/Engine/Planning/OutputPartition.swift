@@ -11,7 +11,7 @@ public struct OutputPartition: Hashable, Sendable {
 
     /// The periods, or `0..<1` for a job without any.
     let mosaics: Range<Int>
-    let indices: Range<Int>
+    let layers: Range<Int>
     var hasRasters = true
     var hasImages = true
     /// An upper estimate of the size of its files.
@@ -21,18 +21,18 @@ public struct OutputPartition: Hashable, Sendable {
     /// small jobs have no partitions.
     public static func all(of job: RenderPlan, minBytes: Int = minBytes) -> [OutputPartition] {
         let plan = job.plan
-        let bytes = plan.tasks.reduce(0) { $0 + $1.window.count } * plan.indices.count * 5
+        let bytes = plan.tasks.reduce(0) { $0 + $1.window.count } * plan.layers.count * 5
         guard !plan.makesTables, job.request.sheet == nil else { return [] }
-        let units = plan.mosaicCount > 1 ? plan.mosaicCount : plan.indices.count
+        let units = plan.mosaicCount > 1 ? plan.mosaicCount : plan.layers.count
         let count = rangeCount(of: units, bytes: bytes, minBytes: minBytes)
         return (0..<count).flatMap { number in
             let range = number * units / count..<(number + 1) * units / count
             let size = bytes / units * range.count
             guard plan.mosaicCount == 1 else {
-                return [OutputPartition(mosaics: range, indices: plan.indices.indices, bytes: size)]
+                return [OutputPartition(mosaics: range, layers: plan.layers.indices, bytes: size)]
             }
-            let rasters = OutputPartition(mosaics: 0..<1, indices: range, hasImages: false, bytes: size)
-            let images = OutputPartition(mosaics: 0..<1, indices: range, hasRasters: false, bytes: size / 4)
+            let rasters = OutputPartition(mosaics: 0..<1, layers: range, hasImages: false, bytes: size)
+            let images = OutputPartition(mosaics: 0..<1, layers: range, hasRasters: false, bytes: size / 4)
             return job.request.png ? [rasters, images] : [rasters]
         }
     }
@@ -49,6 +49,6 @@ public struct OutputPartition: Hashable, Sendable {
     /// Returns whether it has the COG of an output, which is counted as in `MosaicPlan.outputs`.
     public func hasRaster(ofOutput number: Int, in plan: MosaicPlan) -> Bool {
         let origin = plan.origin(ofOutput: number)
-        return hasRasters && mosaics.contains(origin.mosaic) && indices.contains(origin.index)
+        return hasRasters && mosaics.contains(origin.mosaic) && layers.contains(origin.layer)
     }
 }

@@ -21,29 +21,29 @@ enum SampledRange {
     ///
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     static func ranges(
-        of indices: [OutputLayer], in plan: MosaicPlan, _ sources: any SourceOpener
+        of layers: [OutputLayer], in plan: MosaicPlan, _ sources: any SourceOpener
     ) throws -> [String: ValueRange] {
         var (ranges, rest) = ([String: ValueRange](), plan)
-        rest.indices = []
-        for index in indices {
-            if index.kind == .count {
-                ranges[index.name] = ValueRange(low: 0, high: Double(max(1, plan.maxDates)))
-            } else if index.kind == .year {
+        rest.layers = []
+        for layer in layers {
+            if layer.kind == .count {
+                ranges[layer.name] = ValueRange(low: 0, high: Double(max(1, plan.maxDates)))
+            } else if layer.kind == .year {
                 let years = plan.scenes.map { Double(DateNumbers(secondsSince1970: $0.acquired).year) }
                 let first = years.min() ?? 0
-                ranges[index.name] = ValueRange(low: first, high: max(first + 1, years.max() ?? 0))
-            } else if index.formula.usesOnlyBands {
-                ranges[index.name] = range(
-                    of: index.formula, in: plan.scenes, clamp: plan.rules.clamp, sources)
+                ranges[layer.name] = ValueRange(low: first, high: max(first + 1, years.max() ?? 0))
+            } else if layer.formula.usesOnlyBands {
+                ranges[layer.name] = range(
+                    of: layer.formula, in: plan.scenes, clamp: plan.rules.clamp, sources)
             } else {
-                rest.indices.append(index)
+                rest.layers.append(layer)
             }
         }
         // A table has no colours.
-        guard !rest.indices.isEmpty, !plan.makesTables else { return ranges }
-        for (index, values) in zip(rest.indices, try OutputSample.values(of: rest, from: sources)) {
-            let isCentred = index.kind?.isSigned == true
-            ranges[index.name] = range(of: isCentred ? values + values.map { -$0 } : values)
+        guard !rest.layers.isEmpty, !plan.makesTables else { return ranges }
+        for (layer, values) in zip(rest.layers, try OutputSample.values(of: rest, from: sources)) {
+            let isCentred = layer.kind?.isSigned == true
+            ranges[layer.name] = range(of: isCentred ? values + values.map { -$0 } : values)
         }
         return ranges
     }

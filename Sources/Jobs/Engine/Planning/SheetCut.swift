@@ -65,7 +65,7 @@ public struct SheetCut: Codable, Hashable, Sendable {
     }
 
     /// Returns the disk space per pixel. Each output takes 4.5 bytes in task results and 4.5 in its files.
-    static func pixelBytes(of plan: MosaicPlan) -> Int { 9 * plan.indices.count * plan.mosaicCount }
+    static func pixelBytes(of plan: MosaicPlan) -> Int { 9 * plan.layers.count * plan.mosaicCount }
 
     /// Returns the sheet size for a mosaic that fits on no node's disk, or nil if it fits on one.
     ///

@@ -77,7 +77,7 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
                 if takesFirst, common > 0.999 * wholeSize { break }
             }
             let chunk = Double(task.window.count * plan.chunkPlanes)
-            let pixels = fractionRead * Double(task.window.count * plan.indices.count)
+            let pixels = fractionRead * Double(task.window.count * plan.layers.count)
             return TaskEstimate(
                 inputBytes: Int(input), resultBytes: Int(pixels * bytesPerPixel), memory: memory,
                 cost: cost + chunk * Cost.functionSample + pixels
@@ -96,7 +96,7 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
             let area = plan.grid.bounds(of: task.window)
             return sum + (task.scenes.map { plan.extents[$0].intersection(area).size / pixel }.max() ?? 0)
         }
-        return Int(covered) * plan.indices.count
+        return Int(covered) * plan.layers.count
     }
 
     /// Bytes of a scene's files that the job reads, and seconds to decode them.

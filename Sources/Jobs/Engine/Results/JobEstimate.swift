@@ -72,7 +72,7 @@ public struct JobEstimate: Codable, Equatable, Sendable {
             }
         let seconds =
             Cost.start + Double(plan.scenes.count) * Cost.scene + taskSeconds + secondsPerOutput
-            * Double(plan.indices.count)
+            * Double(plan.layers.count)
         (secondsLow, secondsHigh) = (0.7 * seconds, 2 * seconds)
     }
 

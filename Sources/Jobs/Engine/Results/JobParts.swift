@@ -11,20 +11,20 @@ extension RenderPlan {
     /// selection, a function or a provenance raster.
     public var parts: [RenderPlan] {
         guard !plan.rules.provenance, plan.rules.areas?.by == nil, !plan.hasFunction else { return [self] }
-        var groups: [(indices: [OutputLayer], files: Set<String>)] = []
+        var groups: [(layers: [OutputLayer], files: Set<String>)] = []
         let choices = plan.choices
-        for (index, sources) in zip(plan.indices, choices.outputs) {
+        for (layer, sources) in zip(plan.layers, choices.outputs) {
             let bands = Set(sources.flatMap { choices.all[$0.choice].reads })
-            var group = (indices: [index], files: plan.files(of: bands))
+            var group = (layers: [layer], files: plan.files(of: bands))
             for other in groups where !other.files.isDisjoint(with: group.files) {
-                group = (other.indices + group.indices, group.files.union(other.files))
+                group = (other.layers + group.layers, group.files.union(other.files))
             }
             groups = groups.filter { $0.files.isDisjoint(with: group.files) } + [group]
         }
         guard groups.count > 1 else { return [self] }
         return groups.map { group in
             var part = plan
-            part.indices = group.indices
+            part.layers = group.layers
             return RenderPlan(request: request, plan: part, fingerprint: fingerprint, sources: sources)
         }
     }

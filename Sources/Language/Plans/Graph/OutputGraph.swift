@@ -47,13 +47,13 @@ public struct OutputGraph: Sendable {
 
     /// - Parameter views: for each output, the number of its scope (its set of dates) and its strip height.
     init(
-        _ indices: [OutputLayer], _ rules: RenderRules, _ choices: SceneChoices,
+        _ layers: [OutputLayer], _ rules: RenderRules, _ choices: SceneChoices,
         views: [(scope: Int, stripRows: Int)]
     ) {
         (season, modelCosts) = (rules.season, rules.models?.mapValues(\.signature.cost) ?? [:])
         for (number, (scope, stripRows)) in views.enumerated() {
             let sources = choices.outputs[number]
-            if let formula = indices[number].formula.overTime {
+            if let formula = layers[number].formula.overTime {
                 let inputIndices = sources.map {
                     inputs.index(adding: Input(choice: $0.choice, stripRows: stripRows))
                 }

@@ -50,31 +50,31 @@ public struct SceneChoices: Hashable, Sendable {
     /// - Parameters:
     ///   - pick: how composites find their scene.
     ///   - guide: the index that selects the scene for all composites.
-    init(_ indices: [OutputLayer], pick: Statistic.Pick?, guide: GuideIndex?, loneBands: [String] = []) {
+    init(_ layers: [OutputLayer], pick: Statistic.Pick?, guide: GuideIndex?, loneBands: [String] = []) {
         // The group that reflectance bands share. With a guide index, all composites share it.
         var shared: Int?
-        if let guide, indices.contains(where: { !$0.isOverTime }) {
+        if let guide, layers.contains(where: { !$0.isOverTime }) {
             all = [SceneChoice(planes: [guide.formula], isGuided: true, canMaskSnow: guide.canMaskSnow)]
             shared = 0
         }
         let sharesBands = pick == .first || pick == .bySpectrum
-        for index in indices {
-            if let formula = index.formula.overTime {
+        for layer in layers {
+            if let formula = layer.formula.overTime {
                 outputs.append(
                     formula.inputs.map { separateChoice($0.formula, $0.canMaskSnow, except: shared) })
             } else if guide != nil
-                || sharesBands && index.formula.isReflectance && !loneBands.contains(index.bands[0])
+                || sharesBands && layer.formula.isReflectance && !loneBands.contains(layer.bands[0])
             {
                 let choice = shared ?? all.count
                 if shared == nil {
-                    all.append(SceneChoice(planes: [], isGuided: false, canMaskSnow: index.canMaskSnow))
+                    all.append(SceneChoice(planes: [], isGuided: false, canMaskSnow: layer.canMaskSnow))
                 }
                 shared = choice
                 outputs.append(
-                    index.formula.planes.map { Source(choice: choice, plane: all[choice].index(adding: $0)) })
+                    layer.formula.planes.map { Source(choice: choice, plane: all[choice].index(adding: $0)) })
             } else {
                 outputs.append(
-                    index.formula.planes.map { separateChoice($0, index.canMaskSnow, except: shared) })
+                    layer.formula.planes.map { separateChoice($0, layer.canMaskSnow, except: shared) })
             }
         }
     }

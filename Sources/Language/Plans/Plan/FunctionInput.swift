@@ -36,7 +36,7 @@ public struct FunctionInput: Sendable {
             $0.scenes.count * $0.window.count < $1.scenes.count * $1.window.count
         }
         var plan = jobPlan
-        plan.indices = function.inputs
+        plan.layers = function.inputs
         var zones = jobPlan.zones
         let grids = zones.isEmpty ? [(jobPlan.grid, jobPlan.extents)] : zones.map { ($0.grid, $0.extents) }
         let paddedAreas = grids.map { function.reach(on: $0, extents: $1) }

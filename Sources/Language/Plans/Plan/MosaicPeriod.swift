@@ -25,8 +25,10 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     /// The periods that have scenes, the earliest first.
     ///
     /// - Throws: `PlanError` when a scene has no date, or a job would make too many mosaics.
-    public static func all(of scenes: [Scene], each rule: PeriodRule, indices: Int) throws -> [MosaicPeriod] {
-        try all(of: scenes, TimeRules(each: rule), formulas: [], indices: indices) ?? []
+    public static func all(of scenes: [Scene], each rule: PeriodRule, layerCount: Int) throws
+        -> [MosaicPeriod]
+    {
+        try all(of: scenes, TimeRules(each: rule), formulas: [], layerCount: layerCount) ?? []
     }
 
     /// Returns the periods for a job's outputs, or nil if the job is not split by period.
@@ -34,13 +36,13 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     /// - Parameter isTable: whether the job writes tables, which have no limit on periods.
     /// - Throws: `PlanError` when a scene has no date, or a job would make too many mosaics.
     public static func all(
-        of scenes: [Scene], _ time: TimeRules, indices: [OutputLayer], isTable: Bool = false
+        of scenes: [Scene], _ time: TimeRules, layers: [OutputLayer], isTable: Bool = false
     ) throws -> [MosaicPeriod]? {
-        try all(of: scenes, time, formulas: indices.map(\.formula), indices: isTable ? 0 : indices.count)
+        try all(of: scenes, time, formulas: layers.map(\.formula), layerCount: isTable ? 0 : layers.count)
     }
 
     private static func all(
-        of scenes: [Scene], _ time: TimeRules, formulas: [IndexFormula], indices: Int
+        of scenes: [Scene], _ time: TimeRules, formulas: [IndexFormula], layerCount: Int
     ) throws -> [MosaicPeriod]? {
         guard let rule = time.each else { return nil }
         let times = try scenes.map { scene in
@@ -54,9 +56,9 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
         }
         let isOverTime = formulas.contains { $0.overTime != nil }
         let found = Timeline(time, formulas: formulas, times: times).periods(of: times)
-        guard found.count * indices <= maxMosaics else {
+        guard found.count * layerCount <= maxMosaics else {
             throw PlanError(
-                "`each=\(rule.rawValue)` would make \(found.count * indices) mosaics, and a job "
+                "`each=\(rule.rawValue)` would make \(found.count * layerCount) mosaics, and a job "
                     + "makes at most \(maxMosaics); choose longer periods, fewer indices or fewer "
                     + "scenes")
         }

@@ -5,7 +5,8 @@ import Requests
 /// by the hash of these bytes, and open the plans of all earlier releases.
 extension MosaicPlan: Codable {
     private enum CodingKeys: String, CodingKey {
-        case grid, scenes, extents, indices, rules, taskEdge, tasks, jobWarnings
+        case grid, scenes, extents, rules, taskEdge, tasks, jobWarnings
+        case layers = "indices"
     }
 
     /// - Throws: `PlanError` if the keys describe no `PlanResult`.
@@ -14,7 +15,7 @@ extension MosaicPlan: Codable {
         grid = try keys.decode(Grid.self, forKey: .grid)
         scenes = try keys.decode([Scene].self, forKey: .scenes)
         extents = try keys.decode([Bounds].self, forKey: .extents)
-        indices = try keys.decode([OutputLayer].self, forKey: .indices)
+        layers = try keys.decode([OutputLayer].self, forKey: .layers)
         rules = try keys.decode(RenderRules.self, forKey: .rules)
         taskEdge = try keys.decode(Int.self, forKey: .taskEdge)
         tasks = try keys.decode([MosaicTask].self, forKey: .tasks)
@@ -28,7 +29,7 @@ extension MosaicPlan: Codable {
         try keys.encode(grid, forKey: .grid)
         try keys.encode(scenes, forKey: .scenes)
         try keys.encode(extents, forKey: .extents)
-        try keys.encode(indices, forKey: .indices)
+        try keys.encode(layers, forKey: .layers)
         try keys.encode(rules, forKey: .rules)
         try keys.encode(taskEdge, forKey: .taskEdge)
         try keys.encode(tasks, forKey: .tasks)

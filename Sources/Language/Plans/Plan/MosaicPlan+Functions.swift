@@ -30,7 +30,7 @@ extension MosaicPlan {
 
     /// The outputs that are rendered from scenes. With a function, these are its inputs.
     public var renderedLayers: [OutputLayer] {
-        if case .function(let function) = computation { function.inputs } else { indices }
+        if case .function(let function) = computation { function.inputs } else { layers }
     }
 
     /// Returns the plan whose tasks pass this plan's outputs through a function.
@@ -76,7 +76,7 @@ extension MosaicPlan {
             try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: Grid.blockEdge)
         }
         var plan = MosaicPlan(
-            grid: grid, scenes: scenes, extents: extents, indices: outputs, rules: rules,
+            grid: grid, scenes: scenes, extents: extents, layers: outputs, rules: rules,
             taskEdge: Grid.blockEdge, result: result)
         plan.jobWarnings = jobWarnings
         return plan
@@ -104,7 +104,7 @@ extension MosaicPlan {
     public var withoutFunction: MosaicPlan {
         guard case .function(let function) = computation else { return self }
         return MosaicPlan(
-            grid: grid, scenes: scenes, extents: extents, indices: function.inputs, rules: rules,
+            grid: grid, scenes: scenes, extents: extents, layers: function.inputs, rules: rules,
             taskEdge: taskEdge, result: result.fromScenes(periods: function.periods))
     }
 
@@ -137,8 +137,8 @@ extension MosaicPlan {
 
     /// The outputs without their periods, each once.
     public var variables: [OutputLayer] {
-        guard case .function(let function) = computation else { return indices }
-        return indices.prefix(function.probe?.outputs.count ?? 0).map(\.variable)
+        guard case .function(let function) = computation else { return layers }
+        return layers.prefix(function.probe?.outputs.count ?? 0).map(\.variable)
     }
 
     /// Validates a plan with a function that was loaded from storage or received from another node.
@@ -158,14 +158,14 @@ extension MosaicPlan {
         }
         try probe.validate()
         var input = self
-        input.indices = function.inputs
+        input.layers = function.inputs
         input.result = result.fromScenes(periods: function.periods)
         try input.checkInputs(answering: request) { $0 == function.periods }
         for variable in variables { try variable.range.validate() }
         let remade = try input.planned(function, giving: variables, as: result)
         try FunctionInput(of: remade, largestOnly: true)?.plan.checkCost()
         guard Set(variables.map(\.name)) == Set(probe.outputs.map(\.name)),
-            remade.indices.map(\.name) == indices.map(\.name), !indices.contains(where: \.isTrueColour),
+            remade.layers.map(\.name) == layers.map(\.name), !layers.contains(where: \.isTrueColour),
             hasTasks(of: remade)
         else { throw PlanError("the plan's tasks or outputs do not match its function") }
     }

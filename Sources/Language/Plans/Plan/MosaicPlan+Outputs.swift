@@ -6,23 +6,23 @@ extension MosaicPlan {
     /// Copies each source band's unit and class flag to its outputs. Bands other than reflectance are listed
     /// in `loneBands`, so that gaps in other bands do not affect their choice of scene.
     public mutating func describeOutputs(by uses: BandUses) {
-        let plainBands = indices.filter { $0.formula.isReflectance && !$0.isTrueColour }.flatMap(\.bands)
+        let plainBands = layers.filter { $0.formula.isReflectance && !$0.isTrueColour }.flatMap(\.bands)
         // Only reflectance is clamped at zero, so a band that keeps its sign holds another quantity.
         let independent = plainBands.filter { name in
             scenes.allSatisfy { $0.bands[name].map { $0.radiometry.keepsSign == true } ?? true }
         }
-        if rules.select.pick == .first, indices.count > 1, !independent.isEmpty {
+        if rules.select.pick == .first, layers.count > 1, !independent.isEmpty {
             rules.loneBands = independent.sorted()
         }
-        for (place, index) in indices.enumerated() {
-            guard let source = uses.sources[index.name] else { continue }
+        for (place, layer) in layers.enumerated() {
+            guard let source = uses.sources[layer.name] else { continue }
             let bands =
                 rules.auxiliaryLayers?[source.name].map { [$0] }
                 ?? scenes.compactMap { $0.bands[source.name] }
             let units = Set(bands.compactMap(\.unit))
-            indices[place].bandUnit = units.count == 1 ? units.first : nil
+            layers[place].bandUnit = units.count == 1 ? units.first : nil
             if source.isExact, bands.contains(where: { $0.isClasses == true }) {
-                indices[place].isClasses = true
+                layers[place].isClasses = true
             }
         }
     }
@@ -43,22 +43,22 @@ extension MosaicPlan {
     }
 
     /// Whether some of its outputs are formulas over time.
-    public var hasTimeFormulas: Bool { indices.contains(where: \.isOverTime) }
+    public var hasTimeFormulas: Bool { layers.contains(where: \.isOverTime) }
 
     /// Returns whether each pixel of an output comes from a single, identifiable scene.
-    public func picksScene(ofIndex number: Int) -> Bool {
-        rules.select.pick != nil && !indices[number].isOverTime
+    public func picksScene(ofLayer number: Int) -> Bool {
+        rules.select.pick != nil && !layers[number].isOverTime
     }
 
     /// Whether pixel values depend on the acquisition dates of the scenes.
     public var usesDates: Bool {
-        (indices.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self))
+        (layers.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self))
             .contains(where: \.usesDates)
     }
 
     /// The scene selections that the outputs need.
     public var choices: SceneChoices {
-        SceneChoices(indices, pick: rules.select.pick, guide: rules.guide, loneBands: rules.loneBands ?? [])
+        SceneChoices(layers, pick: rules.select.pick, guide: rules.guide, loneBands: rules.loneBands ?? [])
             .reading(rules.condition)
     }
 }

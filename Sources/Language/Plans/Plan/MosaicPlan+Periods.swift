@@ -20,7 +20,7 @@ extension MosaicPlan {
     /// The period of a plan that has exactly one, such as a result of `mosaic(_:)`.
     public var period: MosaicPeriod? { periods.count == 1 ? periods[0] : nil }
 
-    /// How many mosaics of each index the plan makes.
+    /// How many mosaics of each layer the plan makes.
     public var mosaicCount: Int { isSeries ? periods.count : 1 }
 
     /// The numbers of a mosaic's tasks.
@@ -65,13 +65,13 @@ extension MosaicPlan {
     /// One output per raster file, named like the file and ordered by period. It is empty for tables.
     public var outputs: [OutputLayer] {
         guard !makesTables else { return [] }
-        guard case .series(let periods) = computation else { return indices }
-        return periods.flatMap { period in indices.map { $0.during(period) } }
+        guard case .series(let periods) = computation else { return layers }
+        return periods.flatMap { period in layers.map { $0.during(period) } }
     }
 
-    /// Returns the mosaic that an entry of `outputs` belongs to, and the entry's position in `indices`.
-    public func origin(ofOutput number: Int) -> (mosaic: Int, index: Int) {
-        (number / indices.count, number % indices.count)
+    /// Returns the mosaic that an entry of `outputs` belongs to, and the entry's position in `layers`.
+    public func origin(ofOutput number: Int) -> (mosaic: Int, layer: Int) {
+        (number / layers.count, number % layers.count)
     }
 
     /// The satellite passes of the scenes, or nil if no output needs them.
@@ -83,9 +83,9 @@ extension MosaicPlan {
 extension OutputLayer {
     /// Returns a copy of the output with the period appended to its name and title.
     public func during(_ period: MosaicPeriod) -> OutputLayer {
-        var index = self
-        index.name = "\(name)_\(period.name)"
-        index.title = "\(title), \(period.name.split(separator: "_").joined(separator: " to "))"
-        return index
+        var layer = self
+        layer.name = "\(name)_\(period.name)"
+        layer.title = "\(title), \(period.name.split(separator: "_").joined(separator: " to "))"
+        return layer
     }
 }

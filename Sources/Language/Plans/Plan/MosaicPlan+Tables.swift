@@ -76,7 +76,7 @@ extension MosaicPlan {
             let times = periodScenes(ofMosaic: number).compactMap { scenes[$0].acquired }
             return (times.max() ?? 0) - (times.min() ?? 0) >= 30 * 60
         }
-        guard combinesDates, rules.select != .first || !indices.allSatisfy(\.isOverTime) else {
+        guard combinesDates, rules.select != .first || !layers.allSatisfy(\.isOverTime) else {
             return tables.fields.notes
         }
         return tables.fields.notes + [

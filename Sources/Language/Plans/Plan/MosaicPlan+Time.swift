@@ -13,7 +13,7 @@ extension MosaicPlan {
     /// The dates that the outputs use.
     public var timeline: Timeline {
         Timeline(
-            rules.time ?? TimeRules(), formulas: indices.map(\.formula), times: scenes.compactMap(\.acquired))
+            rules.time ?? TimeRules(), formulas: layers.map(\.formula), times: scenes.compactMap(\.acquired))
     }
 
     /// The date selectors in the plan's expressions.
@@ -58,8 +58,8 @@ extension MosaicPlan {
     /// - Throws: `PlanError` for formulas that would take absurd time or memory.
     func checkCost() throws {
         var timed = self
-        timed.indices.removeAll { !$0.isOverTime }
-        guard !timed.indices.isEmpty else { return }
+        timed.layers.removeAll { !$0.isOverTime }
+        guard !timed.layers.isEmpty else { return }
         let graph = PlanGraph(timed)
         // Statistics use different dates in each period, so check each period's task with the most scenes.
         let deepest = Dictionary(tasks.map { ($0.period, $0) }) {
@@ -86,7 +86,7 @@ extension MosaicPlan {
 
     /// Warns if seasonality may distort a trend over several years.
     public var trendWarning: JobWarning? {
-        let hasTrend = indices.contains { $0.formula.overTime?.hasTrend == true }
+        let hasTrend = layers.contains { $0.formula.overTime?.hasTrend == true }
         let times = scenes.compactMap(\.acquired)
         guard hasTrend, rules.time?.step != .year, rules.time?.each?.poolsYears ?? true,
             (times.max() ?? 0) - (times.min() ?? 0) > 366 * 86_400
@@ -105,17 +105,17 @@ extension MosaicPlan {
         (plan.rules.select, plan.rules.guide, plan.rules.time) = (.first, nil, nil)
         guard !allInputs else {
             var seen: Set<TimeInput> = []
-            plan.indices = indices.flatMap { index in
-                index.formula.overTime?.inputs.map(outputLayer) ?? [index]
+            plan.layers = layers.flatMap { layer in
+                layer.formula.overTime?.inputs.map(outputLayer) ?? [layer]
             }
             .filter { !$0.formula.isCover }
             .filter { seen.insert(TimeInput(formula: $0.formula, canMaskSnow: $0.canMaskSnow)).inserted }
             return plan
         }
-        plan.indices = indices.map { index in
-            guard let formula = index.formula.overTime else { return index }
+        plan.layers = layers.map { layer in
+            guard let formula = layer.formula.overTime else { return layer }
             var shown = outputLayer(formula.inputs[0])
-            if index.isTrueColour, index.channels == nil {
+            if layer.isTrueColour, layer.channels == nil {
                 shown.formula = .reflectance(["red", "green", "blue"])
             }
             return shown
@@ -126,20 +126,20 @@ extension MosaicPlan {
     /// A plan with one output for each distinct statistic in the expressions, or nil if they have none.
     public var statistics: MosaicPlan? {
         var (plan, seen) = (self, Set<String>())
-        plan.indices = indices.flatMap { index -> [OutputLayer] in
-            guard case .overTime(let whole) = index.formula else { return [] }
+        plan.layers = layers.flatMap { layer -> [OutputLayer] in
+            guard case .overTime(let whole) = layer.formula else { return [] }
             return whole.statistics.filter { seen.insert($0.text).inserted }.map { part in
-                var (output, formula) = (index, whole)
+                var (output, formula) = (layer, whole)
                 formula.results = [part.node]
                 (output.name, output.formula) = (part.text, .overTime(formula))
                 return output
             }
         }
-        return plan.indices.isEmpty ? nil : plan
+        return plan.layers.isEmpty ? nil : plan
     }
 
     private func outputLayer(_ input: TimeInput) -> OutputLayer {
-        let customIndex = indices.first {
+        let customIndex = layers.first {
             $0.isOwnIndex == true
                 && ($0.formula.overTime?.inputs.last?.formula ?? $0.formula) == input.formula
         }
@@ -147,7 +147,7 @@ extension MosaicPlan {
             BuiltInIndex.of(input.formula)?.name ?? customIndex?.name
             ?? input.formula.bands.joined(separator: "/")
         return OutputLayer(
-            name: name, title: name, formula: input.formula, formulaText: name, range: indices[0].range,
+            name: name, title: name, formula: input.formula, formulaText: name, range: layers[0].range,
             basicColormap: .grey, canMaskSnow: input.canMaskSnow)
     }
 }

@@ -10,8 +10,8 @@ public struct MosaicPlan: Hashable, Sendable {
     public var scenes: [Scene]
     /// Each scene's extent in the job's CRS, in plan order.
     public var extents: [Bounds]
-    /// The outputs to compute.
-    public var indices: [OutputLayer]
+    /// The output layers to compute, once for each mosaic.
+    public var layers: [OutputLayer]
     public var rules: RenderRules
     /// Side of a full task in pixels: 512 · 2ⁿ.
     public var taskEdge: Int
@@ -44,13 +44,13 @@ public struct MosaicPlan: Hashable, Sendable {
 
     /// - Parameter isByPeriod: orders tasks by period even if periods share time steps, as older plans do.
     public init(
-        grid: Grid, scenes: [Scene], extents: [Bounds], indices: [OutputLayer], rules: RenderRules,
+        grid: Grid, scenes: [Scene], extents: [Bounds], layers: [OutputLayer], rules: RenderRules,
         taskEdge: Int, result: PlanResult = .rasters(.mosaic), isByPeriod: Bool = false
     ) {
         self.grid = grid
         self.scenes = scenes
         self.extents = extents
-        self.indices = indices
+        self.layers = layers
         self.rules = rules
         self.taskEdge = taskEdge
         self.result = result

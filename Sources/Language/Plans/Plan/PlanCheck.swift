@@ -14,7 +14,7 @@ extension MosaicPlan {
         if case .function(let function) = computation { return try check(function, answering: request) }
         try checkInputs(answering: request) { periods in
             let remade = MosaicPlan(
-                grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules,
+                grid: grid, scenes: scenes, extents: extents, layers: layers, rules: rules,
                 taskEdge: taskEdge, result: result.fromScenes(periods: periods),
                 isByPeriod: self.periods.first?.taskNumbers == nil)
             return inAnyOrder
@@ -52,18 +52,18 @@ extension MosaicPlan {
             models: rules.models)
         try request.validate()
         // The planner chooses the colour ranges that the request does not set.
-        let ranges = Dictionary(indices.map { ($0.name, $0.range) }) { first, _ in first }
+        let ranges = Dictionary(layers.map { ($0.name, $0.range) }) { first, _ in first }
         var outputs = try RequestedOutputs(request)
-        outputs.areAllOverTime = indices.allSatisfy(\.isOverTime)
+        outputs.areAllOverTime = layers.allSatisfy(\.isOverTime)
         // Older plans lack index-specific colour maps, so compare the `basic` outputs, which have no display
         // metadata.
-        guard try outputs.indices(ranges: ranges).map(\.index.basic) == indices.map(\.basic) else {
+        guard try outputs.layers(ranges: ranges).map(\.layer.basic) == layers.map(\.basic) else {
             throw PlanError("the plan's indices differ from those of its request")
         }
         guard try GuideIndex(of: request) == rules.guide else {
             throw PlanError("the plan and its request rank scenes by different indices")
         }
-        for index in indices { try index.range.validate() }
+        for layer in layers { try layer.range.validate() }
         try Self.check(grid, "the job grid")
         guard taskEdge.nonzeroBitCount == 1, (Grid.blockEdge...65_536).contains(taskEdge) else {
             throw PlanError("the plan has an invalid task size of \(taskEdge) pixels")
@@ -85,12 +85,12 @@ extension MosaicPlan {
             throw PlanError("the plan has an invalid mask buffer of \(rules.maskBuffer) pixels")
         }
         guard try SceneCondition(of: request) == rules.condition,
-            request.timeRules(for: indices) == rules.time,
+            request.timeRules(for: layers) == rules.time,
             request.layers?.keys.sorted() ?? [] == rules.auxiliaryLayers?.keys.sorted() ?? []
         else { throw PlanError("the plan's condition, dates or layers differ from those of its request") }
         for (name, band) in rules.auxiliaryLayers ?? [:] { try Self.check(band, of: "layer \(name)") }
         let periods = try MosaicPeriod.all(
-            of: scenes, request.timeRules, indices: indices, isTable: makesTables)
+            of: scenes, request.timeRules, layers: layers, isTable: makesTables)
         guard request.makesTables == makesTables,
             fields(inZone: nil).map({ $0.columns == grid.columns && $0.rows == grid.rows }) ?? true
         else { throw PlanError("the plan's fields do not match its request and grid") }

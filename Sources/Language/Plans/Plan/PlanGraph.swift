@@ -39,13 +39,13 @@ public struct PlanGraph: Sendable {
         }
         passTimes = numbers.compactMap { timesByPass[$0] }
         var (distinctViews, scopes) = ([Timeline.View](), [(timeline: Timeline, needsScene: [Bool])]())
-        scopeNumbers = plan.indices.map { index in
-            let timeline = Timeline(rules, formulas: [index.formula])
+        scopeNumbers = plan.layers.map { layer in
+            let timeline = Timeline(rules, formulas: [layer.formula])
             let number = distinctViews.index(adding: timeline.view)
             guard number == scopes.count else { return number }
             let needsScene = times.map { timeline.seesPeriod || timeline.needs($0) }
             let neededTimes = zip(times, needsScene).filter { $1 && !$0.isNaN }.map(\.0)
-            scopes.append((Timeline(rules, formulas: [index.formula], times: neededTimes), needsScene))
+            scopes.append((Timeline(rules, formulas: [layer.formula], times: neededTimes), needsScene))
             return number
         }
         self.scopes = scopes
@@ -60,13 +60,13 @@ public struct PlanGraph: Sendable {
         let scenes = scenes(of: task, stepsOfScopes)
         let isWarped = TaskDepth.isDeep(task.scenes) && plan.isWarped(task)
         let hasStepStrips = hasStepStrips(task)
-        let views = zip(plan.indices, scopeNumbers).map { index, scope in
+        let views = zip(plan.layers, scopeNumbers).map { layer, scope in
             // Strip height affects only warped values. Otherwise outputs of different dates share their
             // inputs.
             let count = isWarped ? scenes.count { $0.row.scopes.contains(scope) } : task.scenes.count
-            return (scope, TaskDepth.stripRows(scenes: plan.hasStrips(index) && !hasStepStrips ? count : 0))
+            return (scope, TaskDepth.stripRows(scenes: plan.hasStrips(layer) && !hasStepStrips ? count : 0))
         }
-        let graph = OutputGraph(plan.indices, plan.rules, choices, views: views)
+        let graph = OutputGraph(plan.layers, plan.rules, choices, views: views)
         guard plan.rules.time?.steps != nil else {
             return TaskGraph(graph, scenes: scenes.filter { isRead($0.number) }, shortcuts)
         }

@@ -77,7 +77,7 @@ extension MosaicPlan {
         let scenes = touching.map { self.scenes[$0] }
         if case .function(var function) = computation {
             let time = rules.time ?? TimeRules(each: function.periods == nil ? nil : rule)
-            function.periods = try MosaicPeriod.all(of: scenes, time, indices: function.inputs)
+            function.periods = try MosaicPeriod.all(of: scenes, time, layers: function.inputs)
             function.whole = isOverview ? nil : grid.window.offset(x: -part.window.x, y: -part.window.y)
             guard part.side % part.scale == 0 else {
                 throw PlanError(
@@ -85,15 +85,15 @@ extension MosaicPlan {
             }
             let sheets = PlanResult.FinishedSheets(side: part.side, scale: part.scale, digest: part.plan)
             return MosaicPlan(
-                grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices,
+                grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, layers: layers,
                 rules: rules, taskEdge: taskEdge,
                 result: isOverview ? .functionOverview(function, sheets) : .rasters(.function(function)))
         }
         // The other sheets keep all nodes busy. With smaller tasks, several would decode the same tile.
         let minTaskEdge = part.scale > 1 ? 0 : min(taskEdge, 1024)
-        let periods = try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), indices: indices)
+        let periods = try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), layers: layers)
         return MosaicPlan(
-            grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices,
+            grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, layers: layers,
             rules: rules,
             taskEdge: max(minTaskEdge, Planner.taskEdge(columns: partGrid.columns, rows: partGrid.rows)),
             result: .rasters(.init(periods: periods)))

@@ -95,7 +95,7 @@ extension PlannedFunction {
             margin: request.margin ?? 0,
             steps: steps?.sorted { ($0.start, $0.period ?? "") < ($1.start, $1.period ?? "") }
                 ?? [step(nil, plan.scenes.compactMap(\.acquired))],
-            inputs: plan.indices, periods: periods?.map(\.withoutTasks))
+            inputs: plan.layers, periods: periods?.map(\.withoutTasks))
         readsBeyondGrid = request.fields != nil && request.area == nil && request.like == nil
         allowance = request.functionMemory.map { Int($0 * 1e6) }
         timeout = request.functionTimeout ?? timeout

@@ -44,7 +44,7 @@ extension MosaicPlan {
     /// Whether the mosaics of several periods use the same time steps.
     public var sharesSteps: Bool {
         guard let time = rules.time, time.each != nil, time.steps != nil else { return false }
-        return time.fill != nil || indices.contains { $0.formula.overTime?.brackets.isEmpty == false }
+        return time.fill != nil || layers.contains { $0.formula.overTime?.brackets.isEmpty == false }
     }
 
     /// Whether a task takes each scene once for all of its blocks.
@@ -52,7 +52,7 @@ extension MosaicPlan {
         TaskDepth.isDeep(task.scenes) && !stopsEarly || sharesSteps
     }
 
-    func hasStrips(_ index: OutputLayer) -> Bool { index.isOverTime || rules.select.hasStrips }
+    func hasStrips(_ layer: OutputLayer) -> Bool { layer.isOverTime || rules.select.hasStrips }
 
     /// Whether strip height affects the last bits of a task's values.
     func isWarped(_ task: MosaicTask) -> Bool { isWarped(task.scenes, to: grid(of: task).crs) }
@@ -66,18 +66,18 @@ extension MosaicPlan {
     /// quarter of a source block on every date, and a larger one would need more memory for no gain.
     public var fittedToDepth: MosaicPlan {
         let edge =
-            hasDeepChunks || indices.count > TaskDepth.manyOutputs ? Grid.blockEdge : TaskDepth.deepEdge
+            hasDeepChunks || layers.count > TaskDepth.manyOutputs ? Grid.blockEdge : TaskDepth.deepEdge
         guard taskEdge != edge, max(grid.columns, grid.rows) > Grid.blockEdge,
             !stopsEarly, tasks.contains(where: { TaskDepth.isDeep($0.scenes) })
         else { return self }
         // Resizing tasks may change their scene counts and thus their strip height, which affects the last
         // bit of warped pixels.
         guard
-            !indices.contains(where: hasStrips) || !isWarped(scenes.indices, to: grid.crs)
+            !layers.contains(where: hasStrips) || !isWarped(scenes.indices, to: grid.crs)
                 || Set(extents).count == 1
         else { return self }
         return MosaicPlan(
-            grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules,
+            grid: grid, scenes: scenes, extents: extents, layers: layers, rules: rules,
             taskEdge: edge, result: result)
     }
 }

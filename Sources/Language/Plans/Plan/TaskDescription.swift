@@ -12,7 +12,7 @@ extension MosaicPlan {
     /// - Parameter graph: the plan's graph, to avoid rebuilding it for each task.
     public func description(of task: MosaicTask, in graph: PlanGraph? = nil) -> CanonicalBytes {
         let (graph, isOverTime) = (graph ?? PlanGraph(self), hasTimeFormulas)
-        let hasComposites = indices.contains { !$0.isOverTime }
+        let hasComposites = layers.contains { !$0.isOverTime }
         // Methods that take the first valid scene differ only in the order of the scenes.
         let rule = rules.select.pick == .first ? "first" : rules.select.statistic.name
         // The order decides which scene counts where those of one satellite pass overlap.
@@ -28,8 +28,8 @@ extension MosaicPlan {
         bytes.append(taskEdge)
         bytes.append(!hasComposites ? "over time" : isOverTime ? "\(rule), and over time in \(order)" : rule)
         describeRules(&bytes)
-        bytes.append(indices.count)
-        for index in indices { describe(index, &bytes) }
+        bytes.append(layers.count)
+        for layer in layers { describe(layer, &bytes) }
         bytes.append(task.scenes.count)
         let (bands, isDated) = (usedBands, isOverTime || usesDates || task.period != nil)
         if let period = task.period { bytes.append("period \(period)") }
@@ -77,7 +77,7 @@ extension MosaicPlan {
         }
         for step in function.steps { bytes.append("\(step.period ?? "") \(step.start)") }
         for input in function.inputs { bytes.append("\(input.name) \(input.title) \(input.unit ?? "")") }
-        for output in indices {
+        for output in layers {
             bytes.append("\(output.name) \(output.classes?.map(\.value) ?? [])")
             describe(output, &bytes)
         }
@@ -118,7 +118,7 @@ extension MosaicPlan {
             bytes.append("model \(name) \(model.digest)")
         }
         if let areas = rules.areas {
-            let place = indices.firstIndex { $0.name == areas.by } ?? -1
+            let place = layers.firstIndex { $0.name == areas.by } ?? -1
             bytes.append("areas by \(areas.by ?? "") \(place), mode \(areas.columns.contains(.mode))")
         }
         if let condition = rules.condition { bytes.append("where \(condition.text)") }
@@ -131,27 +131,27 @@ extension MosaicPlan {
         }
     }
 
-    private func describe(_ index: OutputLayer, _ bytes: inout CanonicalBytes) {
-        bytes.append(index.formulaText)
-        bytes.append(index.range.low)
-        bytes.append(index.range.high)
-        bytes.append(index.canMaskSnow)
-        if index.isStretched == true { bytes.append("stretched") }
-        if index.isDiscrete { bytes.append("overviews of dates") }
-        if let formula = index.formula.overTime {
+    private func describe(_ layer: OutputLayer, _ bytes: inout CanonicalBytes) {
+        bytes.append(layer.formulaText)
+        bytes.append(layer.range.low)
+        bytes.append(layer.range.high)
+        bytes.append(layer.canMaskSnow)
+        if layer.isStretched == true { bytes.append("stretched") }
+        if layer.isDiscrete { bytes.append("overviews of dates") }
+        if let formula = layer.formula.overTime {
             bytes.append("by \(formula.method)")
             // Temporal resampling applies to an index's values, but to an expression's bands. So the two need
             // different keys even if their text is the same.
-            let isBuiltInText = BuiltInIndex.all.contains { $0.formula == index.formulaText }
-            if index.isOwnIndex == true { bytes.append("as an index") }
+            let isBuiltInText = BuiltInIndex.all.contains { $0.formula == layer.formulaText }
+            if layer.isOwnIndex == true { bytes.append("as an index") }
             if isBuiltInText, formula.inputs.allSatisfy(\.formula.isReflectance) { bytes.append("of bands") }
         }
-        if case .program(let program) = index.formula, program.usesDates || !program.layers.isEmpty {
+        if case .program(let program) = layer.formula, program.usesDates || !program.layers.isEmpty {
             bytes.append("where there is \(program.bands)")
         }
         // An expression may also be just `red`, but it selects scenes differently from the band output.
-        guard case .reflectance = index.formula else { return }
-        bytes.append(index.isTrueColour ? "true colour 1" : "reflectance")
+        guard case .reflectance = layer.formula else { return }
+        bytes.append(layer.isTrueColour ? "true colour 1" : "reflectance")
     }
 
     private func describe(_ scene: Scene, _ bands: [String], _ bytes: inout CanonicalBytes) {
@@ -223,7 +223,7 @@ extension MosaicPlan {
         (rules.auxiliaryLayers ?? [:]).sorted { $0.key < $1.key }.map(\.value)
     }
 
-    /// The bands that the indices use, the condition, and the index that chooses between scenes, sorted.
+    /// The bands that the layers use, the condition, and the index that chooses between scenes, sorted.
     public var usedBands: [String] {
         let others = [rules.guide?.formula, rules.condition?.formula].flatMap { $0?.bands ?? [] }
         return Set(renderedLayers.flatMap(\.bands) + others).sorted()

@@ -11,12 +11,12 @@ extension MosaicPlan {
         guard let time = rules.time, hasTimeFormulas else { return }
         let times = Set(scenes.compactMap(\.acquired))
         for bracket in timeline.brackets { try check(bracket, against: time, times) }
-        for index in indices {
-            guard let formula = index.formula.overTime else { continue }
+        for layer in layers {
+            guard let formula = layer.formula.overTime else { continue }
             try checkColumns(of: formula, time, times)
-            if mosaicCount > 1 { try checkPeriods(of: formula, called: index.name, time, times) }
+            if mosaicCount > 1 { try checkPeriods(of: formula, called: layer.name, time, times) }
         }
-        guard let each = time.each, mosaicCount > 1, indices.allSatisfy(\.ignoresPeriod) else { return }
+        guard let each = time.each, mosaicCount > 1, layers.allSatisfy(\.ignoresPeriod) else { return }
         let other = each.overYears.map {
             ", or use `each=\($0.rawValue)` to compare the same part of each year"
         }
@@ -103,8 +103,8 @@ extension MosaicPlan {
         guard let time = rules.time, let each = time.each, !each.poolsYears, mosaicCount > 1 else {
             return nil
         }
-        let names = Set(indices.flatMap { FormulaNames.all(in: $0.formulaText) })
-        if let constant = indices.first(where: { $0.ignoresPeriod && !names.contains($0.name) }) {
+        let names = Set(layers.flatMap { FormulaNames.all(in: $0.formulaText) })
+        if let constant = layers.first(where: { $0.ignoresPeriod && !names.contains($0.name) }) {
             return JobWarning(
                 .time,
                 "\(constant.name) is the same for all periods of `each`, "

@@ -69,8 +69,8 @@ extension MosaicRequest {
 extension OutputLayer {
     /// Returns a copy with another name.
     public func renamed(_ name: String, title: String? = nil) -> OutputLayer {
-        var index = self
-        (index.name, index.title) = (name, title ?? name)
-        return index
+        var layer = self
+        (layer.name, layer.title) = (name, title ?? name)
+        return layer
     }
 }

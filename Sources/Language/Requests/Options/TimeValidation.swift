@@ -10,8 +10,8 @@ extension MosaicRequest {
     public static let maxInlineModelBytes = 32 << 20
 
     /// Returns the time options to store in a plan, or nil if it has no month filter or formula over time.
-    public func timeRules(for indices: [OutputLayer]) -> TimeRules? {
-        months != nil || indices.contains(where: \.isOverTime) ? timeRules : nil
+    public func timeRules(for outputs: [OutputLayer]) -> TimeRules? {
+        months != nil || outputs.contains(where: \.isOverTime) ? timeRules : nil
     }
 
     /// - Throws: `RequestError` for options about time that do not go together.

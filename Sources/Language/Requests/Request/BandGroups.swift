@@ -17,8 +17,8 @@ public struct BandGroups: Codable, Sendable {
         }
         // An optical scene that lacks one of its bands is incomplete.
         link(needed.intersection(BandName.common))
-        for index in try OutputLayer.resolve(request) {
-            if let formula = index.formula.overTime { link(formula) } else { link(Set(index.bands)) }
+        for layer in try OutputLayer.resolve(request) {
+            if let formula = layer.formula.overTime { link(formula) } else { link(Set(layer.bands)) }
         }
         groups.sort { $0.min() ?? "" < $1.min() ?? "" }
     }

@@ -34,8 +34,8 @@ public struct CloudMask: Codable, Hashable, Sendable {
 
     /// Builds the table for an output, or returns nil if the request masks nothing, so that SCL need not be
     /// read.
-    public init?(_ rule: MaskRule, for index: OutputLayer) {
-        self.init(rule, canMaskSnow: index.canMaskSnow)
+    public init?(_ rule: MaskRule, for layer: OutputLayer) {
+        self.init(rule, canMaskSnow: layer.canMaskSnow)
     }
 
     /// Builds the table, or returns nil if the request masks nothing.

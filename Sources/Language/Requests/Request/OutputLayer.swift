@@ -65,9 +65,9 @@ public struct OutputLayer: Codable, Hashable, Sendable {
 
     /// A copy without the display metadata that older releases do not plan.
     package var basic: OutputLayer {
-        var index = self
-        (index.ownColormap, index.kind, index.bandUnit, index.isClasses) = (nil, nil, nil, nil)
-        return index
+        var layer = self
+        (layer.ownColormap, layer.kind, layer.bandUnit, layer.isClasses) = (nil, nil, nil, nil)
+        return layer
     }
 
     /// Returns a copy with another colour map and range.
@@ -80,9 +80,9 @@ public struct OutputLayer: Codable, Hashable, Sendable {
 
     /// A copy that reads the output from its finished file.
     public var stored: OutputLayer {
-        var index = self
-        index.formula = .reflectance(isTrueColour ? ["red", "green", "blue"] : ["stored"])
-        return index
+        var layer = self
+        layer.formula = .reflectance(isTrueColour ? ["red", "green", "blue"] : ["stored"])
+        return layer
     }
 
     /// Whether the output is an RGB image.

@@ -205,7 +205,7 @@ package struct RequestedOutputs {
 
     /// - Parameter ranges: fallback colour ranges by name, for outputs without a requested or inferred one.
     /// - Returns: each output, and whether it needs such a fallback.
-    package func indices(ranges: [String: ValueRange]) throws -> [(index: OutputLayer, needsRange: Bool)] {
+    package func layers(ranges: [String: ValueRange]) throws -> [(layer: OutputLayer, needsRange: Bool)] {
         let rules = request.select.rules
         if rules.count > 1,
             let other = all.first(where: { $0.hasStatistic && !$0.planes[0].hasUnresolvedArguments })
@@ -217,17 +217,17 @@ package struct RequestedOutputs {
             )
         }
         try Self.check(count: all.count * rules.count - letColumnCount)
-        let found = try all.flatMap { named in try rules.map { try index(named, by: $0, ranges) } }
+        let found = try all.flatMap { named in try rules.map { try layer(named, by: $0, ranges) } }
         var seen: Set<String> = []
-        for (index, _) in found where !seen.insert(index.name).inserted {
-            throw RequestError("index \(index.name) is given twice; remove one")
+        for (layer, _) in found where !seen.insert(layer.name).inserted {
+            throw RequestError("index \(layer.name) is given twice; remove one")
         }
         return found
     }
 
-    private func index(
+    private func layer(
         _ named: ParsedOutput, by rule: SelectionRule, _ ranges: [String: ValueRange]
-    ) throws -> (index: OutputLayer, needsRange: Bool) {
+    ) throws -> (layer: OutputLayer, needsRange: Bool) {
         guard named.planes.count == 1 || rule.makesTrueColour || named.channels != nil else {
             throw RequestError(
                 "`select=\(rule.rawValue)` composites each band separately, so it cannot make true colour; "
@@ -246,7 +246,7 @@ package struct RequestedOutputs {
         let isSceneCount = request.select == .count && !isOverTime(named)
         let inferredColormap =
             isSceneCount ? nil : meaning.kind?.colormap ?? (named.isExpression ? meaning.colormap : nil)
-        var index = OutputLayer(
+        var layer = OutputLayer(
             name: name, title: hasOneMethod ? named.title : "\(named.title), \(rule.title)",
             formula: isOverTime(named) ? .overTime(try formula(named, by: rule)) : sceneFormula(named),
             formulaText: named.fullText,
@@ -255,9 +255,9 @@ package struct RequestedOutputs {
             ownColormap: request.colormap == nil ? inferredColormap ?? named.specificColormap : nil,
             canMaskSnow: !named.planes.contains(where: \.showsSnow), kind: meaning.kind,
             isOwnIndex: named.isCustomIndex ? true : nil)
-        (index.classes, index.channels) = (meaning.classes, named.channels)
-        if named.channels != nil, given != nil || meaning.colormap != .grey { index.isStretched = true }
-        return (index, given == nil && meaning.range == nil)
+        (layer.classes, layer.channels) = (meaning.classes, named.channels)
+        if named.channels != nil, given != nil || meaning.colormap != .grey { layer.isStretched = true }
+        return (layer, given == nil && meaning.range == nil)
     }
 
     /// The bands that define where an expression without bands, such as `doy`, has data. A medoid compares
@@ -422,13 +422,13 @@ extension OutputLayer {
     public static func resolve(
         _ request: MosaicRequest, ranges: [String: ValueRange] = [:]
     ) throws -> [OutputLayer] {
-        try RequestedOutputs(request).indices(ranges: ranges).map(\.index)
+        try RequestedOutputs(request).layers(ranges: ranges).map(\.layer)
     }
 
     /// Returns the outputs whose colour range must be estimated from the scenes.
     ///
     /// - Throws: as `resolve`.
     public static func unranged(_ request: MosaicRequest) throws -> [OutputLayer] {
-        try RequestedOutputs(request).indices(ranges: [:]).filter(\.needsRange).map(\.index)
+        try RequestedOutputs(request).layers(ranges: [:]).filter(\.needsRange).map(\.layer)
     }
 }

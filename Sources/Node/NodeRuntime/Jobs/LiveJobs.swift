@@ -241,7 +241,7 @@ final class LiveJobs: Sendable {
         return known.renderPlan.plan.tasks.map { task in
             let id = TaskID(task.number)
             return JobTrace.TaskSize(
-                pixels: task.window.count * known.renderPlan.plan.indices.count,
+                pixels: task.window.count * known.renderPlan.plan.layers.count,
                 bytes: known.plan.tasks[id.index].inputBytes, cost: known.plan.cost(id))
         }
     }

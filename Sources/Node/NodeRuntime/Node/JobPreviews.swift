@@ -91,7 +91,7 @@ public struct JobPreviews: Sendable {
             let area = grid.area
             return JobPreview(
                 crs: plan.grid.crs.name,
-                pixels: plan.grid.columns * plan.grid.rows * plan.indices.count * plan.mosaicCount,
+                pixels: plan.grid.columns * plan.grid.rows * plan.layers.count * plan.mosaicCount,
                 tasks: plan.tasks.count, inputBytes: estimate.bytesToRead,
                 scenes: grid.scenes, bbox: area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] },
                 seconds: [estimate.secondsLow, estimate.secondsHigh], slots: slots,

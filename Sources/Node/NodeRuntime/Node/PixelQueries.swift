@@ -167,12 +167,12 @@ public struct PixelQueries: Sendable {
     private func tile(
         _ tile: MapTileName, index: Int, _ colours: MapColours?, of sheets: [JobView], in job: JobView
     ) async throws -> [UInt8]? {
-        let name = try await node.plans.grid(of: job)?.indices.dropFirst(index).first?.name
+        let name = try await node.plans.grid(of: job)?.layers.dropFirst(index).first?.name
         var images: [[UInt8]] = []
         for sheet in sheets {
             // A sheet lacks the periods in which it has no scene.
             guard
-                let sheetIndex = try await node.plans.grid(of: sheet)?.indices.firstIndex(where: {
+                let sheetIndex = try await node.plans.grid(of: sheet)?.layers.firstIndex(where: {
                     $0.name == name
                 })
             else { continue }

@@ -75,15 +75,15 @@ extension MosaicImages {
     ) -> (found: [PixelVerdict?], doubt: String?) {
         var found = [PixelVerdict?](repeating: nil, count: values.count)
         // Only the function could explain its result, and showing a result never runs it.
-        guard !plan.hasFunction, plan.indices.first?.result == nil else { return (found, nil) }
+        guard !plan.hasFunction, plan.layers.first?.result == nil else { return (found, nil) }
         var doubt: String?
         let end = ContinuousClock.now + timeout
         do {
             let isQuick = plan.isSeries || !values.contains(where: \.isNaN)
             let probe = try makeProbe(isQuick)
             for mosaic in 0..<plan.mosaicCount {
-                let layers = mosaic * plan.indices.count..<(mosaic + 1) * plan.indices.count
-                if plan.isSeries, !layers.contains(where: { values[$0].isNaN }) { continue }
+                let outputs = mosaic * plan.layers.count..<(mosaic + 1) * plan.layers.count
+                if plan.isSeries, !outputs.contains(where: { values[$0].isNaN }) { continue }
                 guard mosaic == 0 || .now < end else { break }
                 let verdicts = probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)
                 guard verdicts.allSatisfy({ $0.reason != "\(Reason.readFailed)" }) else {
@@ -92,7 +92,7 @@ extension MosaicImages {
                         + "the pixel"
                     continue
                 }
-                found.replaceSubrange(layers, with: verdicts)
+                found.replaceSubrange(outputs, with: verdicts)
             }
             return (found, doubt)
         } catch {
@@ -142,12 +142,12 @@ extension MosaicImages {
             }
             // After a timeout, there is no time to compare the scenes either.
             let chosen = isWhole ? probe.verdicts(column: pixel.x, row: pixel.y).map(\.scene) : []
-            let inputs = plan.hasTimeFormulas ? plan.withSceneInputsAsOutputs().indices.map(\.name) : nil
+            let inputs = plan.hasTimeFormulas ? plan.withSceneInputsAsOutputs().layers.map(\.name) : nil
             let values = findings.map { finding in
                 let scene = plan.scenes[finding.scene]
                 let values = finding.verdicts.enumerated().map { number, verdict in
                     PixelSeries.SceneValue.Value(
-                        index: plan.indices[number].name, value: verdict.value, colour: verdict.colour,
+                        index: plan.layers[number].name, value: verdict.value, colour: verdict.colour,
                         reason: verdict.reason,
                         isChosen: isWhole && chosen[number] == finding.scene, input: inputs?[number])
                 }

@@ -60,7 +60,7 @@ final class MosaicImages: Sendable {
             let shown = colours.map { layer.shown(in: $0) } ?? layer
             return try pixels.flatMap {
                 try painter.tile(
-                    zoom: tile.zoom, column: tile.column, row: tile.row, of: $0, index: shown)
+                    zoom: tile.zoom, column: tile.column, row: tile.row, of: $0, layer: shown)
             } ?? painter.emptyTile()
         }
         if let name, let bytes { cache[name] = bytes }
@@ -72,9 +72,9 @@ final class MosaicImages: Sendable {
     /// - Throws: an error when the local pixels cannot be read.
     func histogram(in box: MapBox, index: Int, of job: JobID) throws -> ValueHistogram? {
         let area = Area(west: box.west, south: box.south, east: box.east, north: box.north)
-        return try reading(index, of: job) { painter, pixels, index in
+        return try reading(index, of: job) { painter, pixels, layer in
             // A true-colour image has no scalar values, so its histogram is empty.
-            guard let pixels, !index.isTrueColour else { return ValueHistogram([]) }
+            guard let pixels, !layer.isTrueColour else { return ValueHistogram([]) }
             return ValueHistogram(try painter.sample(of: pixels, in: area))
         }
     }
@@ -169,7 +169,7 @@ final class MosaicImages: Sendable {
         let origin = loaded.renderPlan.plan.origin(ofOutput: number)
         let (mosaic, tasks) = loaded.renderPlan.plan.mosaic(origin.mosaic)
         let locate = loaded.plan.partitions.isEmpty ? nil : remote.locator(for: job)
-        return BlobPixels(plan: mosaic, index: origin.index) { [store] in
+        return BlobPixels(plan: mosaic, index: origin.layer) { [store] in
             Self.localBlob(tasks[$0], loaded, store)
                 ?? locate?(TaskID(tasks[$0]), loaded.renderPlan.keys[tasks[$0]])
         }

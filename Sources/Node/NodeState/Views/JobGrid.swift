@@ -9,8 +9,8 @@ public struct JobGrid: Sendable {
     public let grid: Grid
     public let taskEdge: Int
     /// The output layers, each named after its raster file.
-    public let indices: [OutputLayer]
-    /// The period of each layer in `indices`. It is empty if the job has no periods.
+    public let layers: [OutputLayer]
+    /// The period of each layer in `layers`. It is empty if the job has no periods.
     public let periods: [String?]
     /// The period of each task's mosaic. It is empty if the job has no periods.
     public let taskPeriods: [String]
@@ -41,13 +41,13 @@ public struct JobGrid: Sendable {
 
     /// - Throws: `RasterError` when PROJ cannot transform the grid's CRS to degrees.
     package init(_ plan: MosaicPlan) throws {
-        (grid, taskEdge, indices) = (plan.grid, plan.taskEdge, plan.outputs)
-        let results = indices.map { $0.result?.period }
+        (grid, taskEdge, layers) = (plan.grid, plan.taskEdge, plan.outputs)
+        let results = layers.map { $0.result?.period }
         periods =
             results.contains { $0 != nil }
             ? results
-            : (indices.isEmpty ? [] : plan.periods).flatMap {
-                Array(repeating: $0.name, count: plan.indices.count)
+            : (layers.isEmpty ? [] : plan.periods).flatMap {
+                Array(repeating: $0.name, count: plan.layers.count)
             }
         scenes = try JobPreview.Footprint.all(of: plan)
         taskPeriods = plan.mosaicsOfTasks.compactMap { plan.period(ofMosaic: $0)?.name }

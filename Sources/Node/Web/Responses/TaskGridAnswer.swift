@@ -50,12 +50,12 @@ struct TaskGridAnswer: Codable {
         last = states.map { "\($0.last)" }
         crs = grid.grid.crs.name
         bbox = grid.area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] }
-        indices = grid.indices.enumerated().map { number, index in
-            var answer = LayerDescription(index, period: grid.periods.isEmpty ? nil : grid.periods[number])
+        indices = grid.layers.enumerated().map { number, layer in
+            var answer = LayerDescription(layer, period: grid.periods.isEmpty ? nil : grid.periods[number])
             let isReversed = grid.reversedChanges.contains {
-                index.name == $0 || !grid.periods.isEmpty && index.name.hasPrefix($0 + "_")
+                layer.name == $0 || !grid.periods.isEmpty && layer.name.hasPrefix($0 + "_")
             }
-            answer.caption = grid.captions[index.name]
+            answer.caption = grid.captions[layer.name]
             answer.isReversed = isReversed ? true : nil
             return answer
         }
@@ -114,17 +114,17 @@ struct LayerDescription: Codable {
         let colour: String
     }
 
-    init(_ index: OutputLayer, period: String? = nil) {
-        (name, title, self.period) = (index.name, index.title, period)
-        (low, high) = (index.range.low, index.range.high)
-        hasAreas = index.hasAreas ? true : nil
-        (kind, unit) = (index.kind?.rawValue, index.unit)
-        colormap = index.isTrueColour ? nil : index.colormap.rawValue
-        colours = index.isTrueColour ? [] : index.colormap.ramp
+    init(_ layer: OutputLayer, period: String? = nil) {
+        (name, title, self.period) = (layer.name, layer.title, period)
+        (low, high) = (layer.range.low, layer.range.high)
+        hasAreas = layer.hasAreas ? true : nil
+        (kind, unit) = (layer.kind?.rawValue, layer.unit)
+        colormap = layer.isTrueColour ? nil : layer.colormap.rawValue
+        colours = layer.isTrueColour ? [] : layer.colormap.ramp
         classes =
-            index.classes == nil
+            layer.classes == nil
             ? nil
-            : index.legend.map { Member(value: $0.member.value, name: $0.member.name, colour: $0.colour.hex) }
+            : layer.legend.map { Member(value: $0.member.value, name: $0.member.name, colour: $0.colour.hex) }
     }
 }
 

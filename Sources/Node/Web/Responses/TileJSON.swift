@@ -21,8 +21,8 @@ struct TileJSON: Codable {
         _ job: JobView, _ grid: JobGrid, _ index: Int, _ colours: MapColours? = nil, tiles address: String
     ) {
         (tilejson, scheme, minzoom) = ("3.0.0", "xyz", 0)
-        name = "\(job.title): \(grid.indices[index].title)"
-        var query = grid.indices.count > 1 ? ["index=\(grid.indices[index].name)"] : []
+        name = "\(job.title): \(grid.layers[index].title)"
+        var query = grid.layers.count > 1 ? ["index=\(grid.layers[index].name)"] : []
         if let colours { query += ["range=\(colours.low),\(colours.high)", "colormap=\(colours.colormap)"] }
         tiles = [address + (query.isEmpty ? "" : "?") + query.joined(separator: "&")]
         bounds = grid.area.map(Self.bounds)

@@ -16,9 +16,9 @@ extension WebServer {
         let colormap = parameters["colormap"].map(String.init)
         guard range != nil || colormap != nil,
             let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }),
-            grid.indices.indices.contains(index), !grid.indices[index].isTrueColour
+            grid.layers.indices.contains(index), !grid.layers[index].isTrueColour
         else { return nil }
-        let layer = grid.indices[index]
+        let layer = grid.layers[index]
         if let colormap, Colormap(rawValue: colormap) == nil {
             let known = Colormap.allCases.map(\.rawValue).joined(separator: ", ")
             throw Problem(.badRequest, "unknown colour map \(colormap.prefix(40)); use one of \(known)")

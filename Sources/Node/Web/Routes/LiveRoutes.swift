@@ -163,9 +163,9 @@ extension WebServer {
     func findLayer(of text: String?, _ job: JobView) async throws -> Int {
         guard let text else { return 0 }
         guard let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }) else { return 0 }
-        if let index = grid.indices.firstIndex(where: { $0.name == text }) { return index }
-        if let index = Int(text), grid.indices.indices.contains(index) { return index }
-        let known = grid.indices.map(\.name).joined(separator: ", ")
+        if let index = grid.layers.firstIndex(where: { $0.name == text }) { return index }
+        if let index = Int(text), grid.layers.indices.contains(index) { return index }
+        let known = grid.layers.map(\.name).joined(separator: ", ")
         throw Problem(.notFound, "job \(job.id) has no index \(text.prefix(60)); it has \(known)")
     }
 
@@ -174,7 +174,7 @@ extension WebServer {
         guard let grid = try await withGatewayErrors({ try await node.plans.grid(of: job) }) else {
             throw Problem(.notFound, "job \(job.id) is not planned yet; try again when it is running")
         }
-        guard !grid.indices.isEmpty else {
+        guard !grid.layers.isEmpty else {
             throw Problem(.notFound, "job \(job.id) makes tables, which cannot be shown on a map")
         }
         let index = try await findLayer(of: request.uri.queryParameters["index"].map(String.init), job)

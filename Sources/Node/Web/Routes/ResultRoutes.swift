@@ -54,9 +54,9 @@ extension WebServer {
         guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
         let files = try await withGatewayErrors { try await node.outputs(of: job) }
         guard let plan = try await withGatewayErrors({ try await node.plans.grid(of: job) }),
-            let index = plan.indices.dropFirst(layerIndex).first,
-            index.hasAreas,
-            let file = files.first(where: { $0.name == "\(index.name).tif" })
+            let layer = plan.layers.dropFirst(layerIndex).first,
+            layer.hasAreas,
+            let file = files.first(where: { $0.name == "\(layer.name).tif" })
         else { throw Problem(.notFound, "this output of job \(job.id) has no classes") }
         var areas = try await withFile(file, of: job) { path in
             try await NIOThreadPool.singleton.runIfActive { try ClassAreas(of: path, on: plan.grid) }

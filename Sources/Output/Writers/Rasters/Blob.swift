@@ -92,10 +92,10 @@ extension Blob {
     public func fits(_ task: MosaicTask, of plan: MosaicPlan) -> Bool {
         guard !plan.makesTables else {
             return columns == task.window.width && rows == task.window.height
-                && fields.count == plan.indices.count
+                && fields.count == plan.layers.count
         }
         return columns == task.window.width && rows == task.window.height && taskEdge == plan.taskEdge
-            && layers.count == plan.indices.count
+            && layers.count == plan.layers.count
             && layers.allSatisfy { layer in
                 layer.scenes.isEmpty != plan.rules.provenance
                     && (plan.rules.clip != nil || layer.counts.total == columns * rows)
@@ -105,7 +105,9 @@ extension Blob {
     /// Returns the size of the header and directories, which is known before the parts are written. A count
     /// takes 8 bytes, a `Part` 12, a `Plane` 16 and a block's statistics 32. The header has five 4-byte
     /// sizes.
-    package static func directoryBytes(indices: Int, columns: Int, rows: Int, taskEdge: Int, provenance: Bool)
+    package static func directoryBytes(
+        layerCount: Int, columns: Int, rows: Int, taskEdge: Int, provenance: Bool
+    )
         -> Int
     {
         let blocks = level(0, columns: columns, rows: rows)
@@ -114,20 +116,22 @@ extension Blob {
             layer += level(number, columns: columns, rows: rows).blockCount * 12
         }
         layer += blocks.blocksDown * 12 + blocks.blockCount * (16 + 32 + (provenance ? 16 : 0))
-        return magic.count + 5 * 4 + indices * layer
+        return magic.count + 5 * 4 + layerCount * layer
     }
 
     /// Returns the size of the header and directories of a plan's largest task.
     public static func maxDirectoryBytes(of plan: MosaicPlan) -> Int {
         directoryBytes(
-            indices: plan.indices.count, columns: plan.taskEdge, rows: plan.taskEdge,
+            layerCount: plan.layers.count, columns: plan.taskEdge, rows: plan.taskEdge,
             taskEdge: plan.taskEdge, provenance: plan.rules.provenance)
     }
 
     static let fieldMagic = Array("ARFIELD\n".utf8)
 
     /// Returns the size of the header and directory that precede the field records.
-    package static func fieldDirectoryBytes(indices: Int) -> Int { fieldMagic.count + 5 * 4 + indices * 12 }
+    package static func fieldDirectoryBytes(layerCount: Int) -> Int {
+        fieldMagic.count + 5 * 4 + layerCount * 12
+    }
 
     /// Header and directories as bytes.
     package var directory: [UInt8] {
@@ -168,24 +172,24 @@ extension Blob {
         guard magic == Self.magic || hasFields else {
             throw RasterError("a task result does not start with the expected bytes")
         }
-        let indices = Int(try reader.uint32())
+        let layerCount = Int(try reader.uint32())
         columns = Int(try reader.uint32())
         rows = Int(try reader.uint32())
         taskEdge = Int(try reader.uint32())
         let provenance = try reader.uint32() != 0
-        guard (1...OutputLayer.maximumCount + OutputLayer.maxLets).contains(indices),
+        guard (1...OutputLayer.maximumCount + OutputLayer.maxLets).contains(layerCount),
             (512...65_536).contains(taskEdge),
             taskEdge.nonzeroBitCount == 1, (1...taskEdge).contains(columns), (1...taskEdge).contains(rows)
         else {
-            throw RasterError("a result has an impossible size: \(columns) × \(rows), \(indices) indices")
+            throw RasterError("a result has an impossible size: \(columns) × \(rows), \(layerCount) indices")
         }
         layers = []
         guard !hasFields else {
-            fields = try (0..<indices).map { _ in try reader.part() }
+            fields = try (0..<layerCount).map { _ in try reader.part() }
             return
         }
         let blocks = Self.level(0, columns: columns, rows: rows)
-        for _ in 0..<indices {
+        for _ in 0..<layerCount {
             var layer = Layer()
             layer.counts = try reader.counts(of: columns * rows)
             layer.remnant = try reader.part()

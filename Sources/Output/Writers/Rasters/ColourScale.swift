@@ -14,11 +14,11 @@ public struct ColourScale: Sendable {
     /// Creates the scale of true-colour reflectance.
     public init() {}
 
-    public init(_ index: OutputLayer) {
-        (names, isStretched) = (index.channels ?? names, index.isStretched == true)
+    public init(_ layer: OutputLayer) {
+        (names, isStretched) = (layer.channels ?? names, layer.isStretched == true)
         guard isStretched else { return }
-        scale = (index.range.high - index.range.low) / Double(Self.stretch.count - 1)
-        offset = index.range.low - Double(Self.stretch.lowerBound) * scale
+        scale = (layer.range.high - layer.range.low) / Double(Self.stretch.count - 1)
+        offset = layer.range.low - Double(Self.stretch.lowerBound) * scale
     }
 
     package func pixel(_ red: Float, _ green: Float, _ blue: Float) -> ColourPixel {

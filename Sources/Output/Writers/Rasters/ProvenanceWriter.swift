@@ -17,7 +17,7 @@ public final class ProvenanceWriter {
     ///   - called: the file's name in error messages.
     ///   - scenes: names in plan order, kept as metadata.
     /// - Throws: `RasterError` when it cannot be made.
-    public init(path: String, called: String, grid: Grid, indices: [String], scenes: [String]) throws {
+    public init(path: String, called: String, grid: Grid, layerNames: [String], scenes: [String]) throws {
         self.path = called
         let options = [
             "TILED=YES", "BLOCKXSIZE=512", "BLOCKYSIZE=512", "COMPRESS=DEFLATE", "INTERLEAVE=BAND",
@@ -27,7 +27,7 @@ public final class ProvenanceWriter {
             StringList.with(options) {
                 GDALCreate(
                     GDALGetDriverByName("GTiff"), path, Int32(grid.columns), Int32(grid.rows),
-                    Int32(indices.count * 3), GDT_UInt16, $0)
+                    Int32(layerNames.count * 3), GDT_UInt16, $0)
             }
         }
         guard let handle = made.value else {
@@ -44,7 +44,7 @@ public final class ProvenanceWriter {
         for reason in Reason.allCases {
             GDALSetMetadataItem(handle, "REASON_\(Self.number(of: reason.rawValue))", "\(reason)", nil)
         }
-        for (number, name) in indices.enumerated() {
+        for (number, name) in layerNames.enumerated() {
             for (place, what) in ["scene", "date", "reason"].enumerated() {
                 GDALSetDescription(
                     GDALGetRasterBand(handle, Int32(number * 3 + place + 1)), "\(name) \(what)")

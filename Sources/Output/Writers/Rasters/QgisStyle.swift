@@ -10,13 +10,13 @@ public enum QgisStyle {
     public static let trueColour = colours(from: 0, to: brightest)
 
     /// The style that suits an output.
-    public static func xml(of index: OutputLayer) -> String {
-        if index.isStretched == true { return colours(from: index.range.low, to: index.range.high) }
-        if index.isTrueColour {
-            return index.channels == nil ? trueColour : colours(from: 0, to: 2 * brightest)
+    public static func xml(of layer: OutputLayer) -> String {
+        if layer.isStretched == true { return colours(from: layer.range.low, to: layer.range.high) }
+        if layer.isTrueColour {
+            return layer.channels == nil ? trueColour : colours(from: 0, to: 2 * brightest)
         }
-        guard index.classes != nil else { return xml(palette: index.palette, range: index.range) }
-        let entries = index.legend.map { member, _, colour in
+        guard layer.classes != nil else { return xml(palette: layer.palette, range: layer.range) }
+        let entries = layer.legend.map { member, _, colour in
             "        <paletteEntry value=\"\(member.value)\" label=\"\(XML.escaped(member.title))\" "
                 + "color=\"\(colour.hex)\" alpha=\"255\"/>"
         }

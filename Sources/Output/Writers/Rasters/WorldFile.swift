@@ -18,24 +18,24 @@ public enum WorldFile {
     /// The `.png.aux.xml` of GDAL's persistent auxiliary metadata: the CRS as WKT. Coordinates are x, y
     /// whatever the CRS says about its axes, as in every world file.
     ///
-    /// - Parameter index: the output that the image shows. It adds a scale from samples to values, because
+    /// - Parameter layer: the output that the image shows. It adds a scale from samples to values, because
     ///   QGIS draws the image with the style that `QgisStyle` makes for the COG of the same name.
     /// - Throws: `RasterError` when the CRS is unknown.
-    public static func auxiliaryXML(for crs: CRS, of index: OutputLayer? = nil) throws -> String {
+    public static func auxiliaryXML(for crs: CRS, of layer: OutputLayer? = nil) throws -> String {
         "<PAMDataset>\n  <SRS>\(XML.escaped(try GeoKeys.wkt(of: crs)))</SRS>\n"
-            + (index.map(bands) ?? "") + "</PAMDataset>\n"
+            + (layer.map(bands) ?? "") + "</PAMDataset>\n"
     }
 
-    private static func bands(of index: OutputLayer) -> String {
+    private static func bands(of layer: OutputLayer) -> String {
         var (count, offset, scale) = (3, 0.0, QgisStyle.brightest / 255)
-        if let first = index.legend.first {
+        if let first = layer.legend.first {
             (count, offset, scale) = (1, Double(first.member.value - first.entry), 1)
-        } else if index.isStretched == true {
-            (offset, scale) = (index.range.low, (index.range.high - index.range.low) / 255)
-        } else if !index.isTrueColour {
+        } else if layer.isStretched == true {
+            (offset, scale) = (layer.range.low, (layer.range.high - layer.range.low) / 255)
+        } else if !layer.isTrueColour {
             // Entry 1 of the palette is the low end of the range, and entry 255 the high one.
-            scale = (index.range.high - index.range.low) / 254
-            (count, offset) = (1, index.range.low - scale)
+            scale = (layer.range.high - layer.range.low) / 254
+            (count, offset) = (1, layer.range.low - scale)
         }
         return (1...count).map { band in
             """
