@@ -81,7 +81,7 @@ import Testing
         counts[.valid] = 750
         counts[.masked] = 150
         counts[.outside] = 100
-        let product = JobSummary.Product(
+        let product = JobSummary.Output(
             name: "ndvi", counts: counts, minimum: -0.25, maximum: 0.875, mean: 0.5, standardDeviation: 0.1,
             files: ["ndvi.tif", "ndvi.png"])
         let summary = JobSummary(

@@ -170,7 +170,7 @@ struct TrialResult {
     /// Keeps the temporary folder alive.
     let trial: TrialJob
 
-    var product: JobSummary.Product { summary.products[0] }
+    var product: JobSummary.Output { summary.products[0] }
 
     /// Reads an output's pixels in row order, or those of an overview (0 is the largest).
     func values(_ name: String? = nil, band: Int = 1, overview: Int? = nil) throws -> [Float] {

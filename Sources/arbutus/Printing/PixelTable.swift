@@ -5,11 +5,11 @@ import Requests
 /// Formats the table in a job's summary that shows, per output, the percentages of valid, masked and missing
 /// pixels and the mean and range of the values.
 enum PixelTable {
-    private typealias Column = (title: String, cell: (JobSummary.Product) -> String)
+    private typealias Column = (title: String, cell: (JobSummary.Output) -> String)
 
     /// Omits the columns of nodata reasons that do not occur. While the table exceeds `width`, it drops the
     /// pixel count, then merges the rare reasons, then drops the range.
-    static func text(_ products: [JobSummary.Product], width: Int) -> String {
+    static func text(_ outputs: [JobSummary.Output], width: Int) -> String {
         func percentage(_ title: String, _ reasons: [Reason]) -> Column {
             (
                 title,
@@ -21,7 +21,7 @@ enum PixelTable {
         let named: [(String, Reason)] = [
             ("nodata", .nodata), ("no scene", .outside), ("undefined", .undefined), ("failed", .readFailed),
         ]
-        let rare = named.filter { _, reason in products.contains { $0.counts[reason] > 0 } }
+        let rare = named.filter { _, reason in outputs.contains { $0.counts[reason] > 0 } }
         let (rareColumns, mergedRareColumn) = (
             rare.map { percentage($0, [$1]) }, rare.isEmpty ? [] : [percentage("other", rare.map(\.1))]
         )
@@ -44,7 +44,7 @@ enum PixelTable {
         for columns in layouts.map({ $0.flatMap(\.self) }) {
             var table = Table([.left] + columns.map { _ in .right })
             table.add(["index"] + columns.map(\.title))
-            for product in products { table.add([product.name] + columns.map { $0.cell(product) }) }
+            for output in outputs { table.add([output.name] + columns.map { $0.cell(output) }) }
             text = table.text
             if text.split(separator: "\n").allSatisfy({ $0.count <= width }) { break }
         }

@@ -281,9 +281,9 @@ final class AssemblyPhase: Sendable {
             : topLevels(draft, files, as: FloatBlockCoder.self)
         var image = CogImage(
             grid: plan.grid, bandName: draft.band.name,
-            items: ProductMetadata.items(plan, draft.band, in: draft.period),
+            items: OutputMetadata.items(plan, draft.band, in: draft.period),
             statistics: draft.totals.statistics, isTrueColour: isTrueColour,
-            time: draft.period.flatMap { ProductMetadata.times(of: plan.scenes, in: $0).first })
+            time: draft.period.flatMap { OutputMetadata.times(of: plan.scenes, in: $0).first })
         image.colours = ColourScale(draft.band)
         try CogWriter.write(image, to: cog.writer) { level, row, column in
             level < blobs.levelCount

@@ -76,10 +76,10 @@ final class FieldTables: Sendable {
                 var table = TableText(files[number], checkCancellation)
                 let layer = plan.listsPixels ? plan.pixelsOutput : plan.variables[number]
                 let counts = try plan.listsPixels ? writePixels(to: &table) : write(layer, to: &table)
-                let product = WrittenOutput(
+                let output = WrittenOutput(
                     layer: layer, band: layer.name, period: nil, scenes: [], counts: counts,
                     statistics: .none, cog: nil, png: nil, table: try table.seal())
-                written.withLock { $0.append(product) }
+                written.withLock { $0.append(output) }
             }
         }
         return written.withLock { $0 }

@@ -65,11 +65,11 @@ public final class JobAssembler {
 
     /// Writes and publishes all outputs of the results that were added.
     func finish(_ run: RunFacts) throws -> Outputs {
-        let products = try writeProducts()
+        let outputs = try writeOutputs()
         let mosaics = parts.map {
             SidecarWriter.MosaicTasks(job: $0.job, numbers: $0.tasks, facts: $0.results.map(\.facts))
         }
-        return try publish(products, try writeOverlays(products) + writeProvenanceRasters(), mosaics, run)
+        return try publish(outputs, try writeOverlays(outputs) + writeProvenanceRasters(), mosaics, run)
     }
 
     /// Writes and publishes all outputs from the results in the store.
@@ -96,10 +96,10 @@ public final class JobAssembler {
             parts.append(RenderedPart(mosaic: mosaic, of: job, in: store, remote: remote) { results[$0] })
             try phase.add(parts[parts.count - 1], only: partition, into: folder)
         }
-        let products = try writeProducts()
+        let outputs = try writeOutputs()
         let isFirst = partition.hasRasters && partition.layers.contains(0)
         let record = PartitionRecord(
-            products, overlays: try writeOverlays(products),
+            outputs, overlays: try writeOverlays(outputs),
             provenance: isFirst ? try writeProvenanceRasters() : [],
             tasks: isFirst ? results.mapValues(\.facts) : [:])
         let file = try folder.write(PartitionRecord.fileName, record.bytes())
@@ -114,10 +114,10 @@ public final class JobAssembler {
         throws -> Outputs
     {
         let whole = PartitionRecord(joining: records)
-        var (products, mosaics) = ([WrittenOutput](), [SidecarWriter.MosaicTasks]())
+        var (outputs, mosaics) = ([WrittenOutput](), [SidecarWriter.MosaicTasks]())
         for number in 0..<job.plan.mosaicCount {
             let (mosaic, tasks) = job.mosaic(number)
-            products += try whole.products(of: mosaic.plan)
+            outputs += try whole.outputs(of: mosaic.plan)
             let facts = try tasks.map { task in
                 var facts = try whole.facts(ofTask: task)
                 if let reason = givenUp[task] { facts.failures = [reason] }
@@ -125,21 +125,21 @@ public final class JobAssembler {
             }
             mosaics.append(SidecarWriter.MosaicTasks(job: mosaic, numbers: tasks, facts: facts))
         }
-        return try publish(products, whole.overlays + whole.provenance, mosaics, run)
+        return try publish(outputs, whole.overlays + whole.provenance, mosaics, run)
     }
 
-    private func writeProducts() throws -> [WrittenOutput] {
+    private func writeOutputs() throws -> [WrittenOutput] {
         let made = try phase.finish(in: folder, threads: threads)
         let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.layer.name, $0) })
         let order = job.plan.makesTables ? job.plan.tableNames : job.plan.outputs.map(\.name)
         return order.compactMap { byName[$0] }
     }
 
-    private func writeOverlays(_ products: [WrittenOutput]) throws -> [WrittenFile] {
-        try products.flatMap { product -> [WrittenFile] in
-            guard let overlay, let cog = product.cog else { return [] }
+    private func writeOverlays(_ outputs: [WrittenOutput]) throws -> [WrittenFile] {
+        try outputs.flatMap { output -> [WrittenFile] in
+            guard let overlay, let cog = output.cog else { return [] }
             return try overlay.write(
-                product.layer, mosaic: job.plan.grid, cogPath: folder.temporaryPath(of: cog.name),
+                output.layer, mosaic: job.plan.grid, cogPath: folder.temporaryPath(of: cog.name),
                 into: folder, checkCancellation: phase.checkCancellation)
         }
     }
@@ -153,15 +153,15 @@ public final class JobAssembler {
     }
 
     private func publish(
-        _ products: [WrittenOutput], _ images: [WrittenFile], _ mosaics: [SidecarWriter.MosaicTasks],
+        _ outputs: [WrittenOutput], _ images: [WrittenFile], _ mosaics: [SidecarWriter.MosaicTasks],
         _ run: RunFacts
     ) throws -> Outputs {
-        let sidecars = SidecarWriter(job: job, products: products, mosaics: mosaics, images: images, run: run)
-        let files = try products.flatMap(\.files) + sidecars.write(into: folder)
+        let sidecars = SidecarWriter(job: job, outputs: outputs, mosaics: mosaics, images: images, run: run)
+        let files = try outputs.flatMap(\.files) + sidecars.write(into: folder)
         try phase.checkCancellation()
         let renamed = try folder.publish(removing: job.outputNames)
         var summary = JobSummary(
-            of: job, run, tasks: mosaics.flatMap(\.facts), products: products, files: files)
+            of: job, run, tasks: mosaics.flatMap(\.facts), outputs: outputs, files: files)
         summary.output = folder.path
         summary.warnings += renamed.map {
             "renamed the existing file \($0) to \($1) in \(folder.path), because arbutus did not write it"

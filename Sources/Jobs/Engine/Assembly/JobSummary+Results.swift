@@ -12,12 +12,12 @@ extension JobSummary {
 
     /// Summarises a local or cluster run. For a mosaic split into sheets, it totals the sheets' reports.
     init(
-        of job: RenderPlan, _ run: RunFacts, tasks jobTasks: [TaskFacts], products: [WrittenOutput],
+        of job: RenderPlan, _ run: RunFacts, tasks jobTasks: [TaskFacts], outputs: [WrittenOutput],
         files: [WrittenFile]
     ) {
         let (plan, sheets) = (job.plan, run.sheets)
         let tasks = sheets.isEmpty ? jobTasks : []
-        let products = sheets.isEmpty ? products : Self.joining(sheets, like: products)
+        let outputs = sheets.isEmpty ? outputs : Self.joining(sheets, like: outputs)
         let rendered = tasks.filter { $0.counters.runTag == run.tag || !$0.failures.isEmpty }
         func total(_ initial: Int, _ count: (JobSummary) -> Int) -> Int {
             sheets.reduce(initial) { $0 + count($1) }
@@ -26,7 +26,7 @@ extension JobSummary {
         let failures = (jobTasks.flatMap(\.failures) + sheets.flatMap(\.failures)).filter {
             known.insert($0).inserted
         }
-        let empty = WrittenOutput.emptyOutputs(products, of: plan)
+        let empty = WrittenOutput.emptyOutputs(outputs, of: plan)
         let nodata = total(tasks.reduce(0) { $0 + $1.counters.assumedNodata }) { $0.assumedNodata ?? 0 }
         let usage = JobUsage(of: plan, run, tasks: jobTasks)
         let size = job.request.sheet?.window ?? plan.grid.window
@@ -35,7 +35,7 @@ extension JobSummary {
             state: failures.isEmpty ? .done : .partial, output: "", files: files.map(\.name),
             columns: size.width, rows: size.height,
             crs: plan.distinctCRSs.map(\.name).joined(separator: ", "),
-            products: products.map(Product.init), seconds: (.now - run.started).inSeconds,
+            products: outputs.map(Output.init), seconds: (.now - run.started).inSeconds,
             renderSeconds: (run.rendered - run.started).inSeconds,
             bytesRead: total(rendered.reduce(0) { $0 + $1.counters.bytesRead }, \.bytesRead),
             bytesWritten: total(files.reduce(0) { $0 + $1.bytes }, \.bytesWritten),
@@ -43,7 +43,7 @@ extension JobSummary {
             tasksReused: total(tasks.count - rendered.count, \.tasksReused),
             tasksFailed: total(tasks.count { !$0.failures.isEmpty }, \.tasksFailed),
             blocksDecoded: run.blocksDecoded, failures: failures,
-            warnings: plan.warningsByScene + empty + products.compactMap(\.emptyWarning),
+            warnings: plan.warningsByScene + empty + outputs.compactMap(\.emptyWarning),
             readAs: plan.recognitionCounts,
             assumedNodata: nodata > 0 ? nodata : nil, emptyOutputs: empty.isEmpty ? nil : empty, usage: usage,
             bottleneck: Bottleneck(
@@ -52,13 +52,13 @@ extension JobSummary {
         )
     }
 
-    /// Replaces the counts and statistics of an overview's products by the totals of its sheets.
+    /// Replaces the counts and statistics of an overview's outputs by the totals of its sheets.
     private static func joining(_ sheets: [JobSummary], like overview: [WrittenOutput]) -> [WrittenOutput] {
         let parts = Dictionary(grouping: sheets.flatMap(\.products), by: \.name)
-        return overview.map { product in
-            var whole = product
+        return overview.map { output in
+            var whole = output
             (whole.counts, whole.statistics) = (ReasonCounts(), .none)
-            for part in parts[product.layer.name, default: []] {
+            for part in parts[output.layer.name, default: []] {
                 whole.counts += part.counts
                 guard let low = part.minimum, let high = part.maximum, let mean = part.mean,
                     let spread = part.standardDeviation

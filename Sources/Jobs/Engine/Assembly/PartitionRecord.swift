@@ -9,7 +9,7 @@ public struct PartitionRecord: Codable, Sendable {
     /// The record is stored with the partition's files under this name.
     public static let fileName = "partition.json"
 
-    private struct Product: Codable {
+    private struct OutputRecord: Codable {
         let counts: ReasonCounts
         /// Holds the bit patterns of the statistics, because JSON has no infinite numbers.
         let statistics: [UInt64]
@@ -17,23 +17,28 @@ public struct PartitionRecord: Codable, Sendable {
         var png: WrittenFile?
     }
 
-    private var products: [String: Product] = [:]
+    private var outputs: [String: OutputRecord] = [:]
     private var tasks: [Int: TaskFacts] = [:]
     let overlays: [WrittenFile]
     let provenance: [WrittenFile]
 
+    private enum CodingKeys: String, CodingKey {
+        case outputs = "products"
+        case tasks, overlays, provenance
+    }
+
     init(_ made: [WrittenOutput], overlays: [WrittenFile], provenance: [WrittenFile], tasks: [Int: TaskFacts])
     {
         (self.overlays, self.provenance, self.tasks) = (overlays, provenance, tasks)
-        for product in made {
-            let statistics = product.statistics
+        for output in made {
+            let statistics = output.statistics
             let numbers = [
                 Double(statistics.count), Double(statistics.minimum), Double(statistics.maximum),
                 statistics.sum, statistics.deviations,
             ]
-            products[product.layer.name] = Product(
-                counts: product.counts, statistics: numbers.map(\.bitPattern), cog: product.cog,
-                png: product.png)
+            outputs[output.layer.name] = OutputRecord(
+                counts: output.counts, statistics: numbers.map(\.bitPattern), cog: output.cog,
+                png: output.png)
         }
     }
 
@@ -42,13 +47,13 @@ public struct PartitionRecord: Codable, Sendable {
         (overlays, provenance) = (records.flatMap(\.overlays), records.flatMap(\.provenance))
         for record in records {
             tasks.merge(record.tasks) { first, _ in first }
-            for (name, product) in record.products { products[name, default: product].png = product.png }
+            for (name, stored) in record.outputs { outputs[name, default: stored].png = stored.png }
         }
     }
 
     /// The partition's files that users get.
     public var files: [WrittenFile] {
-        products.sorted { $0.key < $1.key }.flatMap { [$1.cog, $1.png].compactMap(\.self) } + overlays
+        outputs.sorted { $0.key < $1.key }.flatMap { [$1.cog, $1.png].compactMap(\.self) } + overlays
             + provenance
     }
 
@@ -63,11 +68,11 @@ public struct PartitionRecord: Codable, Sendable {
         return facts
     }
 
-    /// Returns the products of one period.
-    func products(of mosaic: MosaicPlan) throws -> [WrittenOutput] {
+    /// Returns the outputs of one period.
+    func outputs(of mosaic: MosaicPlan) throws -> [WrittenOutput] {
         try zip(mosaic.outputs, mosaic.layers).map { output, layer in
-            let numbers = products[output.name]?.statistics.map(Double.init(bitPattern:)) ?? []
-            guard let product = products[output.name], numbers.count == 5,
+            let numbers = outputs[output.name]?.statistics.map(Double.init(bitPattern:)) ?? []
+            guard let stored = outputs[output.name], numbers.count == 5,
                 let count = Int(exactly: numbers[0])
             else { throw Self.lacking(output.name) }
             var statistics = PixelStatistics.none
@@ -78,7 +83,7 @@ public struct PartitionRecord: Codable, Sendable {
             return WrittenOutput(
                 layer: output, band: layer.variable.name, period: mosaic.period(of: layer),
                 scenes: mosaic.scenes(of: layer),
-                counts: product.counts, statistics: statistics, cog: product.cog, png: product.png)
+                counts: stored.counts, statistics: statistics, cog: stored.cog, png: stored.png)
         }
     }
 

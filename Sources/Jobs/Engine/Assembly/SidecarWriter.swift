@@ -10,7 +10,7 @@ import Writers
 struct SidecarWriter {
     let job: RenderPlan
     /// The rasters that the job has written.
-    let products: [WrittenOutput]
+    let outputs: [WrittenOutput]
     let mosaics: [MosaicTasks]
     /// The overlays and provenance rasters, which are written already.
     let images: [WrittenFile]
@@ -28,11 +28,11 @@ struct SidecarWriter {
     func write(into folder: OutputFolder) throws -> [WrittenFile] {
         let grid = job.plan.grid
         var files: [WrittenFile] = []
-        for product in products where product.cog != nil {
-            let layer = product.layer
+        for output in outputs where output.cog != nil {
+            let layer = output.layer
             let style = QgisStyle.xml(of: layer)
             files.append(try folder.write("\(layer.name).qml", Array(style.utf8)))
-            guard product.png != nil else { continue }
+            guard output.png != nil else { continue }
             files.append(try folder.write("\(layer.name).pgw", Array(WorldFile.lines(for: grid).utf8)))
             let projection = try WorldFile.auxiliaryXML(for: grid.crs, of: layer)
             files.append(try folder.write("\(layer.name).png.aux.xml", Array(projection.utf8)))
@@ -41,7 +41,7 @@ struct SidecarWriter {
         let assetImages = images.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }
         let names = Set(assetImages.map(\.name))
         let sidecars = files.filter { !names.contains($0.name) }
-        let item = StacItemWriter(job: job, products: products, extra: assetImages, sideFiles: sidecars)
+        let item = StacItemWriter(job: job, outputs: outputs, extra: assetImages, sideFiles: sidecars)
         files.append(try folder.write("mosaic.json", item.json()))
         files.append(try folder.write("provenance.json", provenance()))
         return files

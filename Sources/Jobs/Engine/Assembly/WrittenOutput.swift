@@ -29,8 +29,8 @@ struct WrittenOutput: Sendable {
     }
 
     /// Returns a warning for each output that is empty in all periods, with the cause and relevant options.
-    static func emptyOutputs(_ products: [WrittenOutput], of plan: MosaicPlan) -> [String] {
-        Dictionary(grouping: products, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
+    static func emptyOutputs(_ outputs: [WrittenOutput], of plan: MosaicPlan) -> [String] {
+        Dictionary(grouping: outputs, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
             let counts = group.reduce(into: ReasonCounts()) { $0 += $1.counts }
             guard counts[.valid] == 0, counts.total > 0 else { return nil }
             let mainReason = [Reason.undefined, .masked, .nodata, .readFailed].first { counts[$0] > 0 }
@@ -64,13 +64,13 @@ struct WrittenOutput: Sendable {
     ]
 }
 
-extension JobSummary.Product {
-    init(_ product: WrittenOutput) {
-        let statistics = product.statistics.count > 0 ? product.statistics : nil
+extension JobSummary.Output {
+    init(_ output: WrittenOutput) {
+        let statistics = output.statistics.count > 0 ? output.statistics : nil
         self.init(
-            name: product.layer.name, counts: product.counts,
+            name: output.layer.name, counts: output.counts,
             minimum: statistics.map { Double($0.minimum) }, maximum: statistics.map { Double($0.maximum) },
             mean: statistics?.mean, standardDeviation: statistics?.standardDeviation,
-            files: product.files.map(\.name))
+            files: output.files.map(\.name))
     }
 }

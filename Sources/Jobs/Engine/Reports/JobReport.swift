@@ -32,7 +32,7 @@ public struct JobSummary: Sendable, Codable {
     public enum State: String, Sendable, Codable { case done, partial }
 
     /// The statistics and files of one output.
-    public struct Product: Sendable, Codable {
+    public struct Output: Sendable, Codable {
         public var name: String
         public var counts: ReasonCounts
         /// The statistics cover the valid pixels, and are nil if there are none.
@@ -56,7 +56,8 @@ public struct JobSummary: Sendable, Codable {
     public var columns: Int
     public var rows: Int
     public var crs: String
-    public var products: [Product]
+    /// The outputs. The name is that of the released JSON field.
+    public var products: [Output]
     /// Wall time from the end of planning.
     public var seconds: Double
     /// The part of `seconds` spent reading, rendering and compressing tasks.

@@ -8,7 +8,7 @@ import Writers
 
 /// Builds the metadata of a job's outputs for TIFF tags and the STAC item. Equal plans give equal text; only
 /// `provenance.json` records run times (Outputs.md, Equal bytes).
-enum ProductMetadata {
+enum OutputMetadata {
     /// The COG's metadata items.
     static func items(_ plan: MosaicPlan, _ layer: OutputLayer, in period: MosaicPeriod?) -> [(
         key: String, value: String
@@ -64,7 +64,7 @@ enum ProductMetadata {
 /// file (v2.1) extensions.
 struct StacItemWriter {
     let job: RenderPlan
-    let products: [WrittenOutput]
+    let outputs: [WrittenOutput]
     let extra: [WrittenFile]
     /// The sidecar files, which are not assets. The item lists them so that the next job in the folder knows
     /// which files it may replace or remove.
@@ -92,7 +92,7 @@ struct StacItemWriter {
             "type": "Feature", "stac_version": "1.1.0",
             "stac_extensions": Self.extensions(
                 properties, hasColour: plan.layers.contains { $0.isTrueColour },
-                hasRasters: products.contains { $0.cog != nil }),
+                hasRasters: outputs.contains { $0.cog != nil }),
             "id": "arbutus-\(job.identity.description.prefix(16))", "geometry": footprint.geometry,
             "bbox": footprint.bbox, "properties": properties, "assets": try assets(plan),
             "links": links(plan),
@@ -160,7 +160,7 @@ struct StacItemWriter {
                 }.joined(separator: "; "),
             ],
             "arbutus:selection": plan.rules.select.metadata,
-            "arbutus:mask": ProductMetadata.mask(plan.rules.mask), "arbutus:radiometry": radiometry(plan),
+            "arbutus:mask": OutputMetadata.mask(plan.rules.mask), "arbutus:radiometry": radiometry(plan),
             ResultItem.sideFilesKey: Dictionary(
                 uniqueKeysWithValues: sideFiles.map { ($0.name, multihash($0)) }),
             "proj:code": plan.grid.crs.name.hasPrefix("EPSG:") ? plan.grid.crs.name : NSNull(),
@@ -186,8 +186,8 @@ struct StacItemWriter {
         if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = time }
         if let title = job.request.title { properties["title"] = title }
         if let search = job.request.search { properties["arbutus:search"] = search.sentence.withoutSecrets }
-        let times = ProductMetadata.times(of: plan.scenes)
-        let series = products.filter { $0.period != nil }
+        let times = OutputMetadata.times(of: plan.scenes)
+        let series = outputs.filter { $0.period != nil }
         if !series.isEmpty { properties["arbutus:mosaics"] = series.map(Self.mosaic) }
         if case .function(let function) = plan.computation, let program = function.program {
             properties["arbutus:function"] =
@@ -243,21 +243,21 @@ struct StacItemWriter {
     }
 
     /// Describes one mosaic of a time series. A mosaic without a valid pixel has no `href`.
-    private static func mosaic(_ product: WrittenOutput) -> [String: Any] {
+    private static func mosaic(_ output: WrittenOutput) -> [String: Any] {
         var fields: [String: Any] = [
-            "name": product.layer.name, "index": product.band, "period": product.period?.name ?? "",
-            "scenes": product.scenes.map(\.id),
-            "valid_percent": 100 * Double(product.counts[.valid]) / Double(max(1, product.counts.total)),
+            "name": output.layer.name, "index": output.band, "period": output.period?.name ?? "",
+            "scenes": output.scenes.map(\.id),
+            "valid_percent": 100 * Double(output.counts[.valid]) / Double(max(1, output.counts.total)),
         ]
-        fields.merge(time(of: product)) { $1 }
-        if let cog = product.cog { fields["href"] = "./\(cog.name)" }
+        fields.merge(time(of: output)) { $1 }
+        if let cog = output.cog { fields["href"] = "./\(cog.name)" }
         return fields
     }
 
     /// Returns the STAC time fields of a period's mosaic: `datetime` for one instant, or else a range.
-    private static func time(of product: WrittenOutput) -> [String: Any] {
-        guard product.period != nil else { return [:] }
-        let times = ProductMetadata.times(of: product.scenes, in: product.period)
+    private static func time(of output: WrittenOutput) -> [String: Any] {
+        guard output.period != nil else { return [:] }
+        let times = OutputMetadata.times(of: output.scenes, in: output.period)
         guard let first = times.first, let last = times.last else { return [:] }
         return first == last ? ["datetime": first] : ["start_datetime": first, "end_datetime": last]
     }
@@ -265,44 +265,44 @@ struct StacItemWriter {
     private func assets(_ plan: MosaicPlan) throws -> [String: Any] {
         let metres = plan.grid.pixelWidth * (try CoordinateSystem(plan.grid.crs).metresPerUnit)
         var assets: [String: Any] = [:]
-        for product in products {
-            if let table = product.table {
-                assets[product.layer.name] = asset(
-                    table, "text/csv", ["data"], ["title": "\(product.layer.title) of each field"])
+        for output in outputs {
+            if let table = output.table {
+                assets[output.layer.name] = asset(
+                    table, "text/csv", ["data"], ["title": "\(output.layer.title) of each field"])
             }
-            guard let cog = product.cog else { continue }
-            var time = Self.time(of: product)
-            if product.layer.result?.hasTime == false { time["arbutus:timeless"] = true }
+            guard let cog = output.cog else { continue }
+            var time = Self.time(of: output)
+            if output.layer.result?.hasTime == false { time["arbutus:timeless"] = true }
             var band: [String: Any] = [
-                "name": product.band, "description": product.layer.title, "data_type": "float32",
+                "name": output.band, "description": output.layer.title, "data_type": "float32",
                 "nodata": "nan",
                 "raster:spatial_resolution": metres,
             ]
-            band["unit"] = product.layer.unit
-            band["arbutus:classes"] = Self.classes(of: product.layer)
-            if product.statistics.count > 0 {
+            band["unit"] = output.layer.unit
+            band["arbutus:classes"] = Self.classes(of: output.layer)
+            if output.statistics.count > 0 {
                 band["statistics"] = [
-                    "minimum": Double(product.statistics.minimum),
-                    "maximum": Double(product.statistics.maximum),
-                    "mean": product.statistics.mean, "stddev": product.statistics.standardDeviation,
-                    "valid_percent": 100 * Double(product.statistics.count)
-                        / Double(max(1, product.counts.total)),
+                    "minimum": Double(output.statistics.minimum),
+                    "maximum": Double(output.statistics.maximum),
+                    "mean": output.statistics.mean, "stddev": output.statistics.standardDeviation,
+                    "valid_percent": 100 * Double(output.statistics.count)
+                        / Double(max(1, output.counts.total)),
                 ]
             }
-            let isColour = product.layer.isTrueColour
-            let bands = isColour ? Self.colourBands(ColourScale(product.layer), metres) : ["bands": [band]]
-            assets[product.layer.name] = asset(
+            let isColour = output.layer.isTrueColour
+            let bands = isColour ? Self.colourBands(ColourScale(output.layer), metres) : ["bands": [band]]
+            assets[output.layer.name] = asset(
                 cog, "image/tiff; application=geotiff; profile=cloud-optimized",
-                isColour && product.layer.isStretched != true ? ["data", "reflectance"] : ["data"],
-                time.merging(bands) { $1 }.merging(["title": product.layer.title]) { $1 })
-            guard let png = product.png else { continue }
-            assets[key("\(product.layer.name)-png", png)] = asset(
+                isColour && output.layer.isStretched != true ? ["data", "reflectance"] : ["data"],
+                time.merging(bands) { $1 }.merging(["title": output.layer.title]) { $1 })
+            guard let png = output.png else { continue }
+            assets[key("\(output.layer.name)-png", png)] = asset(
                 png, "image/png", ["visual", "overview"],
                 time.merging([
                     "title": isColour
-                        ? "\(product.layer.title), for display"
-                        : "\(product.layer.title), coloured from \(product.layer.range.low) to "
-                            + "\(product.layer.range.high)"
+                        ? "\(output.layer.title), for display"
+                        : "\(output.layer.title), coloured from \(output.layer.range.low) to "
+                            + "\(output.layer.range.high)"
                 ]) { $1 })
         }
         for file in extra {
@@ -342,7 +342,7 @@ struct StacItemWriter {
 
     /// Returns an image's asset key, or its file name if an output already has that key.
     private func key(_ wanted: String, _ file: WrittenFile) -> String {
-        products.contains { $0.layer.name == wanted } ? file.name : wanted
+        outputs.contains { $0.layer.name == wanted } ? file.name : wanted
     }
 
     /// `file:checksum` is a multihash: 0xb220 (BLAKE2b-256) as a varint, 0x20 bytes, the digest
