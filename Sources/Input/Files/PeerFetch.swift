@@ -14,7 +14,7 @@ struct PeerFetch: Sendable {
     let path: String
     let status: PeerFileStatus
 
-    /// Returns the start of the range, or all of it.
+    /// Returns at most the first 4 MiB of the range.
     func range(_ bytes: Range<Int>) throws(RasterError) -> RemoteFile.RangeResponse {
         let wanted = bytes.clamped(to: 0..<status.size).prefix(Self.maxBytes)
         let memory = Self.buffers.plane(UInt8.self, count: wanted.count)

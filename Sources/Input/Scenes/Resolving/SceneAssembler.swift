@@ -122,7 +122,7 @@ struct SceneAssembler {
             nodata: stored.nodata.flatMap { $0.isFinite ? $0 : nil }, zero: .value,
             radiometry: Radiometry(scale: 1, offset: 0, origin: .assumed))
         band.radiometry.keepsSign = true
-        (band.isClasses, band.isMask) = (true, true)
+        (band.isClasses, band.isRawQualityBand) = (true, true)
         band.chunks = source.isStep || info.variable != nil ? info.chunks : nil
         return band
     }

@@ -33,8 +33,7 @@ struct FieldRecords {
     /// - Parameters:
     ///   - readerCount: the number of readers that are in use at once and share the buffer budget.
     ///   - fields: caches the fields in each task window for the readers of later periods.
-    init(_ part: RenderedPart, index: Int, beside readerCount: Int = 1, fields: inout [TaskWindowKey: [Int]])
-    {
+    init(_ part: RenderedPart, index: Int, readerCount: Int = 1, fields: inout [TaskWindowKey: [Int]]) {
         let plan = part.job.plan
         (blobs, rules) = (part.blobs, plan.rules.areas)
         readSize = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * readerCount)))

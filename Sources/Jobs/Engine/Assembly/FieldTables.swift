@@ -23,13 +23,13 @@ extension MosaicPlan {
 final class FieldTables: Sendable {
     private let plan: MosaicPlan
     private let files: [HashedOutput]
-    /// The rendered mosaics by output name, in the order of the job's periods.
-    private let mosaics = Mutex<[String: [Mosaic]]>([:])
+    /// The task results by output name, in the order of the job's periods.
+    private let results = Mutex<[String: [PeriodResults]]>([:])
     private let tables: PlannedTables
     private let written = Mutex<[WrittenOutput]>([])
 
     /// The task results of one output in one period.
-    private struct Mosaic: Sendable {
+    private struct PeriodResults: Sendable {
         let part: RenderedPart
         /// The output's position in the part.
         let index: Int
@@ -51,10 +51,10 @@ final class FieldTables: Sendable {
     /// Adds the next period of the part's outputs.
     func add(_ part: RenderedPart) {
         let listsPixels = plan.listsPixels
-        mosaics.withLock { mosaics in
+        results.withLock { results in
             for (number, layer) in part.job.plan.layers.enumerated() {
-                mosaics[listsPixels ? layer.name : layer.variable.name, default: []].append(
-                    Mosaic(part: part, index: number))
+                results[listsPixels ? layer.name : layer.variable.name, default: []].append(
+                    PeriodResults(part: part, index: number))
             }
         }
     }
@@ -95,15 +95,15 @@ final class FieldTables: Sendable {
         let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
         var counts = [Double](repeating: 0, count: Reason.allCases.count)
         var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
-        for mosaic in mosaics.withLock({ $0[layer.name, default: []] }) {
-            let plan = mosaic.part.job.plan.during(periodOf: mosaic.part.job.plan.layers[mosaic.index])
+        for period in results.withLock({ $0[layer.name, default: []] }) {
+            let plan = period.part.job.plan.during(periodOf: period.part.job.plan.layers[period.index])
             let (days, scenes) = (plan.days(ofMosaic: 0), plan.periodScenes(ofMosaic: 0))
             let zones = plan.zonePlans
             // Taking a plan out of an array copies it, which costs more than a row does.
             let sceneFinders = zip(zones, outlines).map { zone, outlines in
                 { (field: Int) in zone.scenes(among: scenes, in: outlines.window(of: field)) }
             }
-            var records = FieldRecords(mosaic.part, index: mosaic.index, fields: &fieldsByPlace)
+            var records = FieldRecords(period.part, index: period.index, fields: &fieldsByPlace)
             var last: (scenes: [Int], cells: [UInt8])?
             for (field, place) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
                 let touching = place.map { zone, number in sceneFinders[zone](number) } ?? []
@@ -154,17 +154,17 @@ final class FieldTables: Sendable {
     }
 
     private func writePixels(to table: inout TableText) throws -> ReasonCounts {
-        let mosaics = mosaics.withLock { $0 }
-        let count = plan.layers.count * plan.mosaicCount
+        let results = results.withLock { $0 }
+        let readerCount = plan.layers.count * plan.mosaicCount
         var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
         // The columns have the names and the order of the corresponding rasters.
         let columns = (0..<plan.mosaicCount).flatMap { period in
             plan.layers.compactMap { layer in
-                mosaics[layer.name].map { series in
+                results[layer.name].map { series in
                     PixelTable.Column(
                         name: plan.period(ofMosaic: period).map { layer.during($0).name } ?? layer.name,
                         records: FieldRecords(
-                            series[period].part, index: series[period].index, beside: count,
+                            series[period].part, index: series[period].index, readerCount: readerCount,
                             fields: &fieldsByPlace)
                     )
                 }

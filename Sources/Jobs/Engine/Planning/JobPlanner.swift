@@ -310,7 +310,9 @@ public struct JobPlanner {
         rules.condition = try SceneCondition(of: request)
         rules.ownBands = customBands.isEmpty ? nil : customBands
         (rules.models, rules.areas) = (inputs.resolver.models, AreaRules(of: request))
-        let masks = inputs.bands.filter { name in inputs.scenes.contains { $0.bands[name]?.isMask == true } }
+        let masks = inputs.bands.filter { name in
+            inputs.scenes.contains { $0.bands[name]?.isRawQualityBand == true }
+        }
         rules.maskBands = masks.isEmpty ? nil : masks.sorted()
         let formulas =
             layers.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self)

@@ -38,7 +38,9 @@ extension PixelCheck {
                 "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class codes; use "
                 + "\(frequent) for the most frequent class, or define an index that is 1 for one class "
                 + "and 0 for the others: `indices='share = \(name) == \(example)'`"
-            guard uses.classes.contains(name), firstBand(name)?.isMask == nil else { throw EngineError(text) }
+            guard uses.classes.contains(name), firstBand(name)?.isRawQualityBand == nil else {
+                throw EngineError(text)
+            }
             warnings.append(text)
         }
         return warnings.map { JobWarning(.scene, $0) }

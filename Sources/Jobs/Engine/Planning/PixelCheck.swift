@@ -53,7 +53,9 @@ struct PixelCheck {
     }
 
     private func ratioWarning(_ name: String, comparedWith limit: Double, isIndex: Bool) -> String? {
-        guard abs(limit) > (isIndex && request.clamp == .zero && name.hasPrefix("n") ? 1 : Self.maxRatio),
+        // The built-in normalised differences, such as ndvi and nbr, are the indices that begin with "n".
+        let isNormalisedDifference = isIndex && name.hasPrefix("n")
+        guard abs(limit) > (isNormalisedDifference && request.clamp == .zero ? 1 : Self.maxRatio),
             isIndex || request.scale ?? 0 < 0.01
         else { return nil }
         return

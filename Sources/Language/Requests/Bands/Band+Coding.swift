@@ -3,9 +3,10 @@ import Basics
 // Plans store a band as one flat object. Released plans and other nodes depend on these keys.
 
 extension Band: Codable {
-    private enum CodingKeys: CodingKey {
-        case file, number, grid, sample, radiometry, isClasses, isMask, unit, parts, chunks, tiling
+    private enum CodingKeys: String, CodingKey {
+        case file, number, grid, sample, radiometry, isClasses, unit, parts, chunks, tiling
         case halvings, coarser, nodata, gaps, assumesFill, zero, companions, flags, coding, maskNumbers
+        case isRawQualityBand = "isMask"
     }
 
     public init(from decoder: any Decoder) throws {
@@ -24,7 +25,7 @@ extension Band: Codable {
         nodata.gaps = try optional(.gaps)
         nodata.zero = try optional(.zero)
         isClasses = try optional(.isClasses)
-        isMask = try optional(.isMask)
+        isRawQualityBand = try optional(.isRawQualityBand)
         unit = try optional(.unit)
         parts = try optional(.parts)
         chunks = try optional(.chunks)
@@ -47,7 +48,7 @@ extension Band: Codable {
         try fields.encodeIfPresent(nodata.gaps, forKey: .gaps)
         try fields.encodeIfPresent(nodata.zero, forKey: .zero)
         try fields.encodeIfPresent(isClasses, forKey: .isClasses)
-        try fields.encodeIfPresent(isMask, forKey: .isMask)
+        try fields.encodeIfPresent(isRawQualityBand, forKey: .isRawQualityBand)
         try fields.encodeIfPresent(unit, forKey: .unit)
         try fields.encodeIfPresent(parts, forKey: .parts)
         try fields.encodeIfPresent(chunks, forKey: .chunks)

@@ -76,7 +76,7 @@ public struct Band: Hashable, Sendable {
     /// measurements.
     public var isClasses: Bool?
     /// Is true for a quality band whose raw values a formula reads.
-    public var isMask: Bool?
+    public var isRawQualityBand: Bool?
     public var unit: String?
     /// Is set for a cloud mask, unless its samples are SCL classes already.
     public var decoding: Decoding?

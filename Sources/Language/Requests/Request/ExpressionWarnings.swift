@@ -20,10 +20,10 @@ extension MosaicRequest {
         var messages =
             try Set(parsedFormulas.flatMap(\.parsed.warnings)).sorted() + trainingDifferences(outputs)
         if select == .medoid, Set(outputs.medoidBands).count > 1,
-            let date = expressionOutputs.first(where: { $0.inputs.isEmpty && !$0.hasStatistic })
+            let perSceneOutput = expressionOutputs.first(where: { $0.inputs.isEmpty && !$0.hasStatistic })
         {
             messages.append(
-                "\(date.name) is taken from the medoid scene of the bands "
+                "\(perSceneOutput.name) is taken from the medoid scene of the bands "
                     + "\(outputs.medoidBands[0].joined(separator: ", ")); outputs that use other bands "
                     + "may come from other scenes, which `provenance` records")
         }
