@@ -138,9 +138,8 @@ final class TrialJob {
         var plan = planned.plan
         if let edge {
             plan = MosaicPlan(
-                grid: plan.grid, scenes: plan.scenes, extents: plan.extents, indices: plan.indices,
-                rules: plan.rules, taskEdge: edge, periods: plan.periods,
-                fields: plan.fields)
+                grid: plan.grid, scenes: plan.scenes, extents: plan.extents, layers: plan.layers,
+                rules: plan.rules, taskEdge: edge, result: plan.result)
         }
         return RenderPlan(request: request, plan: plan, fingerprint: "test", sources: planned.sources)
     }
@@ -171,7 +170,7 @@ struct TrialResult {
     /// Keeps the temporary folder alive.
     let trial: TrialJob
 
-    var product: JobSummary.Product { summary.products[0] }
+    var product: JobSummary.Output { summary.products[0] }
 
     /// Reads an output's pixels in row order, or those of an overview (0 is the largest).
     func values(_ name: String? = nil, band: Int = 1, overview: Int? = nil) throws -> [Float] {

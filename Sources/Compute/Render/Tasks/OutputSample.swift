@@ -24,7 +24,7 @@ public enum OutputSample {
             plan: thinned(plan), cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing)
         if let models { context.use(models) }
         let renderer = try BlockRenderer(context, ahead: ReadAhead([context]))
-        var samples = plan.indices.map { _ in [Double]() }
+        var samples = plan.layers.map { _ in [Double]() }
         let mosaics = plan.mosaicsOfTasks
         let bySceneCount = plan.tasks.sorted {
             ($1.scenes.count, mosaics[$0.number], $0.number) < (
@@ -33,7 +33,7 @@ public enum OutputSample {
         }
         for task in bySceneCount.prefix(attempts) where samples.contains(where: \.isEmpty) {
             // Zonal statistics read only the blocks under their polygons.
-            let area = plan.fields == nil ? task.window : plan.blocks(of: task).first ?? task.window
+            let area = plan.makesTables ? plan.blocks(of: task).first ?? task.window : task.window
             let window = PixelWindow(
                 x: area.x + (area.width - side) / 2, y: area.y + (area.height - side) / 2, width: side,
                 height: side

@@ -33,18 +33,12 @@ struct FieldRecords {
     /// - Parameters:
     ///   - readerCount: the number of readers that are in use at once and share the buffer budget.
     ///   - fields: caches the fields in each task window for the readers of later periods.
-    init(_ part: RenderedPart, index: Int, beside readerCount: Int = 1, fields: inout [TaskWindowKey: [Int]])
-    {
+    init(_ part: RenderedPart, index: Int, readerCount: Int = 1, fields: inout [TaskWindowKey: [Int]]) {
         let plan = part.job.plan
         (blobs, rules) = (part.blobs, plan.rules.areas)
         readSize = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * readerCount)))
         tasks = plan.tasks.map { task in
-            let zone = task.zone.flatMap { plan.zones?[$0] }
-            let numbers =
-                fields[TaskWindowKey(task)]
-                ?? ((zone?.fields ?? plan.fields)?.fields(in: task.window) ?? []).reversed().map {
-                    zone?.rows[$0] ?? $0
-                }
+            let numbers = fields[TaskWindowKey(task)] ?? plan.fieldNumbers(of: task).reversed()
             fields[TaskWindowKey(task)] = numbers
             return TaskRecords(
                 fields: numbers, window: task.window,

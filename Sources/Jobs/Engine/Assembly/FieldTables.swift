@@ -10,10 +10,10 @@ import Writers
 
 extension MosaicPlan {
     /// The file names of the plan's tables, without the extension.
-    var tableNames: [String] { fields?.listsPixels == true ? ["pixels"] : variables.map(\.name) }
+    var tableNames: [String] { listsPixels ? ["pixels"] : variables.map(\.name) }
 
     /// A placeholder output that represents `pixels.csv`, which combines all outputs.
-    fileprivate var pixelsOutput: OutputLayer { indices[0].renamed("pixels", title: "Pixels") }
+    fileprivate var pixelsOutput: OutputLayer { layers[0].renamed("pixels", title: "Pixels") }
 }
 
 /// Writes one table per output, such as `ndvi.csv`, with a row per period and field, or else `pixels.csv`.
@@ -23,13 +23,13 @@ extension MosaicPlan {
 final class FieldTables: Sendable {
     private let plan: MosaicPlan
     private let files: [HashedOutput]
-    /// The rendered mosaics by output name, in the order of the job's periods.
-    private let mosaics = Mutex<[String: [Mosaic]]>([:])
-    private let fields: FieldOutlines
+    /// The task results by output name, in the order of the job's periods.
+    private let results = Mutex<[String: [PeriodResults]]>([:])
+    private let tables: PlannedTables
     private let written = Mutex<[WrittenOutput]>([])
 
     /// The task results of one output in one period.
-    private struct Mosaic: Sendable {
+    private struct PeriodResults: Sendable {
         let part: RenderedPart
         /// The output's position in the part.
         let index: Int
@@ -42,18 +42,19 @@ final class FieldTables: Sendable {
     ]
 
     /// Creates the tables as temporary files in `folder`.
-    init(of plan: MosaicPlan, _ fields: FieldOutlines, in folder: OutputFolder) throws {
-        (self.plan, self.fields) = (plan, fields)
+    init(of plan: MosaicPlan, _ tables: PlannedTables, in folder: OutputFolder) throws {
+        self.plan = plan
+        self.tables = tables
         files = try plan.tableNames.map { try folder.stream("\($0).csv") }
     }
 
     /// Adds the next period of the part's outputs.
     func add(_ part: RenderedPart) {
-        let listsPixels = fields.listsPixels
-        mosaics.withLock { mosaics in
-            for (number, index) in part.job.plan.indices.enumerated() {
-                mosaics[listsPixels ? index.name : index.variable.name, default: []].append(
-                    Mosaic(part: part, index: number))
+        let listsPixels = plan.listsPixels
+        results.withLock { results in
+            for (number, layer) in part.job.plan.layers.enumerated() {
+                results[listsPixels ? layer.name : layer.variable.name, default: []].append(
+                    PeriodResults(part: part, index: number))
             }
         }
     }
@@ -73,18 +74,20 @@ final class FieldTables: Sendable {
                 }
                 guard number < files.count else { return }
                 var table = TableText(files[number], checkCancellation)
-                let index = fields.listsPixels ? plan.pixelsOutput : plan.variables[number]
-                let counts = try fields.listsPixels ? writePixels(to: &table) : write(index, to: &table)
-                let product = WrittenOutput(
-                    index: index, band: index.name, period: nil, scenes: [], counts: counts,
+                let layer = plan.listsPixels ? plan.pixelsOutput : plan.variables[number]
+                let counts = try plan.listsPixels ? writePixels(to: &table) : write(layer, to: &table)
+                let output = WrittenOutput(
+                    layer: layer, band: layer.name, period: nil, scenes: [], counts: counts,
                     statistics: .none, cog: nil, png: nil, table: try table.seal())
-                written.withLock { $0.append(product) }
+                written.withLock { $0.append(output) }
             }
         }
         return written.withLock { $0 }
     }
 
-    private func write(_ index: OutputLayer, to table: inout TableText) throws -> ReasonCounts {
+    private func write(_ layer: OutputLayer, to table: inout TableText) throws -> ReasonCounts {
+        let fields = tables.fields
+        let outlines = tables.fieldsByZone
         var areaCells = AreaCells(plan)
         let titles = Self.columns + areaCells.titles
         table.text += TableCell.line(titles + TableCell.titles(of: fields.kept, beside: titles))
@@ -92,22 +95,21 @@ final class FieldTables: Sendable {
         let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
         var counts = [Double](repeating: 0, count: Reason.allCases.count)
         var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
-        for mosaic in mosaics.withLock({ $0[index.name, default: []] }) {
-            let plan = mosaic.part.job.plan.during(periodOf: mosaic.part.job.plan.indices[mosaic.index])
+        for period in results.withLock({ $0[layer.name, default: []] }) {
+            let plan = period.part.job.plan.during(periodOf: period.part.job.plan.layers[period.index])
             let (days, scenes) = (plan.days(ofMosaic: 0), plan.periodScenes(ofMosaic: 0))
             let zones = plan.zonePlans
-            let outlines = zones.compactMap(\.fields)
             // Taking a plan out of an array copies it, which costs more than a row does.
             let sceneFinders = zip(zones, outlines).map { zone, outlines in
                 { (field: Int) in zone.scenes(among: scenes, in: outlines.window(of: field)) }
             }
-            var records = FieldRecords(mosaic.part, index: mosaic.index, fields: &fieldsByPlace)
+            var records = FieldRecords(period.part, index: period.index, fields: &fieldsByPlace)
             var last: (scenes: [Int], cells: [UInt8])?
             for (field, place) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
                 let touching = place.map { zone, number in sceneFinders[zone](number) } ?? []
                 if touching != last?.scenes {
                     // Without periods, a row's dates come only from the scenes that touch its field.
-                    let dates = plan.periods != nil || touching.isEmpty ? days : plan.days(ofScenes: touching)
+                    let dates = plan.isSeries || touching.isEmpty ? days : plan.days(ofScenes: touching)
                     last = (touching, Array(",\(dates.from),\(dates.to),\(touching.count)".utf8))
                 }
                 let area = place.map { outlines[$0].areas[$1] } ?? fields.areas[field]
@@ -152,23 +154,23 @@ final class FieldTables: Sendable {
     }
 
     private func writePixels(to table: inout TableText) throws -> ReasonCounts {
-        let mosaics = mosaics.withLock { $0 }
-        let count = plan.indices.count * plan.mosaicCount
+        let results = results.withLock { $0 }
+        let readerCount = plan.layers.count * plan.mosaicCount
         var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
         // The columns have the names and the order of the corresponding rasters.
         let columns = (0..<plan.mosaicCount).flatMap { period in
-            plan.indices.compactMap { index in
-                mosaics[index.name].map { series in
+            plan.layers.compactMap { layer in
+                results[layer.name].map { series in
                     PixelTable.Column(
-                        name: plan.periods.map { index.during($0[period]).name } ?? index.name,
+                        name: plan.period(ofMosaic: period).map { layer.during($0).name } ?? layer.name,
                         records: FieldRecords(
-                            series[period].part, index: series[period].index, beside: count,
+                            series[period].part, index: series[period].index, readerCount: readerCount,
                             fields: &fieldsByPlace)
                     )
                 }
             }
         }
-        var pixels = PixelTable(plan, fields, columns)
+        var pixels = PixelTable(plan, tables, columns)
         return try pixels.write(to: &table)
     }
 }

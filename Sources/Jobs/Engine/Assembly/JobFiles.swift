@@ -10,18 +10,19 @@ extension RenderPlan {
         let kinds =
             [".tif", ".qml"]
             + ["", ".3857"].flatMap { kind in [".png", ".pgw", ".png.aux.xml"].map { kind + $0 } }
-        return plan.outputs.flatMap { index in kinds.map { index.name + $0 } }
+        return plan.outputs.flatMap { layer in kinds.map { layer.name + $0 } }
             + Set(plan.variables.map(\.name) + plan.tableNames).sorted().map { "\($0).csv" } + [
                 "mosaic.json", "provenance.json",
             ]
-            + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.periods?[$0]) }
+            + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.period(ofMosaic: $0)) }
     }
 
     /// The known input files: the scenes' bands and the files that the request names.
     var filesRead: [String] {
         let bands = plan.scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
-        return (bands + plan.layers).flatMap(\.files).map(\.address) + request.scenes + request.rasterPaths
-            + (plan.function?.program?.files.values.map(\.source).filter(PlannedModel.isAddress) ?? [])
+        return (bands + plan.auxiliaryBands).flatMap(\.files).map(\.address) + request.scenes
+            + request.rasterPaths
+            + (plan.functionProgram?.files.values.map(\.source).filter(PlannedModel.isAddress) ?? [])
             + [request.clipPath, request.fieldsPath].compactMap { $0 }
     }
 }

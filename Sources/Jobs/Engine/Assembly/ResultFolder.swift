@@ -75,7 +75,7 @@ public struct ResultFolder {
         guard request.function == nil else { return try withoutScenes(fingerprint: fingerprint) }
         let request = withAbsolutePaths()
         let plan = try JobPlanner(request, signer: signer).plan()
-        guard plan.zones != nil || plan.grid == item.grid,
+        guard plan.hasZones || plan.grid == item.grid,
             plan.scenes.map(\.id) == item.links.map(\.title)
         else {
             throw EngineError("the scenes have changed since the job ran")
@@ -124,10 +124,10 @@ public struct ResultFolder {
         let centred = ranges.filter { signed.contains($0.key) }.mapValues {
             ValueRange(low: min($0.low, -$0.high), high: max(-$0.low, $0.high))
         }
-        var indices = try OutputLayer.resolve(request, ranges: ranges.merging(centred) { $1 }).map {
-            index in
-            var stored = index.stored
-            (stored.classes, stored.bandUnit) = (bands[index.name]?[0].classes, bands[index.name]?[0].unit)
+        var layers = try OutputLayer.resolve(request, ranges: ranges.merging(centred) { $1 }).map {
+            layer in
+            var stored = layer.stored
+            (stored.classes, stored.bandUnit) = (bands[layer.name]?[0].classes, bands[layer.name]?[0].unit)
             return stored
         }
         if let probe = request.functionProbe {
@@ -138,17 +138,18 @@ public struct ResultFolder {
             let series = (item.mosaics ?? []).compactMap { mosaic in
                 variables.first { $0.name == mosaic.index }?.during(functionPeriod: mosaic.period)
             }
-            indices =
+            layers =
                 variables.filter { variable in !series.contains { $0.variable.name == variable.name } }
                 + series
         }
         let periods = request.function == nil ? item.mosaics.map { Set($0.map(\.period)).sorted() } : nil
         let scenes = (periods ?? ["all"]).map { Scene(id: $0, sensor: .plain, bands: [:]) }
         let outside = grid.bounds(of: PixelWindow(x: -2, y: 0, width: 1, height: 1))
+        let series = periods?.enumerated().map { MosaicPeriod(name: $1, scenes: [$0]) }
         let plan = MosaicPlan(
-            grid: grid, scenes: scenes, extents: scenes.map { _ in outside }, indices: indices,
+            grid: grid, scenes: scenes, extents: scenes.map { _ in outside }, layers: layers,
             rules: RenderRules(), taskEdge: Grid.blockEdge,
-            periods: periods?.enumerated().map { MosaicPeriod(name: $1, scenes: [$0]) })
+            result: .rasters(.init(periods: series)))
         return JobContent(request: request, plan: plan, fingerprint: fingerprint)
     }
 }

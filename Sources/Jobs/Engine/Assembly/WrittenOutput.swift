@@ -5,7 +5,7 @@ import Writers
 /// The written files and the pixel statistics of one output of a job, such as the NDVI of one month.
 struct WrittenOutput: Sendable {
     /// The output, whose name is the base name of its files.
-    let index: OutputLayer
+    let layer: OutputLayer
     /// The output's name without the period.
     let band: String
     /// The period, if the job makes a time series.
@@ -25,18 +25,18 @@ struct WrittenOutput: Sendable {
     /// A warning that explains why no file was written, or nil if there are files.
     var emptyWarning: String? {
         guard files.isEmpty else { return nil }
-        return "no \(index.name) file written, because it has no valid pixel (\(Self.percentages(counts)))"
+        return "no \(layer.name) file written, because it has no valid pixel (\(Self.percentages(counts)))"
     }
 
     /// Returns a warning for each output that is empty in all periods, with the cause and relevant options.
-    static func emptyOutputs(_ products: [WrittenOutput], of plan: MosaicPlan) -> [String] {
-        Dictionary(grouping: products, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
+    static func emptyOutputs(_ outputs: [WrittenOutput], of plan: MosaicPlan) -> [String] {
+        Dictionary(grouping: outputs, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
             let counts = group.reduce(into: ReasonCounts()) { $0 += $1.counts }
             guard counts[.valid] == 0, counts.total > 0 else { return nil }
             let mainReason = [Reason.undefined, .masked, .nodata, .readFailed].first { counts[$0] > 0 }
             let cause =
                 switch mainReason {
-                case .undefined where plan.function != nil: "the function gives only NaN"
+                case .undefined where plan.hasFunction: "the function gives only NaN"
                 case .undefined:
                     "its formula has no result, for example because a condition never holds or there are "
                         + "too few dates"
@@ -64,13 +64,13 @@ struct WrittenOutput: Sendable {
     ]
 }
 
-extension JobSummary.Product {
-    init(_ product: WrittenOutput) {
-        let statistics = product.statistics.count > 0 ? product.statistics : nil
+extension JobSummary.Output {
+    init(_ output: WrittenOutput) {
+        let statistics = output.statistics.count > 0 ? output.statistics : nil
         self.init(
-            name: product.index.name, counts: product.counts,
+            name: output.layer.name, counts: output.counts,
             minimum: statistics.map { Double($0.minimum) }, maximum: statistics.map { Double($0.maximum) },
             mean: statistics?.mean, standardDeviation: statistics?.standardDeviation,
-            files: product.files.map(\.name))
+            files: output.files.map(\.name))
     }
 }

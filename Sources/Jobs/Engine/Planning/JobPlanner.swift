@@ -68,14 +68,14 @@ public struct RenderPlan: Sendable {
 
     /// A hash that identifies the job. Equal requests over equal scenes have equal hashes.
     public var identity: ContentHash {
-        let periods = (plan.periods ?? []).flatMap { Array($0.name.utf8) }
+        let periods = plan.periods.flatMap { Array($0.name.utf8) }
         return ContentHash(of: keys.flatMap(\.bytes) + periods)
     }
 
     /// The mosaic of one period as a job of its own (`MosaicPlan.mosaic`), and the numbers that its tasks
     /// have in this job.
     public func mosaic(_ number: Int) -> (job: RenderPlan, tasks: [Int]) {
-        guard plan.periods != nil else { return (self, Array(keys.indices)) }
+        guard plan.isSeries else { return (self, Array(keys.indices)) }
         let (part, tasks) = plan.mosaic(number)
         return (RenderPlan(request, part, fingerprint, sources, keys: tasks.map { keys[$0] }), tasks)
     }
@@ -160,7 +160,7 @@ public struct JobPlanner {
         let sources = resolver.sources
         // The plan fixes the colour ranges that the request leaves unspecified.
         let ranges = try SampledRange.ranges(of: OutputLayer.unranged(request), in: plan, sources)
-        plan.indices = try OutputLayer.resolve(request, ranges: ranges)
+        plan.layers = try OutputLayer.resolve(request, ranges: ranges)
         let uses = try BandUses(request)
         plan.describeOutputs(by: uses)
         let check = PixelCheck(plan: plan, request: request, uses: uses, sources: sources)
@@ -198,10 +198,10 @@ public struct JobPlanner {
         let (bands, request) = (
             inputs.bands, try fields?.placed(near: scenes, inputs.bands) ?? inputs.request
         )
-        let indices = try OutputLayer.resolve(request)
+        let layers = try OutputLayer.resolve(request)
         let area = try JobArea(request, scenes, bands, clip: providers.clip(of: request))
         let crs = try like?.crs ?? requestedCRS ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
-        if ordersPasses(indices) {
+        if ordersPasses(layers) {
             scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
         }
         try CoordinateSystem.checkOutputs(in: crs)
@@ -221,54 +221,54 @@ public struct JobPlanner {
         let grid = try area.cut(like ?? uncutGrid)
         if request.resampling != .nearest { AdjoiningTiles.join(&scenes, &placements, on: grid) }
         let largest =
-            indices.count > TaskDepth.manyOutputs
+            layers.count > TaskDepth.manyOutputs
             ? Grid.blockEdge : request.makesTables ? JobFields.maxTaskEdge : .max
         let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
         var rules = try rules(
-            for: indices, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
-        rules.layers = try inputs.resolver.layers(over: grid)
-        return MosaicPlan(
-            grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
-            taskEdge: edge,
+            for: layers, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
+        rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: grid)
+        let computation = PlanResult.Computation(
             periods: try MosaicPeriod.all(
-                of: scenes, request.timeRules, indices: indices, isTable: request.makesTables),
-            fields: try fields?.outlines(on: grid)
-                ?? (request.makesTables ? FieldOutlines(covering: grid) : nil)
+                of: scenes, request.timeRules, layers: layers, isTable: request.makesTables))
+        // Without fields, the whole area is measured as one.
+        let tables =
+            try fields?.tables(on: grid)
+            ?? (request.makesTables ? PlannedTables(.statistics, of: FieldOutlines(covering: grid)) : nil)
+        return MosaicPlan(
+            grid: grid, scenes: scenes, extents: placements.map(\.extent), layers: layers, rules: rules,
+            taskEdge: edge, result: tables.map { .tables($0, computation) } ?? .rasters(computation)
         ).fittedToDepth
     }
 
     /// Plans zonal statistics in which each field is measured on the grid of its own scenes.
     private func inZones(_ inputs: ResolvedInputs, _ fields: JobFields) throws -> MosaicPlan {
         let (request, scenes) = (inputs.request, inputs.scenes)
-        let indices = try OutputLayer.resolve(request)
+        let layers = try OutputLayer.resolve(request)
         var fieldsRequest = request
         let area = try fields.area(within: Area(west: -180, south: -90, east: 180, north: 90))
         fieldsRequest.area = area
         let clip = try JobArea(fieldsRequest, scenes, inputs.bands, clip: providers.clip(of: request)).clip
         var zoning = try FieldZoning(request, fields, scenes, inputs.bands)
-        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices, isTable: true)
+        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, layers: layers, isTable: true)
         // Periods must share a grid if they share a row of a pixel table, fill each other's gaps, or form the
         // chunks of a function.
         let arePeriodsIndependent =
             request.pixels != true && request.fill == nil && request.function == nil && request.margin == nil
         let zones = try zoning.zones(
             for: arePeriodsIndependent ? periods : nil,
-            clip: clip, ordersPasses: ordersPasses(indices),
+            clip: clip, ordersPasses: ordersPasses(layers),
             maskBuffer: maskBuffer)
         let map = try zoning.map(of: area)
-        var rules = try rules(for: indices, maskBuffer: 0, clip: clip?.text, inputs)
-        rules.layers = try inputs.resolver.layers(over: map.grid)
-        var outlines = try fields.outlines(on: map.grid, zones: zones)
-        if zoning.resamples {
-            outlines.notes.append(
-                "some table rows combine scenes with different pixel grids, so these scenes "
-                    + "are resampled (see `resampling`)")
-        }
+        var rules = try rules(for: layers, maskBuffer: 0, clip: clip?.text, inputs)
+        rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: map.grid)
+        let note =
+            "some table rows combine scenes with different pixel grids, so these scenes "
+            + "are resampled (see `resampling`)"
+        let tables = try fields.tables(on: map.grid, zones: zones, notes: zoning.resamples ? [note] : [])
         return MosaicPlan(
-            grid: map.grid, scenes: scenes, extents: map.extents, indices: indices, rules: rules,
-            taskEdge: JobFields.maxTaskEdge,
-            periods: periods, fields: outlines, zones: zones)
+            grid: map.grid, scenes: scenes, extents: map.extents, layers: layers, rules: rules,
+            taskEdge: JobFields.maxTaskEdge, result: .tables(tables, .init(periods: periods)))
     }
 
     private func check(_ scene: Scene, has bands: Set<String>) throws {
@@ -291,12 +291,12 @@ public struct JobPlanner {
 
     /// Returns whether the scenes of each overpass are sorted by priority. A composite that selects among all
     /// scenes keeps the order of its compositing method.
-    private func ordersPasses(_ indices: [OutputLayer]) -> Bool {
-        request.select.countsPasses || indices.allSatisfy(\.isOverTime)
+    private func ordersPasses(_ layers: [OutputLayer]) -> Bool {
+        request.select.countsPasses || layers.allSatisfy(\.isOverTime)
     }
 
     private func rules(
-        for indices: [OutputLayer], maskBuffer: Double, clip: String?, _ inputs: ResolvedInputs
+        for layers: [OutputLayer], maskBuffer: Double, clip: String?, _ inputs: ResolvedInputs
     )
         throws -> RenderRules
     {
@@ -310,15 +310,17 @@ public struct JobPlanner {
         rules.condition = try SceneCondition(of: request)
         rules.ownBands = customBands.isEmpty ? nil : customBands
         (rules.models, rules.areas) = (inputs.resolver.models, AreaRules(of: request))
-        let masks = inputs.bands.filter { name in inputs.scenes.contains { $0.bands[name]?.isMask == true } }
+        let masks = inputs.bands.filter { name in
+            inputs.scenes.contains { $0.bands[name]?.isRawQualityBand == true }
+        }
         rules.maskBands = masks.isEmpty ? nil : masks.sorted()
         let formulas =
-            indices.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self)
+            layers.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self)
         if formulas.contains(where: { $0.operations.contains(.seasonDay) }) {
             rules.season = SeasonStart(of: request, scenes: inputs.scenes)
         }
-        rules.time = request.timeRules(for: indices)
-        rules.keepsOrder = !ordersPasses(indices) && indices.contains(where: \.isOverTime) ? true : nil
+        rules.time = request.timeRules(for: layers)
+        rules.keepsOrder = !ordersPasses(layers) && layers.contains(where: \.isOverTime) ? true : nil
         return rules
     }
 
@@ -358,6 +360,6 @@ public struct JobPlanner {
 extension MosaicPlan {
     /// The addresses of all files that the tasks read.
     fileprivate var addresses: Set<String> {
-        Set((scenes.flatMap(\.allBands) + layers).flatMap(\.files).map(\.address))
+        Set((scenes.flatMap(\.allBands) + auxiliaryBands).flatMap(\.files).map(\.address))
     }
 }

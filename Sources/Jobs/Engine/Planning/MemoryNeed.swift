@@ -38,7 +38,7 @@ public struct MemoryNeed: Sendable {
     public init(_ job: MosaicPlan, png: Bool) {
         let plan = FunctionInput(of: job, largestOnly: true)?.plan ?? job
         // Jobs with hundreds of outputs usually cover few pixels, so their actual window sizes are used.
-        let hasManyOutputs = plan.indices.count > TaskDepth.manyOutputs
+        let hasManyOutputs = plan.layers.count > TaskDepth.manyOutputs
         let block =
             hasManyOutputs
             ? plan.tasks.lazy.flatMap(plan.blocks).map(\.count).max() ?? 0
@@ -47,15 +47,16 @@ public struct MemoryNeed: Sendable {
         let deepestTask = plan.tasks.max { $0.scenes.count < $1.scenes.count }
         let memory = deepestTask.map { TaskMemory(PlanGraph(plan).graph(of: $0)) }
         // A true-colour pixel takes little more than one float in a blob, but three during rendering.
-        let indices = max(plan.indices.count, plan.choices.planeCount)
-        let results = max(20 * indices, memory?.resultBytes ?? 0)
+        let layerCount = max(plan.layers.count, plan.choices.planeCount)
+        let results = max(20 * layerCount, memory?.resultBytes ?? 0)
         // A task with few scenes keeps its temporally resampled values in its worker's memory.
         let stepPixels = deepestTask.map(plan.readsBySweep) == false ? block : 0
         let graphBytes = memory.map { $0.reservedBytes + $0.workBytes + stepPixels * $0.stepBytes } ?? 0
-        let perBlock = block * (4 * plan.usedBands.count + 32 + results + 20 * plan.layers.count) + graphBytes
+        let perBlock =
+            block * (4 * plan.usedBands.count + 32 + results + 20 * plan.auxiliaryBands.count) + graphBytes
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
-        let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
-        let pngStrip = png && job.fields == nil ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0
+        let perTask = layerCount * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
+        let pngStrip = png && !job.makesTables ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0
         // Reading a data cube needs one decoded tile and one stored chunk.
         let chunk =
             plan.cubeBands.map { ($0.chunks?.samples ?? 0) * $0.sample.bytes }.max().map {
@@ -64,11 +65,11 @@ public struct MemoryNeed: Sendable {
         let outline = plan.outline
         let largestSourceBlock =
             (outline.scenes.flatMap { $0.allBands.compactMap(\.file.blockMemory) }
-            + plan.layers.compactMap(\.file.blockMemory)).max()
+            + plan.auxiliaryBands.compactMap(\.file.blockMemory)).max()
         let source = min(max(0, largestSourceBlock ?? 0), 1 << 40)
         let function = Self.functionBytes(of: job)
         worker =
-            max(perBlock + (job.function == nil ? perTask : function) + chunk + source, pngStrip) + (8 << 20)
+            max(perBlock + (job.hasFunction ? function : perTask) + chunk + source, pngStrip) + (8 << 20)
         let sweptTasks = plan.tasks.filter(plan.readsBySweep)
         let pixels = sweptTasks.map { plan.blocks(of: $0).reduce(0) { $0 + $1.count } }.max() ?? 0
         series = memory?.wantedBytes(pixels: pixels, withSteps: !plan.sharesSteps) ?? 0
@@ -95,19 +96,19 @@ public struct MemoryNeed: Sendable {
                     + "a coarser `resolution`"
             ),
             (chunk > perBlock + perTask, "save the cube in smaller chunks"),
-            (indices > 1, "choose fewer indices"),
+            (layerCount > 1, "choose fewer indices"),
         ]
         remedy = remedies.first(where: \.applies)?.text ?? "choose fewer bands"
     }
 
     /// Returns the bytes of a function's process, and of its chunk's input and result in this process.
     private static func functionBytes(of plan: MosaicPlan) -> Int {
-        guard let function = plan.function,
+        guard case .function(let function) = plan.computation,
             let window = plan.tasks.max(by: { $0.window.count < $1.window.count })?.window
         else { return 0 }
         // A raster has its compressed values, palette indices and overview. A table holds its planes twice.
-        let results = window.count * (plan.indices.count * (plan.fields == nil ? 6 : 15) + 16)
-        guard function.overview == nil else { return results }
+        let results = window.count * (plan.layers.count * (plan.makesTables ? 15 : 6) + 16)
+        guard !plan.isFunctionOverview else { return results }
         let step = 4 * window.padded(by: function.margin).count * function.inputPlanes / function.steps.count
         return function.memoryLimit(for: window) + Sandbox.temporaryBytes + step
             + window.count * function.steps.count + results

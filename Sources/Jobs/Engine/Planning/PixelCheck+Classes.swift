@@ -15,8 +15,8 @@ extension PixelCheck {
     /// - Throws: `EngineError` if classes would be averaged or rounded.
     func checkClasses() throws -> [JobWarning] {
         var warnings: [String] = []
-        for name in plan.usedBands + (plan.rules.layers ?? [:]).keys.sorted() {
-            guard let band = plan.rules.layers?[name] ?? firstBand(name), band.radiometry.scale == 1,
+        for name in plan.usedBands + (plan.rules.auxiliaryLayers ?? [:]).keys.sorted() {
+            guard let band = plan.rules.auxiliaryLayers?[name] ?? firstBand(name), band.radiometry.scale == 1,
                 band.sample.bytes >= 4, band.sample != .float32,
                 band.isClasses == true || band.sample.isInteger,
                 uses.longCodes.contains(name) || numbers(of: band).contains(where: { abs($0) > 0x1p24 })
@@ -38,7 +38,9 @@ extension PixelCheck {
                 "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class codes; use "
                 + "\(frequent) for the most frequent class, or define an index that is 1 for one class "
                 + "and 0 for the others: `indices='share = \(name) == \(example)'`"
-            guard uses.classes.contains(name), firstBand(name)?.isMask == nil else { throw EngineError(text) }
+            guard uses.classes.contains(name), firstBand(name)?.isRawQualityBand == nil else {
+                throw EngineError(text)
+            }
             warnings.append(text)
         }
         return warnings.map { JobWarning(.scene, $0) }

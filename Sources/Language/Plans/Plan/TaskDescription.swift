@@ -12,7 +12,7 @@ extension MosaicPlan {
     /// - Parameter graph: the plan's graph, to avoid rebuilding it for each task.
     public func description(of task: MosaicTask, in graph: PlanGraph? = nil) -> CanonicalBytes {
         let (graph, isOverTime) = (graph ?? PlanGraph(self), hasTimeFormulas)
-        let hasComposites = indices.contains { !$0.isOverTime }
+        let hasComposites = layers.contains { !$0.isOverTime }
         // Methods that take the first valid scene differ only in the order of the scenes.
         let rule = rules.select.pick == .first ? "first" : rules.select.statistic.name
         // The order decides which scene counts where those of one satellite pass overlap.
@@ -28,8 +28,8 @@ extension MosaicPlan {
         bytes.append(taskEdge)
         bytes.append(!hasComposites ? "over time" : isOverTime ? "\(rule), and over time in \(order)" : rule)
         describeRules(&bytes)
-        bytes.append(indices.count)
-        for index in indices { describe(index, &bytes) }
+        bytes.append(layers.count)
+        for layer in layers { describe(layer, &bytes) }
         bytes.append(task.scenes.count)
         let (bands, isDated) = (usedBands, isOverTime || usesDates || task.period != nil)
         if let period = task.period { bytes.append("period \(period)") }
@@ -66,17 +66,18 @@ extension MosaicPlan {
     /// Returns what affects the result of a function's task beside its input, which the caller adds.
     public func description(of task: MosaicTask, _ chunk: FunctionInput.Chunk) -> CanonicalBytes {
         var bytes = CanonicalBytes("arbutus function 1")
-        guard let function else { return bytes }
+        guard case .function(let function) = computation else { return bytes }
         bytes.append(function.program?.identity)
         bytes.append("\(function.environment ?? 0) \(function.probe?.localModules ?? "")")
-        bytes.append(function.overview?.sheets)
+        let sheets: String? = if case .functionOverview(_, let sheets) = result { sheets.digest } else { nil }
+        bytes.append(sheets)
         bytes.append(grid(of: task).part(task.window))
         for window in [chunk.inner, chunk.window] {
             for value in [window.x, window.y, window.width, window.height] { bytes.append(value) }
         }
         for step in function.steps { bytes.append("\(step.period ?? "") \(step.start)") }
         for input in function.inputs { bytes.append("\(input.name) \(input.title) \(input.unit ?? "")") }
-        for output in indices {
+        for output in layers {
             bytes.append("\(output.name) \(output.classes?.map(\.value) ?? [])")
             describe(output, &bytes)
         }
@@ -117,40 +118,40 @@ extension MosaicPlan {
             bytes.append("model \(name) \(model.digest)")
         }
         if let areas = rules.areas {
-            let place = indices.firstIndex { $0.name == areas.by } ?? -1
+            let place = layers.firstIndex { $0.name == areas.by } ?? -1
             bytes.append("areas by \(areas.by ?? "") \(place), mode \(areas.columns.contains(.mode))")
         }
         if let condition = rules.condition { bytes.append("where \(condition.text)") }
         if let time = rules.time, hasTimeFormulas {
             bytes.append("\(time.sentence), each \(time.each?.rawValue ?? "")")
         }
-        for (name, band) in (rules.layers ?? [:]).sorted(by: { $0.key < $1.key }) {
+        for (name, band) in (rules.auxiliaryLayers ?? [:]).sorted(by: { $0.key < $1.key }) {
             bytes.append("layer \(name)")
             describe(band, &bytes)
         }
     }
 
-    private func describe(_ index: OutputLayer, _ bytes: inout CanonicalBytes) {
-        bytes.append(index.formulaText)
-        bytes.append(index.range.low)
-        bytes.append(index.range.high)
-        bytes.append(index.canMaskSnow)
-        if index.isStretched == true { bytes.append("stretched") }
-        if index.isDiscrete { bytes.append("overviews of dates") }
-        if let formula = index.formula.overTime {
+    private func describe(_ layer: OutputLayer, _ bytes: inout CanonicalBytes) {
+        bytes.append(layer.formulaText)
+        bytes.append(layer.range.low)
+        bytes.append(layer.range.high)
+        bytes.append(layer.canMaskSnow)
+        if layer.isStretched == true { bytes.append("stretched") }
+        if layer.isDiscrete { bytes.append("overviews of dates") }
+        if let formula = layer.formula.overTime {
             bytes.append("by \(formula.method)")
             // Temporal resampling applies to an index's values, but to an expression's bands. So the two need
             // different keys even if their text is the same.
-            let isBuiltInText = BuiltInIndex.all.contains { $0.formula == index.formulaText }
-            if index.isOwnIndex == true { bytes.append("as an index") }
+            let isBuiltInText = BuiltInIndex.all.contains { $0.formula == layer.formulaText }
+            if layer.isOwnIndex == true { bytes.append("as an index") }
             if isBuiltInText, formula.inputs.allSatisfy(\.formula.isReflectance) { bytes.append("of bands") }
         }
-        if case .program(let program) = index.formula, program.usesDates || !program.layers.isEmpty {
+        if case .program(let program) = layer.formula, program.usesDates || !program.layers.isEmpty {
             bytes.append("where there is \(program.bands)")
         }
         // An expression may also be just `red`, but it selects scenes differently from the band output.
-        guard case .reflectance = index.formula else { return }
-        bytes.append(index.isTrueColour ? "true colour 1" : "reflectance")
+        guard case .reflectance = layer.formula else { return }
+        bytes.append(layer.isTrueColour ? "true colour 1" : "reflectance")
     }
 
     private func describe(_ scene: Scene, _ bands: [String], _ bytes: inout CanonicalBytes) {
@@ -211,18 +212,20 @@ extension MosaicPlan {
         return files(of: usedBands).union(masks).union(sideFiles)
     }
 
-    /// The paths or URLs of the plan's layers and models.
+    /// The paths or URLs of the plan's auxiliary layers and models.
     public var sideFiles: [String] {
-        layers.map(\.file.address)
+        auxiliaryBands.map(\.file.address)
             + (rules.models?.values.map(\.source).filter(PlannedModel.isAddress).sorted() ?? [])
     }
 
-    /// The static raster layers, sorted by name.
-    public var layers: [Band] { (rules.layers ?? [:]).sorted { $0.key < $1.key }.map(\.value) }
+    /// The band of each auxiliary layer, sorted by the layers' names.
+    public var auxiliaryBands: [Band] {
+        (rules.auxiliaryLayers ?? [:]).sorted { $0.key < $1.key }.map(\.value)
+    }
 
-    /// The bands that the indices use, the condition, and the index that chooses between scenes, sorted.
+    /// The bands that the layers use, the condition, and the index that chooses between scenes, sorted.
     public var usedBands: [String] {
         let others = [rules.guide?.formula, rules.condition?.formula].flatMap { $0?.bands ?? [] }
-        return Set((function?.inputs ?? indices).flatMap(\.bands) + others).sorted()
+        return Set(renderedLayers.flatMap(\.bands) + others).sorted()
     }
 }

@@ -8,24 +8,24 @@ import Writers
 
 /// Builds the metadata of a job's outputs for TIFF tags and the STAC item. Equal plans give equal text; only
 /// `provenance.json` records run times (Outputs.md, Equal bytes).
-enum ProductMetadata {
+enum OutputMetadata {
     /// The COG's metadata items.
-    static func items(_ plan: MosaicPlan, _ index: OutputLayer, in period: MosaicPeriod?) -> [(
+    static func items(_ plan: MosaicPlan, _ layer: OutputLayer, in period: MosaicPeriod?) -> [(
         key: String, value: String
     )] {
         var items = [
-            (key: "ARBUTUS_VERSION", value: ArbutusVersion.string), ("INDEX", index.name),
-            ("TITLE", index.title), ("FORMULA", index.formulaText),
-            ("SELECTION", selection(plan, index)),
+            (key: "ARBUTUS_VERSION", value: ArbutusVersion.string), ("INDEX", layer.name),
+            ("TITLE", layer.title), ("FORMULA", layer.formulaText),
+            ("SELECTION", selection(plan, layer)),
             ("MASK", mask(plan.rules.mask)), ("AREA_OR_POINT", "Area"),
         ]
         let more: [(String, String?)] = [
-            ("UNIT", index.unit), ("WHERE", plan.rules.condition?.text),
+            ("UNIT", layer.unit), ("WHERE", plan.rules.condition?.text),
             ("TIME", plan.rules.time?.sentence),
-            ("CLASSES", index.classes?.map(\.title).joined(separator: "; ")),
+            ("CLASSES", layer.classes?.map(\.title).joined(separator: "; ")),
             ("MODELS", plan.rules.models?.map { "\($0) \($1.digest)" }.sorted().joined(separator: "; ")),
-            ("KIND", index.isClasses == true || index.classes != nil ? "classes" : index.kind?.rawValue),
-            ("PERIOD", period?.name), ("FUNCTION", plan.function?.program?.code.digest),
+            ("KIND", layer.isClasses == true || layer.classes != nil ? "classes" : layer.kind?.rawValue),
+            ("PERIOD", period?.name), ("FUNCTION", plan.functionProgram?.code.digest),
         ]
         for case (let key, let value?) in more where !value.isEmpty { items.append((key, value)) }
         return items
@@ -34,8 +34,8 @@ enum ProductMetadata {
             }
     }
 
-    private static func selection(_ plan: MosaicPlan, _ index: OutputLayer) -> String {
-        guard case .overTime(let formula) = index.formula else { return plan.rules.select.metadata }
+    private static func selection(_ plan: MosaicPlan, _ layer: OutputLayer) -> String {
+        guard case .overTime(let formula) = layer.formula else { return plan.rules.select.metadata }
         guard !formula.method.isEmpty else { return "by the formula" }
         return plan.rules.select.rules.count > 1 ? formula.method : plan.rules.select.metadata
     }
@@ -64,7 +64,7 @@ enum ProductMetadata {
 /// file (v2.1) extensions.
 struct StacItemWriter {
     let job: RenderPlan
-    let products: [WrittenOutput]
+    let outputs: [WrittenOutput]
     let extra: [WrittenFile]
     /// The sidecar files, which are not assets. The item lists them so that the next job in the folder knows
     /// which files it may replace or remove.
@@ -90,8 +90,8 @@ struct StacItemWriter {
         let footprint = try footprint()
         let properties = properties(plan)
         let extensions = Self.extensions(
-            properties, hasColour: plan.indices.contains { $0.isTrueColour },
-            hasRasters: products.contains { $0.cog != nil })
+            properties, hasColour: plan.layers.contains { $0.isTrueColour },
+            hasRasters: outputs.contains { $0.cog != nil })
         let item: JSONValue = [
             "type": "Feature", "stac_version": "1.1.0",
             "stac_extensions": .texts(extensions),
@@ -149,7 +149,7 @@ struct StacItemWriter {
     private static func rounded(_ degrees: Double) -> Double { (degrees * 1e7).rounded() / 1e7 }
 
     private func properties(_ plan: MosaicPlan) -> [String: JSONValue] {
-        let formulas = (plan.function?.inputs ?? plan.indices).map { "\($0.name) = \($0.formulaText)" }
+        let formulas = plan.renderedLayers.map { "\($0.name) = \($0.formulaText)" }
         let bounds = plan.grid.bounds
         var properties: [String: JSONValue] = [
             "datetime": .none, "processing:software": ["arbutus": .text(ArbutusVersion.string)],
@@ -157,7 +157,7 @@ struct StacItemWriter {
                 "format": "text", "expression": .text(formulas.joined(separator: "; ")),
             ],
             "arbutus:selection": .text(plan.rules.select.metadata),
-            "arbutus:mask": .text(ProductMetadata.mask(plan.rules.mask)),
+            "arbutus:mask": .text(OutputMetadata.mask(plan.rules.mask)),
             "arbutus:radiometry": .list(radiometry(plan)),
             ResultItem.sideFilesKey: .object(
                 Dictionary(uniqueKeysWithValues: sideFiles.map { ($0.name, multihash($0)) })),
@@ -170,23 +170,25 @@ struct StacItemWriter {
         properties["arbutus:read_as"] =
             plan.recognitionCounts.isEmpty ? nil : .list(plan.recognitionCounts.map(Self.members))
         // The grid of a plan with zones serves only to display the fields.
-        if plan.zones != nil {
+        if plan.hasZones {
             for key in ["proj:shape", "proj:transform", "proj:bbox"] { properties[key] = nil }
             properties["proj:code"] = JSONValue.none
         }
-        properties["arbutus:field_id"] = plan.fields?.nameColumn.flatMap { $0.isEmpty ? nil : .text($0) }
-        let kept = plan.fields?.kept ?? []
-        if !kept.isEmpty { properties["arbutus:kept_kinds"] = .texts(kept.map { $0.kind?.rawValue ?? "" }) }
+        if case .tables(let tables, _) = plan.result {
+            properties["arbutus:field_id"] = tables.fields.nameColumn.flatMap { $0.isEmpty ? nil : .text($0) }
+            let kinds = tables.fields.kept.map { $0.kind?.rawValue ?? "" }
+            if !kinds.isEmpty { properties["arbutus:kept_kinds"] = .texts(kinds) }
+        }
         if let condition = plan.rules.condition { properties["arbutus:where"] = .text(condition.text) }
         if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = .text(time) }
         if let title = job.request.title { properties["title"] = .text(title) }
         if let search = job.request.search {
             properties["arbutus:search"] = .text(search.sentence.withoutSecrets)
         }
-        let times = ProductMetadata.times(of: plan.scenes)
-        let series = products.filter { $0.period != nil }
+        let times = OutputMetadata.times(of: plan.scenes)
+        let series = outputs.filter { $0.period != nil }
         if !series.isEmpty { properties["arbutus:mosaics"] = .list(series.map(Self.mosaic)) }
-        if let function = plan.function, let program = function.program {
+        if case .function(let function) = plan.computation, let program = function.program {
             properties["arbutus:function"] = [
                 "name": .text(program.name), "digest": .text(program.code.digest),
                 "arguments": .object(program.arguments.mapValues(JSONValue.text)),
@@ -247,22 +249,22 @@ struct StacItemWriter {
     }
 
     /// Describes one mosaic of a time series. A mosaic without a valid pixel has no `href`.
-    private static func mosaic(_ product: WrittenOutput) -> JSONValue {
-        let validPercent = 100 * Double(product.counts[.valid]) / Double(max(1, product.counts.total))
+    private static func mosaic(_ output: WrittenOutput) -> JSONValue {
+        let validPercent = 100 * Double(output.counts[.valid]) / Double(max(1, output.counts.total))
         var fields: [String: JSONValue] = [
-            "name": .text(product.index.name), "index": .text(product.band),
-            "period": .text(product.period?.name ?? ""), "scenes": .texts(product.scenes.map(\.id)),
+            "name": .text(output.layer.name), "index": .text(output.band),
+            "period": .text(output.period?.name ?? ""), "scenes": .texts(output.scenes.map(\.id)),
             "valid_percent": .number(validPercent),
         ]
-        fields.merge(time(of: product)) { $1 }
-        if let cog = product.cog { fields["href"] = "./\(cog.name)" }
+        fields.merge(time(of: output)) { $1 }
+        if let cog = output.cog { fields["href"] = "./\(cog.name)" }
         return .object(fields)
     }
 
     /// Returns the STAC time fields of a period's mosaic: `datetime` for one instant, or else a range.
-    private static func time(of product: WrittenOutput) -> [String: JSONValue] {
-        guard product.period != nil else { return [:] }
-        let times = ProductMetadata.times(of: product.scenes, in: product.period)
+    private static func time(of output: WrittenOutput) -> [String: JSONValue] {
+        guard output.period != nil else { return [:] }
+        let times = OutputMetadata.times(of: output.scenes, in: output.period)
         guard let first = times.first, let last = times.last else { return [:] }
         return first == last
             ? ["datetime": .text(first)] : ["start_datetime": .text(first), "end_datetime": .text(last)]
@@ -271,44 +273,44 @@ struct StacItemWriter {
     private func assets(_ plan: MosaicPlan) throws -> [String: JSONValue] {
         let metres = plan.grid.pixelWidth * (try CoordinateSystem(plan.grid.crs).metresPerUnit)
         var assets: [String: JSONValue] = [:]
-        for product in products {
-            if let table = product.table {
-                assets[product.index.name] = asset(
-                    table, "text/csv", ["data"], ["title": "\(product.index.title) of each field"])
+        for output in outputs {
+            if let table = output.table {
+                assets[output.layer.name] = asset(
+                    table, "text/csv", ["data"], ["title": "\(output.layer.title) of each field"])
             }
-            guard let cog = product.cog else { continue }
-            var time = Self.time(of: product)
-            if product.index.result?.hasTime == false { time["arbutus:timeless"] = .flag(true) }
+            guard let cog = output.cog else { continue }
+            var time = Self.time(of: output)
+            if output.layer.result?.hasTime == false { time["arbutus:timeless"] = .flag(true) }
             var band: [String: JSONValue] = [
-                "name": .text(product.band), "description": .text(product.index.title),
+                "name": .text(output.band), "description": .text(output.layer.title),
                 "data_type": "float32", "nodata": "nan", "raster:spatial_resolution": .number(metres),
             ]
-            band["unit"] = product.index.unit.map(JSONValue.text)
-            band["arbutus:classes"] = Self.classes(of: product.index)
-            if product.statistics.count > 0 {
+            band["unit"] = output.layer.unit.map(JSONValue.text)
+            band["arbutus:classes"] = Self.classes(of: output.layer)
+            if output.statistics.count > 0 {
                 let statistics: [String: Double] = [
-                    "minimum": Double(product.statistics.minimum),
-                    "maximum": Double(product.statistics.maximum),
-                    "mean": product.statistics.mean, "stddev": product.statistics.standardDeviation,
-                    "valid_percent": 100 * Double(product.statistics.count)
-                        / Double(max(1, product.counts.total)),
+                    "minimum": Double(output.statistics.minimum),
+                    "maximum": Double(output.statistics.maximum),
+                    "mean": output.statistics.mean, "stddev": output.statistics.standardDeviation,
+                    "valid_percent": 100 * Double(output.statistics.count)
+                        / Double(max(1, output.counts.total)),
                 ]
                 band["statistics"] = .object(statistics.mapValues(JSONValue.number))
             }
-            let isColour = product.index.isTrueColour
+            let isColour = output.layer.isTrueColour
             let bands =
-                isColour ? Self.colourBands(ColourScale(product.index), metres) : ["bands": [.object(band)]]
-            assets[product.index.name] = asset(
+                isColour ? Self.colourBands(ColourScale(output.layer), metres) : ["bands": [.object(band)]]
+            assets[output.layer.name] = asset(
                 cog, "image/tiff; application=geotiff; profile=cloud-optimized",
-                isColour && product.index.isStretched != true ? ["data", "reflectance"] : ["data"],
-                time.merging(bands) { $1 }.merging(["title": .text(product.index.title)]) { $1 })
-            guard let png = product.png else { continue }
+                isColour && output.layer.isStretched != true ? ["data", "reflectance"] : ["data"],
+                time.merging(bands) { $1 }.merging(["title": .text(output.layer.title)]) { $1 })
+            guard let png = output.png else { continue }
             let title =
                 isColour
-                ? "\(product.index.title), for display"
-                : "\(product.index.title), coloured from \(product.index.range.low) to "
-                    + "\(product.index.range.high)"
-            assets[key("\(product.index.name)-png", png)] = asset(
+                ? "\(output.layer.title), for display"
+                : "\(output.layer.title), coloured from \(output.layer.range.low) to "
+                    + "\(output.layer.range.high)"
+            assets[key("\(output.layer.name)-png", png)] = asset(
                 png, "image/png", ["visual", "overview"], time.merging(["title": .text(title)]) { $1 })
         }
         for file in extra {
@@ -320,9 +322,9 @@ struct StacItemWriter {
         return assets
     }
 
-    private static func classes(of index: OutputLayer) -> JSONValue? {
-        guard index.classes != nil else { return nil }
-        let entries = index.legend.map { member, _, colour -> JSONValue in
+    private static func classes(of layer: OutputLayer) -> JSONValue? {
+        guard layer.classes != nil else { return nil }
+        let entries = layer.legend.map { member, _, colour -> JSONValue in
             var entry: [String: JSONValue] = ["value": .integer(member.value), "color": .text(colour.hex)]
             entry["name"] = member.name.map(JSONValue.text)
             return .object(entry)
@@ -348,7 +350,7 @@ struct StacItemWriter {
 
     /// Returns an image's asset key, or its file name if an output already has that key.
     private func key(_ wanted: String, _ file: WrittenFile) -> String {
-        products.contains { $0.index.name == wanted } ? file.name : wanted
+        outputs.contains { $0.layer.name == wanted } ? file.name : wanted
     }
 
     /// `file:checksum` is a multihash: 0xb220 (BLAKE2b-256) as a varint, 0x20 bytes, the digest
