@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import arbutus
@@ -54,8 +55,8 @@ import Testing
         first.release()
         let second = try #require(try WriterLease(in: root, patience: .seconds(3600)) { false })
         let third = try #require(try WriterLease(in: root, patience: .zero) { false })
-        Thread.sleep(forTimeInterval: 0.25)
-        #expect(second.isLost && !third.isLost)
+        try eventually("the second writer notices its successor") { second.isLost }
+        #expect(!third.isLost)
     }
 
     @Test func aProcessDialsItsPredecessorsAndDetectsUnreachablePeers() {

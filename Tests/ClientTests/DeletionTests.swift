@@ -16,7 +16,7 @@ import Testing
         let request = try JSONSerialization.data(withJSONObject: ["scenes": scenes, "indices": ["ndvi"]])
         let id = ClusterClient.newJobID()
         _ = try await api.submit(request, id: id)
-        try await eventually("the job is complete", within: 60) {
+        try await eventually("the job is complete") {
             try await api.job(id).job.state == "complete"
         }
         try await eventually("its size is known") { try await api.job(id).job.size != nil }

@@ -6,6 +6,7 @@ import Platform
 import Sample
 import ShareNode
 import ShareWeb
+import TestSupport
 import Testing
 import Web
 
@@ -89,16 +90,6 @@ final class ServingCluster {
         }
         try FileManager.default.removeItem(atPath: folder)
     }
-}
-
-/// Polls until the condition holds.
-func eventually(_ what: String, within seconds: Double = 30, _ isSo: () async throws -> Bool) async throws {
-    let end = ContinuousClock.now + .seconds(seconds)
-    while ContinuousClock.now < end {
-        if try await isSo() { return }
-        try await Task.sleep(for: .milliseconds(50))
-    }
-    Issue.record("not within \(seconds) s: \(what)")
 }
 
 /// A client that waits long enough for a busy machine.

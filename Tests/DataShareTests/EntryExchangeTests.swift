@@ -102,7 +102,7 @@ struct EntryExchangeTests {
             }
             for thread in threads {
                 thread.start()
-                while thread.connectionState != .connected { try await Task.sleep(for: .milliseconds(10)) }
+                try await eventually("the thread is connected") { thread.connectionState == .connected }
             }
         }
 

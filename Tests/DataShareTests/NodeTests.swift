@@ -134,15 +134,16 @@ extension TestDatabase {
     /// Returns when a node has made the share's tables.
     func waitForTables() async throws {
         let session = try session()
-        while try ShareSchema.version(in: session) == 0 { try await Task.sleep(for: .milliseconds(50)) }
+        try await eventually("the tables exist") { try ShareSchema.version(in: session) > 0 }
     }
 
     /// Returns when so many requests have ended.
     func waitForEnd(of count: Int) async throws {
         let session = try session()
-        while try session.run("SELECT FROM mosaic_request WHERE state NOT IN ('waiting', 'running')").count
-            < count
-        { try await Task.sleep(for: .milliseconds(50)) }
+        try await eventually("\(count) requests have ended") {
+            try session.run("SELECT FROM mosaic_request WHERE state NOT IN ('waiting', 'running')").count
+                >= count
+        }
     }
 }
 

@@ -91,14 +91,14 @@ struct TestDatabase {
 
 /// Returns when a server takes connections.
 func waitForAnswer(from address: PostgresAddress) throws {
-    let end = ContinuousClock.now + .seconds(60)
-    while true {
+    var failure = ""
+    try eventually("the server takes connections", showing: failure) {
         do {
             _ = try PostgresSession(address, name: "tests")
-            return
+            return true
         } catch {
-            guard ContinuousClock.now < end else { throw error }
-            usleep(50_000)
+            failure = "\(error)"
+            return false
         }
     }
 }

@@ -15,6 +15,8 @@ private final class FakeJobService: JobService {
     /// Jobs, and whether they have ended.
     private let known = Mutex<[JobID: Bool]>([:])
     private let waits = Mutex<[JobID]>([])
+    /// Wakes the callers of `end(of:)`.
+    private let listeners = Mutex<[AsyncStream<Void>.Continuation]>([])
     let webAddress: String? = "vm1:8480"
 
     func submit(
@@ -37,11 +39,14 @@ private final class FakeJobService: JobService {
     }
 
     func end(of id: JobID) async throws -> JobView {
+        let (changes, listener) = AsyncStream<Void>.makeStream()
+        listeners.withLock { $0.append(listener) }
         waits.withLock { $0.append(id) }
-        while true {
+        listener.yield()
+        for await _ in changes {
             if let job = await job(id), job.state != .running { return job }
-            try await Task.sleep(for: .milliseconds(5))
         }
+        throw CancellationError()
     }
 
     func jobs() async -> [JobView] { [] }
@@ -52,7 +57,10 @@ private final class FakeJobService: JobService {
     /// The jobs whose end was waited for.
     var served: [JobID] { waits.withLock { $0 } }
 
-    func finishAll() { known.withLock { jobs in jobs = jobs.mapValues { _ in true } } }
+    func finishAll() {
+        known.withLock { jobs in jobs = jobs.mapValues { _ in true } }
+        for listener in listeners.withLock({ $0 }) { listener.yield() }
+    }
 
     private static let item = Array(
         #"""
@@ -76,20 +84,6 @@ struct ServiceTests {
         return Task { await service.run() }
     }
 
-    /// Looks again and again; the test fails when it never comes true.
-    private func eventually(_ place: SourceLocation = #_sourceLocation, _ isTrue: () throws -> Bool)
-        async throws
-    {
-        let end = ContinuousClock.now + .seconds(40)
-        while try !isTrue() {
-            guard ContinuousClock.now < end else {
-                Issue.record("it did not come true", sourceLocation: place)
-                return
-            }
-            try await Task.sleep(for: .milliseconds(20))
-        }
-    }
-
     private static let request = #"{"indices": ["ndvi"], "scenes": ["/data/a"]}"#
 
     @discardableResult
@@ -110,10 +104,10 @@ struct ServiceTests {
         defer { service.cancel() }
         try session.run("LISTEN mosaic")
         let id = try ask(session)
-        try await eventually { desk.served == [JobID(id)] }
+        try await eventually("the request is served") { desk.served == [JobID(id)] }
         desk.finishAll()
         var heard: [PostgresSession.Notice] = []
-        try await eventually {
+        try await eventually("a notice arrives") {
             heard += try session.takeNotices()
             return !heard.isEmpty
         }
@@ -141,7 +135,7 @@ struct ServiceTests {
             for _ in 0..<20 { group.addTask { try self.ask(database.session()) } }
             return try await group.reduce(into: Set<JobID>()) { $0.insert(JobID($1)) }
         }
-        try await eventually { Set(desk.served) == ids }
+        try await eventually("all requests are served") { Set(desk.served) == ids }
         #expect(desk.served.count == 20)
         #expect(try count("running", session) == 20)
     }
@@ -152,7 +146,7 @@ struct ServiceTests {
         let service = service(database.address, desk)
         defer { service.cancel() }
         try ask(session, #"{"indices": ["nd vi"], "scenes": ["/data/a"]}"#)
-        try await eventually { try count("failed", session) == 1 }
+        try await eventually("the request has failed") { try count("failed", session) == 1 }
         #expect(try session.run("SELECT error FROM mosaic_request")[0]["error"]?.contains("nd vi") == true)
         #expect(desk.served == [])
     }
@@ -167,12 +161,13 @@ struct ServiceTests {
         #expect(try dead.claim(excluding: [], session).map(\.id) == [id])
         let service = service(database.address, desk)
         defer { service.cancel() }
+        let lease = try session.run(
+            "SELECT extract(epoch FROM until - now()) AS rest FROM share_node WHERE node = '0'")[0]
+        #expect(try lease.value("rest", as: Double.self) <= 15)
+        try session.run("UPDATE share_node SET until = now() - interval '1 second' WHERE node = '0'")
+        try await eventually("the request is served") { desk.served == [JobID(id)] }
         desk.finishAll()
-        try await eventually { desk.served == [JobID(id)] }
-        desk.finishAll()
-        try await eventually { try count("complete", session) == 1 }
-        let age = try session.run("SELECT extract(epoch FROM now() - created) AS age FROM mosaic_request")[0]
-        #expect(try age.value("age", as: Double.self) < 25)
+        try await eventually("the request is complete") { try count("complete", session) == 1 }
     }
 
     @Test func aNodeThatLeavesGivesItsRequestsAway() async throws {
@@ -180,12 +175,12 @@ struct ServiceTests {
         let (session, desk) = (try database.migrated(), FakeJobService())
         let first = service(database.address, desk)
         let id = try ask(session)
-        try await eventually { desk.served == [JobID(id)] }
+        try await eventually("the request is served") { desk.served == [JobID(id)] }
         first.cancel()
         await first.value
         let second = service(database.address, desk, node: "2")
         defer { second.cancel() }
-        try await eventually { desk.served == [JobID(id), JobID(id)] }
+        try await eventually("the second node serves the request") { desk.served == [JobID(id), JobID(id)] }
     }
 
     /// Jobs continue during a database outage, and their results are written afterwards.
@@ -197,16 +192,16 @@ struct ServiceTests {
         let service = service(database.address, desk)
         defer { service.cancel() }
         for _ in 0..<5 { try ask(session) }
-        try await eventually { desk.served.count == 5 }
+        try await eventually("all requests are served") { desk.served.count == 5 }
         server.stop()
         desk.finishAll()
         try server.start()
         session = try database.session()
-        try await eventually { try count("complete", session) == 5 }
+        try await eventually("all requests are complete") { try count("complete", session) == 5 }
         #expect(desk.served.count == 5)
         // It listens again, too.
         try ask(session)
-        try await eventually { desk.served.count == 6 }
+        try await eventually("the new request is served") { desk.served.count == 6 }
     }
 
     /// In transaction mode no notifications arrive, but polling still finds the requests.
@@ -222,9 +217,9 @@ struct ServiceTests {
         let service = service(address, desk)
         defer { service.cancel() }
         let id = try ask(session)
-        try await eventually { desk.served == [JobID(id)] }
+        try await eventually("the request is served") { desk.served == [JobID(id)] }
         desk.finishAll()
-        try await eventually { try count("complete", session) == 1 }
+        try await eventually("the request is complete") { try count("complete", session) == 1 }
     }
 }
 

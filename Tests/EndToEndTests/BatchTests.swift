@@ -41,12 +41,19 @@ final class BatchTests {
         return String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
     }
 
-    private func wait(until condition: () -> Bool) async throws {
-        while !condition() { try await Task.sleep(for: .milliseconds(10)) }
+    /// Sends SIGTERM twice, as batch schedulers do. The kernel would merge the second with a pending first.
+    private func terminateTwice(_ process: Process) async throws {
+        process.terminate()
+        try await eventually("the first signal is delivered") {
+            let status = try? String(
+                contentsOfFile: "/proc/\(process.processIdentifier)/status", encoding: .utf8)
+            return !process.isRunning || status?.contains(/ShdPnd:\s+0+\n/) == true
+        }
+        process.terminate()
     }
 
     private func codes(_ some: [Process]) async throws -> [Int32] {
-        try await wait { !some.contains(where: \.isRunning) }
+        try await eventually("the processes have exited") { !some.contains(where: \.isRunning) }
         return some.map(\.terminationStatus)
     }
 
@@ -84,15 +91,13 @@ final class BatchTests {
         // Each process renders one task, and then waits.
         try Data("1".utf8).write(to: URL(filePath: folder + "/hold"))
         let stopped = try together(request)[0]
-        try await wait { storedTasks > 0 }
-        stopped.terminate()
-        try await Task.sleep(for: .milliseconds(5))
-        stopped.terminate()
+        try await eventually("a task is stored") { storedTasks > 0 }
+        try await terminateTwice(stopped)
         #expect(try await codes([stopped]) == [130])
 
         let before = storedTasks
         let first = try together(request)[0]
-        try await wait { storedTasks > before }
+        try await eventually("another task is stored") { storedTasks > before }
         kill(first.processIdentifier, SIGKILL)
         try FileManager.default.removeItem(atPath: folder + "/hold")
         let others = try together(request, count: 2)
@@ -119,15 +124,15 @@ final class BatchTests {
     @Test func guestsLeaveWhenIdleOrTold() async throws {
         let (port, web) = (try FreePort.take(), "127.0.0.1:\(try FreePort.take())")
         let host = try start(["node", "--data", "host", "--listen", "127.0.0.1:\(port)", "--web", web])
-        try await wait { text("err", of: host).contains("HTTP API") }
+        try await eventually("the host listens") { text("err", of: host).contains("HTTP API") }
         let arguments = ["node", "--guest", "--seed", "127.0.0.1:\(port)"]
         let (told, idle) = (try start(arguments), try start(arguments + ["--leave-when-idle", "1s"]))
-        try await wait { text("err", of: told).contains("node joined") }
-        told.terminate()
-        try await Task.sleep(for: .milliseconds(5))
-        told.terminate()
+        try await eventually("the guest has joined") { text("err", of: told).contains("node joined") }
+        try await terminateTwice(told)
         #expect(try await codes([told, idle]) == [0, 0])
-        try await wait { text("err", of: host).contains("guest left") }
+        try await eventually("the host logs that a guest left") {
+            text("err", of: host).contains("guest left")
+        }
         let members = try Program.run(["members", "--node", "http://" + web])
         #expect(members.contains("guest; it has left") && !members.contains("warning"), "\(members)")
         #expect(

@@ -12,12 +12,12 @@ struct DiskTests {
         let cluster = try LocalCluster(2)
         try await cluster.startAll()
         let job = try await cluster.submit(3, to: cluster.nodes[0])
-        try await cluster.expectSuccess(3, job, within: 120)
+        try await cluster.expectSuccess(3, job)
         let node = cluster.nodes[0]
         for damage in Damage.allCases {
             // A node that runs as a service ignores SIGHUP.
             node.signal(SIGHUP)
-            try await cluster.eventually("the node ignores SIGHUP", within: 60) {
+            try await eventually("the node ignores SIGHUP", showing: cluster.logs) {
                 node.log.split(separator: "is listening").last?.contains("ignoring SIGHUP") == true
             }
             // A clean shutdown merges the write-ahead log into the one file that the test then corrupts.
@@ -25,7 +25,7 @@ struct DiskTests {
             try corrupt(node.folder + "/journal.sqlite", damage)
             let logLength = node.log.count
             try cluster.start(node)
-            try await cluster.eventually("the node knows the job again", within: 60) {
+            try await eventually("the node knows the job again", showing: cluster.logs) {
                 await cluster.job(job, at: node)?.status == "successful"
             }
             let log = node.log.dropFirst(logLength)
@@ -71,10 +71,10 @@ struct DiskTests {
         try await cluster.startAll()
         for (number, receiver) in [(4, 2), (5, 0)] {
             let job = try await cluster.submit(number, to: cluster.nodes[receiver])
-            try await cluster.expectSuccess(number, job, within: 180, from: cluster.nodes[0])
+            try await cluster.expectSuccess(number, job, from: cluster.nodes[0])
         }
         #expect(cluster.nodes[2].isRunning, "\(cluster.nodes[2].log.suffix(3000))")
-        try await cluster.eventually("the node with the full disk is still a member", within: 30) {
+        try await eventually("the node with the full disk is still a member", showing: cluster.logs) {
             await cluster.memberStates(at: cluster.nodes[0]).values.filter { $0 == "alive" }.count == 2
         }
     }

@@ -13,21 +13,21 @@ struct KillTests {
         try cluster.hold(after: 1)
         try await cluster.startAll()
         let job = try await cluster.submit(1, to: cluster.nodes[1])
-        try await cluster.eventually("the job runs", within: 60) {
+        try await eventually("the job runs", showing: cluster.logs) {
             await cluster.job(job, at: cluster.nodes[1])?.status == "running"
         }
         let view = try #require(await cluster.job(job, at: cluster.nodes[1]))
         let coordinator = try #require(await cluster.process(of: view.coordinator))
         coordinator.kill()
         let witness = try #require(cluster.nodes.first { $0 !== coordinator })
-        try await cluster.eventually("another coordinates", within: 60) {
+        try await eventually("another coordinates", showing: cluster.logs) {
             guard let now = await cluster.job(job, at: witness) else { return false }
             return now.coordinator != view.coordinator && now.status == "running"
         }
         try cluster.release()
-        try await cluster.expectSuccess(1, job, within: 120)
+        try await cluster.expectSuccess(1, job)
         try cluster.start(coordinator)
-        try await cluster.eventually("the node that came back knows the job", within: 60) {
+        try await eventually("the node that came back knows the job", showing: cluster.logs) {
             await cluster.job(job, at: coordinator)?.status == "successful"
         }
         for node in cluster.nodes { #expect(try await node.terminate() == 0, "\(node.name)") }
@@ -43,7 +43,7 @@ struct KillTests {
         try await cluster.startAll()
         let job = try await cluster.submit(3, to: cluster.nodes[0], sheets: 1024)
         let witness = cluster.nodes[0]
-        try await cluster.eventually("some sheets are complete", within: 120) {
+        try await eventually("some sheets are complete", showing: cluster.logs) {
             guard let now = await cluster.job(job, at: witness), let cause = now.cause,
                 cause.code == "makingSheets"
             else { return false }
@@ -52,7 +52,7 @@ struct KillTests {
         }
         for node in cluster.nodes[3...] { node.kill() }
         try cluster.release()
-        try await cluster.eventually("the mosaic is complete", within: 300) {
+        try await eventually("the mosaic is complete", showing: cluster.logs) {
             await cluster.job(job, at: witness)?.status == "successful"
         }
         #expect(await cluster.jobs(at: witness) == [job], "people see one job")
@@ -89,7 +89,7 @@ struct KillTests {
         while ContinuousClock.now < end || finished == 0 {
             number += 1
             guard let job = try await submit(number, in: cluster, &generator) else { continue }
-            try await cluster.expectSuccess(number, job, within: 180)
+            try await cluster.expectSuccess(number, job)
             finished += 1
         }
         try await killer.value
@@ -112,17 +112,17 @@ struct KillTests {
         try cluster.hold(after: 1)
         try await cluster.startAll()
         let job = try await cluster.submit(2, to: cluster.nodes[0])
-        try await cluster.eventually("the job runs", within: 60) {
+        try await eventually("the job runs", showing: cluster.logs) {
             await cluster.job(job, at: cluster.nodes[0])?.status == "running"
         }
         cluster.nodes[2].signal(SIGSTOP)
         try cluster.release()
-        try await cluster.eventually("the others have done its tasks", within: 120) {
+        try await eventually("the others have done its tasks", showing: cluster.logs) {
             await cluster.job(job, at: cluster.nodes[0])?.status == "successful"
         }
         cluster.nodes[2].signal(SIGCONT)
-        try await cluster.expectSuccess(2, job, within: 120)
-        try await cluster.eventually("all see all again", within: 60) {
+        try await cluster.expectSuccess(2, job)
+        try await eventually("all see all again", showing: cluster.logs) {
             for node in cluster.nodes {
                 let alive = await cluster.memberStates(at: node).values.filter { $0 == "alive" }
                 if alive.count != 2 { return false }

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// A test cluster of node processes on this machine, with a synthetic scene and methods to submit and check
@@ -71,27 +72,15 @@ final class LocalCluster: Sendable {
     func startAll() async throws {
         for node in nodes { try start(node) }
         for node in nodes {
-            try await eventually("\(node.name) sees the others", within: 60) {
+            try await eventually("\(node.name) sees the others", showing: logs) {
                 await self.memberStates(at: node).values.filter { $0 == "alive" }.count == self.nodes.count
                     - 1
             }
         }
     }
 
-    /// Polls until the condition holds, and fails the test with the nodes' logs on timeout.
-    func eventually(
-        _ what: String, within seconds: Double, location: SourceLocation = #_sourceLocation,
-        _ condition: () async throws -> Bool
-    ) async throws {
-        let end = ContinuousClock.now + .seconds(seconds)
-        while ContinuousClock.now < end {
-            if try await condition() { return }
-            try await Task.sleep(for: .milliseconds(100))
-        }
-        let logs = nodes.map { "--- \($0.name)\n\($0.log.suffix(3000))" }.joined(separator: "\n")
-        Issue.record("not within \(seconds) s: \(what)\n\(logs)", sourceLocation: location)
-        throw CancellationError()
-    }
+    /// The ends of the nodes' logs, for failure messages.
+    var logs: String { nodes.map { "--- \($0.name)\n\($0.log.suffix(3000))" }.joined(separator: "\n") }
 
     // MARK: API responses
 
@@ -212,10 +201,10 @@ final class LocalCluster: Sendable {
     ///
     /// - Parameter only: the node that is asked; nil: any.
     func expectSuccess(
-        _ number: Int, _ job: String, within seconds: Double, from only: NodeProcess? = nil
+        _ number: Int, _ job: String, from only: NodeProcess? = nil
     ) async throws {
         let asked = only.map { [$0] } ?? nodes
-        try await eventually("job \(job) is successful", within: seconds) {
+        try await eventually("job \(job) is successful", showing: logs) {
             for node in asked where node.isRunning {
                 if await self.job(job, at: node)?.status == "successful" { return true }
             }
@@ -228,7 +217,7 @@ final class LocalCluster: Sendable {
             ])
         for name in ["x.tif", "x.png"] {
             let expected = try Data(contentsOf: URL(filePath: out + "/" + name))
-            try await eventually("\(name) of job \(job) can be had", within: 60) {
+            try await eventually("\(name) of job \(job) can be had", showing: logs) {
                 guard let node = asked.last(where: \.isRunning),
                     let answer = await node.ask("/artifacts/\(job)/\(name)", within: 30),
                     answer.status == 200

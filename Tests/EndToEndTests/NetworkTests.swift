@@ -18,7 +18,7 @@ struct NetworkTests {
         }
         try await cluster.startAll()
         let job = try await cluster.submit(6, to: cluster.nodes[1])
-        try await cluster.expectSuccess(6, job, within: 180)
+        try await cluster.expectSuccess(6, job)
     }
 
     /// Drops 20 % of all packets. A transfer whose connection breaks resumes on the next one.
@@ -28,7 +28,7 @@ struct NetworkTests {
         try await cluster.startAll()
         for index in 0..<3 { try network.drop(at: index, ["iifname eth0 numgen random mod 100 < 20"]) }
         let job = try await cluster.submit(10, to: cluster.nodes[1])
-        try await cluster.expectSuccess(10, job, within: 180)
+        try await cluster.expectSuccess(10, job)
     }
 
     /// Node 2 can send but not receive. It is suspected, and rejoins once the network heals.
@@ -38,7 +38,7 @@ struct NetworkTests {
         try await cluster.startAll()
         let job = try await cluster.submit(7, to: cluster.nodes[0])
         try network.drop(at: 2, ["ip saddr 10.77.0.0/24"])
-        try await cluster.expectSuccess(7, job, within: 180, from: cluster.nodes[0])
+        try await cluster.expectSuccess(7, job, from: cluster.nodes[0])
         try network.heal(at: 2)
         try await waitForFullMembership(cluster)
     }
@@ -50,7 +50,7 @@ struct NetworkTests {
         try cluster.hold(after: 1)
         try await cluster.startAll()
         let job = try await cluster.submit(8, to: cluster.nodes[0])
-        try await cluster.eventually("all know the job", within: 20) {
+        try await eventually("all know the job", showing: cluster.logs) {
             for node in cluster.nodes where await cluster.job(job, at: node) == nil { return false }
             return true
         }
@@ -61,7 +61,7 @@ struct NetworkTests {
             }
         }
         try cluster.release()
-        try await cluster.eventually("each side has given the other up", within: 120) {
+        try await eventually("each side has given the other up", showing: cluster.logs) {
             for node in cluster.nodes {
                 let dead = await cluster.memberStates(at: node).values.filter { $0 == "dead" }
                 if dead.count != 2 { return false }
@@ -70,8 +70,8 @@ struct NetworkTests {
         }
         for index in 0..<4 { try network.heal(at: index) }
         try await waitForFullMembership(cluster)
-        try await cluster.expectSuccess(8, job, within: 180)
-        try await cluster.eventually("every node calls the job successful", within: 60) {
+        try await cluster.expectSuccess(8, job)
+        try await eventually("every node calls the job successful", showing: cluster.logs) {
             for node in cluster.nodes {
                 if await cluster.job(job, at: node)?.status != "successful" { return false }
             }
@@ -86,11 +86,11 @@ struct NetworkTests {
         try network.limit(at: 0, megabits: 20)
         try await cluster.startAll()
         let job = try await cluster.submit(9, to: cluster.nodes[1])
-        try await cluster.eventually("node 0 finds its way out full", within: 120) {
+        try await eventually("node 0 finds its way out full", showing: cluster.logs) {
             await isUplink(full: true, of: cluster.nodes[0])
         }
-        try await cluster.expectSuccess(9, job, within: 180, from: cluster.nodes[0])
-        try await cluster.eventually("it is free again", within: 30) {
+        try await cluster.expectSuccess(9, job, from: cluster.nodes[0])
+        try await eventually("it is free again", showing: cluster.logs) {
             await isUplink(full: false, of: cluster.nodes[0])
         }
         let said = cluster.nodes.map { $0.log.contains("uplink saturated") }
@@ -104,7 +104,7 @@ struct NetworkTests {
     }
 
     private func waitForFullMembership(_ cluster: LocalCluster) async throws {
-        try await cluster.eventually("all see all again", within: 90) {
+        try await eventually("all see all again", showing: cluster.logs) {
             for node in cluster.nodes {
                 let alive = await cluster.memberStates(at: node).values.filter { $0 == "alive" }
                 if alive.count != cluster.nodes.count - 1 { return false }

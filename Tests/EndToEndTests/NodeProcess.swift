@@ -2,6 +2,7 @@ import Foundation
 import FoundationNetworking
 import Synchronization
 import TestSupport
+import Testing
 
 /// Runs one `arbutus node` as a child process. Its data folder, log and ports stay the same across restarts.
 final class NodeProcess: @unchecked Sendable {
@@ -82,15 +83,10 @@ final class NodeProcess: @unchecked Sendable {
         }
     }
 
-    /// Sends SIGTERM and returns the exit code. After `seconds`, kills the process and returns nil.
-    func terminate(within seconds: Double = 20) async throws -> Int32? {
+    /// Sends SIGTERM and returns the exit code.
+    func terminate() async throws -> Int32? {
         signal(SIGTERM)
-        let end = ContinuousClock.now + .seconds(seconds)
-        while isRunning, ContinuousClock.now < end { try await Task.sleep(for: .milliseconds(50)) }
-        guard !isRunning else {
-            kill()
-            return nil
-        }
+        try await eventually("\(name) has exited", showing: String(log.suffix(3000))) { !isRunning }
         return process.withLock { $0?.terminationStatus }
     }
 

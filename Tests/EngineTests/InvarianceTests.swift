@@ -4,6 +4,7 @@ import Foundation
 import Fuzzing
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -229,7 +230,7 @@ import Testing
         process.environment = ProcessInfo.processInfo.environment.merging(["ARBUTUS_HOLD": hold]) { $1 }
         let store = try trial.store()
         try process.run()
-        while process.isRunning, store.usage().blobs < 4 { usleep(1000) }
+        try eventually("four tasks are stored") { !process.isRunning || store.usage().blobs >= 4 }
         kill(process.processIdentifier, SIGKILL)
         process.waitUntilExit()
         #expect(process.terminationReason == .uncaughtSignal)

@@ -4,6 +4,7 @@ import Foundation
 import Plans
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -37,7 +38,10 @@ private final class LocalPeers: PlanningPeers {
         switch fault {
         case .none: break
         case .dies: return nil
-        case .hangs: while shouldContinue(nil) { Thread.sleep(forTimeInterval: 0.01) }
+        case .hangs:
+            #expect(throws: Never.self) {
+                try eventually("the planner cancels the batch") { !shouldContinue(nil) }
+            }
         case .answersShort: answer?.counts.removeLast()
         case .hasOtherFiles:
             let (paths, scenes) = (answer?.stamp?.paths ?? [], answer?.scenes?.elements() ?? [])
@@ -86,7 +90,7 @@ private final class LocalPeers: PlanningPeers {
     {
         // The planning thread lets a helper go first, so that it cannot do everything itself.
         var work = PlanningWork { _ in
-            while helpers?.asked.load(ordering: .relaxed) == 0 { Thread.sleep(forTimeInterval: 0.01) }
+            try eventually("a helper has a batch") { helpers?.asked.load(ordering: .relaxed) != 0 }
         }
         (work.helpers, work.cache) = (helpers, cache)
         return try JobPlanner(trial.request).planned(work: work).plan

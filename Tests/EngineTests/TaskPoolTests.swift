@@ -3,6 +3,7 @@ import Foundation
 import Plans
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -84,9 +85,7 @@ import Testing
             isDone.wait()
             #expect(open.context.cache.decoded > 0)
         }
-        let end = ContinuousClock.now + .seconds(10)
-        while left != nil, ContinuousClock.now < end { usleep(1000) }
-        #expect(left == nil)
+        try eventually("the job is released") { left == nil }
     }
 
     @Test func marksTasksThatWereGivenUp() throws {

@@ -133,7 +133,7 @@ import Testing
         var asking = request(silent.url())
         asking.timeouts.answer = 3600
         let work = Task { [client, asking] in try await client.send(asking) }
-        while silent.receivedRequests.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
+        try await eventually("the request has arrived") { !silent.receivedRequests.isEmpty }
         work.cancel()
         await #expect(throws: CancellationError.self) { try await work.value }
     }

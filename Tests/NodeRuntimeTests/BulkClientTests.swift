@@ -32,7 +32,7 @@ import Wire
         #expect(dials.count == 1)
     }
 
-    @Test(.timeLimit(.minutes(1))) func aDialEndsWhenTheNodeIsCalledDead() async {
+    @Test(.timeLimit(.minutes(1))) func aDialEndsWhenTheNodeIsCalledDead() async throws {
         let (client, dials) = client(linkPatience: .seconds(3600))
         let asking = Task.detached { [unresponsive] in
             do { _ = try client.reply(.manifest(Digest(0, 0, 0, 1)), from: unresponsive) } catch {
@@ -40,7 +40,7 @@ import Wire
             }
             return false
         }
-        while dials.count == 0 { await Task.yield() }
+        try await eventually("the client dials") { dials.count > 0 }
         client.memberChanged(unresponsive, to: .dead)
         #expect(await asking.value)
     }

@@ -47,7 +47,7 @@ import Wire
         let (job, copies) = try await group.nodes[1].submit(request)
         #expect(copies >= 2)
         #expect(try await group.nodes[0].end(of: job).state == .complete)
-        try await eventually("the job is complete on every node", within: 90) {
+        try await eventually("the job is complete on every node") {
             for node in group.nodes {
                 guard case .complete? = await node.job(job)?.header.state.outcome else { return false }
             }
@@ -85,7 +85,7 @@ import Wire
         request.scenes = [try TestScene.write(group.folder + "/scene", columns: 3000, rows: 2600)]
         request.indices = ["ndvi"]
         let (job, _) = try await other.submit(request)
-        try await eventually("the job is complete on every node", within: 90) {
+        try await eventually("the job is complete on every node") {
             for node in group.nodes {
                 guard case .complete? = await node.job(job)?.header.state.outcome else { return false }
             }
@@ -109,7 +109,7 @@ import Wire
             job: single, store: try BlobStore(folder: group.folder + "/single", limit: 1 << 30),
             limits: MachineLimits(threads: 2, memory: 1 << 30))
         _ = try runner.run(into: group.folder + "/out")
-        try await eventually("two nodes have the outputs", within: 60) {
+        try await eventually("two nodes have the outputs") {
             guard let view = await group.nodes[0].job(job) else { return false }
             return group.nodes.count { !$0.files.local(of: view).isEmpty } >= min(2, group.nodes.count)
         }
@@ -152,7 +152,7 @@ import Wire
         request.scenes = [try TestScene.write(scenes + "/s", columns: 3000, rows: 2600)]
         request.indices = ["ndvi"]
         let (job, _) = try await reader.submit(request)
-        try await eventually("the job is complete on every node", within: 90) {
+        try await eventually("the job is complete on every node") {
             for node in group.nodes {
                 guard case .complete? = await node.job(job)?.header.state.outcome else { return false }
             }

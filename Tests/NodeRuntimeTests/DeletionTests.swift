@@ -27,7 +27,7 @@ import Testing
     }
 
     private func waitForCompletion(_ job: JobID, _ group: NodeGroup) async throws {
-        try await eventually("the job is complete, with its outputs on all nodes", within: 90) {
+        try await eventually("the job is complete, with its outputs on all nodes") {
             for node in group.nodes {
                 guard let view = await node.job(job), view.state == .complete,
                     view.outputReplicas.count == group.nodes.count
@@ -106,7 +106,7 @@ import Testing
             try await waitForCompletion(job, group)
         }
         for node in [a, b] {
-            try await eventually("the store can be emptied", within: 10) {
+            try await eventually("the store can be emptied") {
                 node.shell.dependencies.store.collect(everything: true)
                 return node.shell.dependencies.store.usage().blobs == 0
             }

@@ -2,6 +2,7 @@ import Blobs
 import Cluster
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import NodeDisk
@@ -106,9 +107,9 @@ import Testing
         #expect(reports.withLock { $0 } == [])
     }
 
-    @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async {
+    @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async throws {
         let measurement = DiskMeasurement<Int>(life: .zero, timeout: .milliseconds(50))
-        while await measurement.value({ 1 }) == nil {}
+        try await eventually("the first value is measured") { await measurement.value { 1 } != nil }
         let gate = DispatchSemaphore(value: 0)
         for _ in 0..<3 {
             let value = await measurement.value {

@@ -119,12 +119,10 @@ import Testing
         let header = JobHeader(
             id: job, title: "", request: Digest(0, 0, 0, 0), term: Term(counter: 1, node: bench.id, start: 1))
         bench.shell.perform(.erase(header.deleted))
-        let end = ContinuousClock.now + .seconds(20)
-        while store.usage().blobs > 0, ContinuousClock.now < end {
-            Thread.sleep(forTimeInterval: 0.01)
+        try eventually("the blobs are evicted") {
             store.collect()
+            return store.usage().blobs == 0
         }
-        #expect(store.usage().blobs == 0)
     }
 
     @Test func aTaskThatExceedsTheMemoryLimitFailsWithAMessage() throws {

@@ -10,6 +10,7 @@ import Platform
 import Requests
 import Scenes
 import Synchronization
+import TestSupport
 import Testing
 import Transport
 import Wire
@@ -95,7 +96,7 @@ final class JobShellHarness: @unchecked Sendable {
 
     /// Waits for an event for which `pick` gives a value.
     func wait<T>(_ pick: (JobEvent) -> T?) throws -> T {
-        let end = Date(timeIntervalSinceNow: 30)
+        let end = Date(timeIntervalSinceNow: hangLimit)
         return try condition.withLock {
             while true {
                 for event in events { if let found = pick(event) { return found } }

@@ -25,7 +25,7 @@ import Testing
         (request.indices, request.title, request.clip) = (["ndvi"], title, clip)
         let node = group.nodes[0]
         let (id, _) = try await node.submit(request)
-        try await eventually("each node knows that each has a copy", within: 90) {
+        try await eventually("each node knows that each has a copy") {
             for other in group.nodes where await other.job(id)?.outputReplicas.count != group.nodes.count {
                 return false
             }
@@ -112,7 +112,7 @@ import Testing
             ofItemAtPath: "\(first.outputs.folder)/manifests/\(try #require(job.outputs).hash).json")
 
         let (a, b) = (try await group.start("a"), try await group.start("b"))
-        try await eventually("the new node has a copy", within: 90) {
+        try await eventually("the new node has a copy") {
             await b.job(job.id)?.outputReplicas.count == 2
         }
         let back = try #require(await b.job(job.id))

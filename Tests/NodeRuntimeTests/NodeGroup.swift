@@ -3,6 +3,7 @@ import Foundation
 import Logging
 import Platform
 import ShareNode
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
@@ -115,14 +116,4 @@ final class CapturedNodeLog: @unchecked Sendable {
             lines.lock.withLock { lines.lines.append((name, "\(event.message)")) }
         }
     }
-}
-
-/// Polls until the condition holds, and records a failure on timeout.
-func eventually(_ what: String, within seconds: Double = 30, _ condition: () async -> Bool) async throws {
-    let end = ContinuousClock.now + .seconds(seconds)
-    while ContinuousClock.now < end {
-        if await condition() { return }
-        try await Task.sleep(for: .milliseconds(50))
-    }
-    Issue.record("not within \(seconds) s: \(what)")
 }

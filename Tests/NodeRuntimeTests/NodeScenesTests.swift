@@ -46,7 +46,7 @@ import Wire
         let a = try await group.start("a", roots: [group.folder + "/disk-a"], hasOwnDisk: true)
         let b = try await group.start("b", roots: [group.folder + "/disk-b"], hasOwnDisk: true)
         let c = try await group.start("c", hasOwnDisk: true)
-        try await eventually("all nodes know all scenes", within: 60) {
+        try await eventually("all nodes know all scenes") {
             for node in group.nodes {
                 let known = await scenes(node)
                 let providerCounts = known.scenes.compactMap(\.nodes?.count).sorted()
@@ -69,7 +69,7 @@ import Wire
             west: try #require(x.min()), south: try #require(y.min()), east: try #require(x.max()),
             north: try #require(y.max()))
         let (job, _) = try await c.submit(request)
-        try await eventually("the job is complete", within: 90) {
+        try await eventually("the job is complete") {
             guard case .complete? = await c.job(job)?.header.state.outcome else { return false }
             return true
         }

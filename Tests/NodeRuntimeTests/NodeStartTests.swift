@@ -44,7 +44,7 @@ import Testing
         try FileManager.default.removeItem(atPath: group.folder + "/a")
         try FileManager.default.moveItem(atPath: group.folder + "/snapshot", toPath: group.folder + "/a")
         a = try await group.start("a")
-        try await eventually("b sees it above the start that it knew", within: 60) {
+        try await eventually("b sees it above the start that it knew") {
             await epoch(of: id, seenBy: b) ?? 0 > 3
         }
         try await eventually("the log says so") { group.log.count("a", "a snapshot was restored") == 1 }
@@ -60,7 +60,7 @@ import Testing
         try FileManager.default.copyItem(atPath: group.folder + "/a", toPath: group.folder + "/clone")
         let (a, clone) = (try await group.start("a"), try await group.start("clone"))
         let message = "another machine uses this node's key"
-        try await eventually("one of the two stops", within: 60) {
+        try await eventually("one of the two stops") {
             group.log.count("a", message) + group.log.count("clone", message) > 0
         }
         let (stopped, survivor) = group.log.count("a", message) > 0 ? (a, clone) : (clone, a)
@@ -68,7 +68,7 @@ import Testing
         #expect(stopped.waiters.exit == .anotherMachineHasOurKey)
         #expect(group.log.count("a", "node.key") + group.log.count("clone", "node.key") > 0)
         await group.stop(stopped)
-        try await eventually("b sees the other", within: 60) { await epoch(of: id, seenBy: b) != nil }
+        try await eventually("b sees the other") { await epoch(of: id, seenBy: b) != nil }
         #expect(group.log.count("a", message) + group.log.count("clone", message) == 1)
         #expect(survivor.waiters.exit == nil)
         await group.stop()
@@ -85,11 +85,11 @@ import Testing
         let (job, _) = try await a.submit(request)
         try await eventually("c knows the job") { await c.job(job) != nil }
         await group.stop(c)
-        try await eventually("the job is complete", within: 90) {
+        try await eventually("the job is complete") {
             if case .complete? = await b.job(job)?.header.state.outcome { true } else { false }
         }
         let again = try await group.start("c")
-        try await eventually("c knows that it is", within: 60) {
+        try await eventually("c knows that it is") {
             if case .complete? = await again.job(job)?.header.state.outcome { true } else { false }
         }
         await group.stop()

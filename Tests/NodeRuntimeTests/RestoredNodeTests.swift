@@ -25,7 +25,7 @@ import Testing
         #expect(FileManager.default.fileExists(atPath: oldKeyPath))
         let renewed = try await group.start("copy")
         #expect(renewed.id != a.id)
-        try await eventually("b sees both", within: 60) {
+        try await eventually("b sees both") {
             let alive = await b.members().filter { $0.status == .alive }.map(\.id)
             return Set(alive) == [a.id, renewed.id]
         }
@@ -85,7 +85,7 @@ import Testing
         let c = try await group.start("c", advertise: address)
         let all = Set([a.id, b.id, c.id])
         for (node, name) in [(a, "a"), (b, "b"), (c, "c")] {
-            try await eventually("\(name) sees the others at addresses of their own", within: 60) {
+            try await eventually("\(name) sees the others at addresses of their own") {
                 let members = await node.members()
                 return Set(members.filter { $0.status == .alive }.map(\.id)) == all.subtracting([node.id])
                     && Set(members.map(\.record.address)).count == 2

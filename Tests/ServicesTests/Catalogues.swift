@@ -2,6 +2,7 @@ import Basics
 import Foundation
 import HTTP
 import Requests
+import TestSupport
 
 @testable import Services
 

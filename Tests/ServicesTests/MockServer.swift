@@ -1,5 +1,6 @@
 import Foundation
 import Synchronization
+import TestSupport
 
 /// An HTTP server on loopback whose responses a test supplies. It handles one request per connection.
 final class MockServer: Sendable {

@@ -3,6 +3,7 @@ import Foundation
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -49,17 +50,13 @@ final class LoopbackNode: Sendable {
 
     /// Waits until the events hold what `find` looks for.
     func first<Found>(
-        _ what: String, within seconds: Double = 10, _ find: (TransportEvent) -> Found?
+        _ what: String, at location: SourceLocation = #_sourceLocation, _ find: (TransportEvent) -> Found?
     ) async throws -> Found {
-        let end = ContinuousClock.now + .seconds(seconds)
-        while ContinuousClock.now < end {
-            for event in events { if let found = find(event) { return found } }
-            try await Task.sleep(for: .milliseconds(5))
+        try await eventually("the node reports: \(what)", showing: eventSummary, at: location) {
+            events.contains { find($0) != nil }
         }
-        throw Missing(what: "\(what) among \(events.map { String(describing: $0).prefix(200) })")
+        return try #require(events.compactMap(find).first)
     }
-
-    struct Missing: Error { let what: String }
 
     func linkUp(to other: LoopbackNode) async throws -> LinkUp {
         try await first("link to \(other.port)") {
@@ -102,16 +99,6 @@ final class LoopbackNode: Sendable {
 
     var ups: Int { events.count { if case .linkUp = $0 { true } else { false } } }
     var losses: Int { events.count { if case .linkLost = $0 { true } else { false } } }
-}
-
-/// Waits until something is true.
-func eventually(_ what: String, within seconds: Double = 10, _ condition: () async -> Bool) async throws {
-    let end = ContinuousClock.now + .seconds(seconds)
-    while ContinuousClock.now < end {
-        if await condition() { return }
-        try await Task.sleep(for: .milliseconds(5))
-    }
-    throw LoopbackNode.Missing(what: what)
 }
 
 /// A plain TCP client with which tests can violate the protocol.

@@ -26,7 +26,7 @@ struct ThroughputTests {
         try await eventually("warm") { pair.atB.bytes == 100 * frame }
         let (cpu, clock) = (cpuSeconds(), ContinuousClock.now)
         for _ in 0..<(bytes / frame) { try await pair.link.send(.data, stream: 1, payload) }
-        try await eventually("all received", within: 120) { pair.atB.bytes == bytes + 100 * frame }
+        try await eventually("all received") { pair.atB.bytes == bytes + 100 * frame }
         let used = cpuSeconds() - cpu
         let wall = (ContinuousClock.now - clock) / .seconds(1)
         let rate = Double(bytes) / used / 1e6

@@ -64,7 +64,7 @@ import Testing
                 return recv(connection, &byte, 1, Int32(MSG_DONTWAIT)) < 0 && errno == EAGAIN
             }
         }
-        while open() > 4 { try await Task.sleep(for: .milliseconds(10)) }
+        try await eventually("at most four connections are open") { open() <= 4 }
         #expect(try await testNode.status(ofLines: "GET /jobs HTTP/1.1", "Host: localhost") == 200)
         #expect(open() > 0)
         try await testNode.stop()

@@ -15,10 +15,8 @@ import Testing
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let store = StoreSettings(try StoreAddress("file://" + folder), url: "https://maps.example.org")
         try await FinishedMosaic.withClient(store: store) { client, mosaic in
-            let end = ContinuousClock.now + .seconds(60)
-            while try await client.json("/jobs/\(mosaic.job)")["copy"]?["state"]?.text != "copied" {
-                try #require(ContinuousClock.now < end)
-                try await Task.sleep(for: .milliseconds(50))
+            try await eventually("the mosaic is copied") {
+                try await client.json("/jobs/\(mosaic.job)")["copy"]?["state"]?.text == "copied"
             }
             let copy = try #require(try await client.json("/jobs/\(mosaic.job)")["copy"]?["address"]?.text)
             #expect(copy.hasPrefix("file://\(folder)/\(mosaic.job)/"))

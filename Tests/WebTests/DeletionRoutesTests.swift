@@ -15,9 +15,7 @@ import Testing
     {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)"
-            while try await client.json(path)["size"]?.number == nil {
-                try await Task.sleep(for: .milliseconds(50))
-            }
+            try await eventually("the size is known") { try await client.json(path)["size"]?.number != nil }
             let size = try #require(try await client.json(path)["size"]?.number)
             #expect(size > 1000)
             #expect(try await client.json("/jobs")["jobs"]?.list?.first?["size"]?.number == size)

@@ -8,6 +8,7 @@ import Platform
 import Requests
 import Sample
 import ShareWeb
+import TestSupport
 import Testing
 
 @testable import Web
@@ -45,12 +46,8 @@ final class FinishedMosaic: Sendable {
         request.sheets = sheets
         change(&request)
         job = "\(try await node.submit(request).id)"
-        let end = ContinuousClock.now + .seconds(60)
-        while ContinuousClock.now < end {
-            if await node.job(try #require(JobID(job)))?.outputs != nil { return }
-            try await Task.sleep(for: .milliseconds(50))
-        }
-        Issue.record("the mosaic was not made within a minute")
+        let id = try #require(JobID(job))
+        try await eventually("the mosaic is complete") { await node.job(id)?.outputs != nil }
     }
 
     /// The arguments for tests that run both on a single file and on a mosaic in sheets.

@@ -62,7 +62,7 @@ import Transport
         let seed = Address("127.0.0.1:\(gone.clusterPort)")
         try await gone.stop()
         let testNode = try await WebTestNode(seeds: [seed])
-        try await eventually { try await testNode.ask("/readyz").status == 200 }
+        try await eventually("the node is ready") { try await testNode.ask("/readyz").status == 200 }
         let ready = String(decoding: try await testNode.ask("/readyz").body, as: UTF8.self)
         #expect(ready.hasPrefix("ready\n"))
         #expect(ready.contains("found no other node at \(seed)"))
@@ -81,7 +81,7 @@ import Transport
             let answer = try await testNode.ask("/readyz")
             return (answer.status, String(decoding: answer.body, as: UTF8.self))
         }
-        try await eventually {
+        try await eventually("the node reports the other key") {
             try await readiness().1.contains("its cluster key differs from that of \(seed)")
         }
         #expect(try await readiness().0 == 200, "keys may just be changing")
@@ -91,16 +91,11 @@ import Transport
         let answer = try await readiness()
         #expect(answer.0 == 503)
         #expect(answer.1.contains("cluster key"))
-        try await eventually {
+        try await eventually("the node reports the ban") {
             missed.failed(seed, .rejected)
             return try await readiness().1.contains("it was banned")
         }
         try await testNode.stop()
         try await other.stop()
-    }
-
-    /// Polls until the condition holds, or the test's time limit is reached.
-    private func eventually(_ isSo: () async throws -> Bool) async throws {
-        while try await !isSo() { try await Task.sleep(for: .milliseconds(50)) }
     }
 }

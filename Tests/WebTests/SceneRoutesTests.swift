@@ -29,10 +29,7 @@ import Testing
         setup.sceneRoots = [folder + "/scenes"]
         let node = try ClusterNode(setup)
         _ = try await node.start()
-        let end = ContinuousClock.now + .seconds(30)
-        while try await !node.previews.scenes().isWhole, ContinuousClock.now < end {
-            try await Task.sleep(for: .milliseconds(50))
-        }
+        try await eventually("all scenes are indexed") { try await node.previews.scenes().isWhole }
         try await body(
             RouterClient(
                 WebServer(node, host: "127.0.0.1", port: 0, access: AccessRules(), logger: logger)))

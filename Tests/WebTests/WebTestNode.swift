@@ -7,6 +7,7 @@ import Platform
 import Services
 import ShareNode
 import ShareWeb
+import TestSupport
 import Testing
 
 @testable import Web
@@ -53,7 +54,7 @@ final class WebTestNode {
         }
         for await port in ports.stream { self.port = port }
         // The node is ready, and lists itself as a member, only after it has stored its epoch.
-        while !node.isReady { try await Task.sleep(for: .milliseconds(10)) }
+        try await eventually("the node is ready") { node.isReady }
     }
 
     func stop() async throws {

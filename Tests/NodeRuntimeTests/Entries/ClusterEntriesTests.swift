@@ -105,7 +105,7 @@ import Writers
         // One of the two replicas may still be stored as an upload.
         try await eventually("two nodes keep it") { replicas().count >= 2 }
         while let replica = replicas().first, group.nodes.count > 2 { await group.stop(replica) }
-        try await eventually("both that are left have it", within: 90) { replicas().count == 2 }
+        try await eventually("both that are left have it") { replicas().count == 2 }
         await group.stop()
     }
 

@@ -18,7 +18,7 @@ import Testing
         request.indices = ["ndvi"]
         let node = group.nodes[0]
         let job = try await node.submit(request).id
-        try await eventually("the job is complete", within: 90) {
+        try await eventually("the job is complete") {
             guard let view = await node.job(job), view.state == .complete else { return false }
             return view.outputReplicas.count == min(2, group.nodes.count)
         }
@@ -26,7 +26,7 @@ import Testing
     }
 
     private func waitForCopy(of job: JobView, _ node: ClusterNode) async throws -> StorageCopyStatus {
-        try await eventually("the copy is whole", within: 60) {
+        try await eventually("the copy is whole") {
             await node.copies.status(of: job)?.state == .copied
         }
         return try #require(await node.copies.status(of: job))
