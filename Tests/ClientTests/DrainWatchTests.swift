@@ -11,17 +11,17 @@ import Testing
     private func follow(askedAt asked: String, _ answers: [(state: String, isHandedOver: Bool)]) async throws
         -> Int
     {
-        let server = ScriptedServer { _, number in
-            guard number < answers.count else { return ScriptedServer.response(503) }
+        let server = try MockServer { request in
+            let number = request.number - 1
+            guard number < answers.count else { return .init(status: 503) }
             var member = MemberReport(
                 node: "a", state: answers[number].state, address: "", epoch: 1, isSelf: asked == "a",
                 isDraining: true)
             member.isHandedOver = answers[number].isHandedOver
             let body = try? JSONEncoder().encode(MembersReport(node: asked, members: [member]))
-            return ScriptedServer.response(200, "Content-Type: application/json\r\n", body ?? Data())
+            return .init(fields: ["Content-Type": "application/json"], body: body ?? Data())
         }
-        defer { server.stop() }
-        var watch = DrainWatch(client([try NodeURL(server.url())]), node: "a")
+        var watch = DrainWatch(client([try NodeURL(server.address)]), node: "a")
         watch.timeout = .seconds(1)
         return try await watch.run()
     }

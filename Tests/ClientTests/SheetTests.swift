@@ -95,14 +95,13 @@ import Testing
         let id = ClusterClient.newJobID()
         _ = try await client([url]).submit(request, id: id)
         #expect(try await JobWatch(client([url]), job: id).run { _ in }.ending == .done)
-        let troubled = ScriptedServer { _, _ in ScriptedServer.response(status) }
-        let nodes = ["--node", troubled.url(""), "--node", url.text]
+        let troubled = try MockServer { _ in .init(status: status) }
+        let nodes = ["--node", troubled.address, "--node", url.text]
         #expect(
             await arbutus(["fetch", String(id.prefix(8)), "--out", cluster.folder + "/out"] + nodes) == 0)
         #expect(FileManager.default.fileExists(atPath: cluster.folder + "/out/sheets/0-0/ndvi.tif"))
-        let api = client([try NodeURL(troubled.url("")), url])
+        let api = client([try NodeURL(troubled.address), url])
         #expect(try await api.sheets(of: id).sheets.count == 1)
-        troubled.stop()
         try await cluster.stop()
     }
 }

@@ -10,16 +10,15 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func whatIsNotConfirmedIsSubmittedAgainUnderItsID() async throws {
         let id = ClusterClient.newJobID()
         let busy = Data(#"{"title": "", "status": 503, "detail": "not confirmed yet"}"#.utf8)
-        let server = ScriptedServer { _, number in
-            number < 2
-                ? ScriptedServer.response(503, "Retry-After: 1\r\n", busy)
-                : ScriptedServer.response(201, "", Data(#"{"jobID": "\#(id)", "copies": 3}"#.utf8))
+        let server = try MockServer { request in
+            request.number <= 2
+                ? .init(status: 503, fields: ["Retry-After": "1"], body: busy)
+                : .json(#"{"jobID": "\#(id)", "copies": 3}"#, status: 201)
         }
-        let api = client([try NodeURL(server.url(""))])
+        let api = client([try NodeURL(server.address)])
         #expect(try await api.submit(Data("{}".utf8), id: id) == 3)
-        #expect(server.receivedRequests.count == 3)
-        #expect(server.receivedRequests.allSatisfy { $0.contains(id) })
-        server.stop()
+        #expect(server.requests.count == 3)
+        #expect(server.requests.allSatisfy { $0.json["jobID"] as? String == id })
     }
 
     @Test(.timeLimit(.minutes(1))) func anOlderNodeIsSkippedOrReported() async throws {
@@ -31,15 +30,13 @@ import Testing
             "memoryLimit": 1,
             "slots": 1, "running": 0, "queued": 0, "coordinates": 0, "uptime": 1, "steals": []}}]}
             """
-        let old = ScriptedServer { request, _ in
-            request.hasPrefix("GET /members")
-                ? ScriptedServer.response(200, "", Data(members.utf8))
-                : ScriptedServer.response(400, "", unknown)
+        let old = try MockServer { request in
+            request.target.hasPrefix("/members") ? .json(members) : .init(status: 400, body: unknown)
         }
-        let new = ScriptedServer { _, _ in
-            ScriptedServer.response(201, "", Data(#"{"jobID": "\#(id)", "copies": 2}"#.utf8))
+        let new = try MockServer { _ in
+            .json(#"{"jobID": "\#(id)", "copies": 2}"#, status: 201)
         }
-        let nodes = try [old, new].map { try NodeURL($0.url("")) }
+        let nodes = try [old, new].map { try NodeURL($0.address) }
         #expect(try await client(nodes).submit(Data("{}".utf8), id: id) == 2)
         let error = await #expect(throws: ClientError.self) {
             try await ClusterClient([nodes[0]], version: "9.0.0").submit(Data("{}".utf8), id: id)
@@ -47,18 +44,16 @@ import Testing
         #expect(
             error?.description.hasPrefix(
                 "unknown key `new`. This program is version 9.0.0, and vm1 runs 0.1.0") == true)
-        for server in [old, new] { server.stop() }
     }
 
     /// A retry does not help against a full disk.
     @Test(.timeLimit(.minutes(1))) func aRefusalIsReportedWithoutRetry() async throws {
         let full = Data(#"{"title": "", "status": 503, "detail": "the disk is full"}"#.utf8)
-        let server = ScriptedServer { _, _ in ScriptedServer.response(503, "", full) }
-        let api = client([try NodeURL(server.url(""))])
+        let server = try MockServer { _ in .init(status: 503, body: full) }
+        let api = client([try NodeURL(server.address)])
         await #expect(throws: ClientError.self) {
             try await api.submit(Data("{}".utf8), id: ClusterClient.newJobID())
         }
-        #expect(server.receivedRequests.count == 1)
-        server.stop()
+        #expect(server.requests.count == 1)
     }
 }

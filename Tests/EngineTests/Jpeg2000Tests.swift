@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -29,7 +30,7 @@ import Testing
     }
 
     /// Returns the HTTP requests made to read a window of four tiles from a remote file.
-    private func requests(_ options: String) throws -> [FileServer.Request] {
+    private func requests(_ options: String) throws -> [MockServer.Request] {
         let trial = try TrialJob().unmasked
         try scene("a", trial, options)
         trial.setFormula("nir")
@@ -39,7 +40,7 @@ import Testing
             of: Bounds(left: 603_000, bottom: 5_096_000, right: 604_000, top: 5_097_000))
         trial.request.area = Area(west: box.left, south: box.bottom, east: box.right, north: box.top)
         let local = try trial.run(into: "local")
-        let server = try FileServer(trial.folder)
+        let server = try MockServer(serving: trial.folder)
         trial.request.scenes = [server.address + "/a/B08.jp2"]
         let remote = try trial.run(into: "remote")
         #expect(try remote.values() == local.values())

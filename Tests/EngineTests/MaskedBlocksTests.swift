@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -97,7 +98,7 @@ import Testing
         }
         let noise = Self.band { x, y in Double(1100 + (x * 7919 + y * 31_337 + x * y % 4099) % 8000) }
         try trial.scene("a", ["B08": noise, "SCL": classification])
-        let server = try FileServer(trial.folder)
+        let server = try MockServer(serving: trial.folder)
         let item = """
             {"type": "Feature", "id": "a", "properties": {},
              "assets": {"nir": {"href": "B08.tif"}, "scl": {"href": "SCL.tif"}}}

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -141,7 +142,7 @@ import Testing
     @Test func aBandFromTheNetworkIsAnnouncedAndMissedByName() throws {
         let trial = try TrialJob().unmasked
         trial.request.indices = ["ndsi"]
-        let server = try FileServer(trial.folder)
+        let server = try MockServer(serving: trial.folder)
         let item = """
             {"type": "Feature", "id": "a", "collection": "sentinel-2-l2a", "properties": {}, "assets": {
              "green": {"href": "B03.tif"}, "swir16": {"href": "\(server.address)/far/B11.tif"}}}

@@ -98,15 +98,16 @@ import Testing
     }
 
     /// The faults are statuses that GDAL does not retry, and a truncated response.
-    @Test(.tags(.sockets), arguments: [FileServer.ResponseMode.refuse(403), .refuse(507), .truncated])
-    func serverReadFailures(manner: FileServer.ResponseMode) throws {
+    @Test(.tags(.sockets), arguments: [MockServer.ResponseMode.refuse(403), .refuse(507), .truncated])
+    func serverReadFailures(manner: MockServer.ResponseMode) throws {
         let trial = try TrialJob()
         let band = TinyBand(columns: 200, rows: 100) { Double(600 + ($0 * 7 + $1 * 13) % 2000) }
         try band.with { $0.type = GDT_Float32 }.write(trial.folder + "/rain_20240701.tif")
         let failing = Atomic(0)
-        let server = try FileServer(
-            trial.folder, responseMode: { $0.number == failing.load(ordering: .relaxed) ? manner : .good },
-            headers: { _ in ["ETag: \"1\""] })
+        let server = try MockServer(
+            serving: trial.folder,
+            responseMode: { $0.number == failing.load(ordering: .relaxed) ? manner : .good },
+            headers: { _ in ["ETag": "\"1\""] })
         trial.request.scenes = ["\(server.address)/rain_20240701.tif"]
         trial.request.expressions = [NamedExpression(name: "twice", formula: "2 * b1")]
         try expectTheSamePlanOrNone(least: 2) { number in
@@ -121,8 +122,8 @@ import Testing
     @Test(.tags(.sockets), arguments: [403, 507]) func aSampleThatIsWithheldEndsPlanning(status: Int) throws {
         let trial = try TrialJob()
         try TinyBand(columns: 200, rows: 100) { Double($0 + $1) }.write(trial.folder + "/rain_20240701.tif")
-        let server = try FileServer(
-            trial.folder, responseMode: { $0.range?.lowerBound ?? 0 > 0 ? .refuse(status) : .good })
+        let server = try MockServer(
+            serving: trial.folder, responseMode: { $0.range?.lowerBound ?? 0 > 0 ? .refuse(status) : .good })
         trial.request.scenes = ["\(server.address)/rain_20240701.tif"]
         trial.request.expressions = [NamedExpression(name: "twice", formula: "2 * b1")]
         let error = #expect(throws: RasterError.self) { try plan(trial.request).get() }

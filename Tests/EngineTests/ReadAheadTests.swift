@@ -2,6 +2,7 @@ import Files
 import Foundation
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -39,12 +40,12 @@ import Testing
     /// Renders from a server that answers after 30 ms, and compares with the disk.
     private func run(
         connections: Int? = nil,
-        manner: @escaping @Sendable (FileServer.Request) -> FileServer.ResponseMode = { _ in .good }
-    ) throws -> (requests: [FileServer.Request], maxConcurrent: Int) {
+        manner: @escaping @Sendable (MockServer.Request) -> MockServer.ResponseMode = { _ in .good }
+    ) throws -> (requests: [MockServer.Request], maxConcurrent: Int) {
         let trial = try trial()
         let local = try trial.run(into: "local")
         let load = ConcurrencyGauge()
-        let server = try FileServer(trial.folder) { request in
+        let server = try MockServer(serving: trial.folder) { request in
             load.answer()
             return manner(request)
         }
@@ -64,7 +65,7 @@ import Testing
         return (server.requests, load.peak)
     }
 
-    private func ranges(_ requests: [FileServer.Request], of name: String) -> [ClosedRange<Int>] {
+    private func ranges(_ requests: [MockServer.Request], of name: String) -> [ClosedRange<Int>] {
         requests.filter { $0.target.hasSuffix(name) }.compactMap(\.range).sorted {
             $0.lowerBound < $1.lowerBound
         }
@@ -84,7 +85,7 @@ import Testing
     /// A long-running node keeps file headers between jobs.
     @Test func theNextJobKnowsTheHeaders() throws {
         let trial = try trial()
-        let server = try FileServer(trial.folder, headers: { _ in ["ETag: a"] })
+        let server = try MockServer(serving: trial.folder, headers: { _ in ["ETag": "a"] })
         trial.request.scenes = [server.address + "/a/B08.tif"]
         trial.request.bands = ["nir": 1]
         trial.setFormula("nir")

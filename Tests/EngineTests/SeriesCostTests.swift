@@ -2,6 +2,7 @@ import Foundation
 import Plans
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -91,7 +92,7 @@ import Testing
     @Test(arguments: [Job.median, .table]) func tenTimesTheDatesAreTenTimesTheRequests(job: Job) throws {
         for dates in [17, 170] {
             let trial = try trial(job, dates: dates)
-            let server = try FileServer(trial.folder)
+            let server = try MockServer(serving: trial.folder)
             trial.read(from: server)
             _ = try run(trial)
             // A file's requests are for its date and size, its header, and the rest of its block.
@@ -109,7 +110,7 @@ import Testing
         let trial = try trial(.median, dates: 18)
         let local = try trial.run(into: "local")
         let refused = Mutex<Set<String>>([])
-        let server = try FileServer(trial.folder) { request in
+        let server = try MockServer(serving: trial.folder) { request in
             let isBusy =
                 request.target.hasSuffix(".tif")
                 && refused.withLock { $0.count < 20 && $0.insert(request.target).inserted }

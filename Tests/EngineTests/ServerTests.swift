@@ -1,6 +1,7 @@
 import Foundation
 import Requests
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -25,12 +26,12 @@ import Testing
     }
 
     private func check(
-        _ path: String, manner: @escaping @Sendable (FileServer.Request) -> FileServer.ResponseMode,
-        headers: @escaping @Sendable (FileServer.Request) -> [String] = { _ in [] }
-    ) throws -> [FileServer.Request] {
+        _ path: String, manner: @escaping @Sendable (MockServer.Request) -> MockServer.ResponseMode,
+        headers: @escaping @Sendable (MockServer.Request) -> [String: String] = { _ in [:] }
+    ) throws -> [MockServer.Request] {
         let trial = try trial()
         let expected = try trial.run(into: "local").values()
-        let server = try FileServer(trial.folder, responseMode: manner, headers: headers)
+        let server = try MockServer(serving: trial.folder, responseMode: manner, headers: headers)
         trial.request.scenes = [server.address + path]
         let outcome = try trial.run()
         #expect(outcome.summary.failures == [])
@@ -66,7 +67,7 @@ import Testing
 
     @Test func aMissingFileIsNamedAtOnce() throws {
         let trial = try trial()
-        let server = try FileServer(trial.folder)
+        let server = try MockServer(serving: trial.folder)
         trial.request.scenes = [server.address + "/a/B09.tif"]
         #expect(thrownMessage { try trial.run() }.contains("404"))
         #expect(server.requests.count < 6)
@@ -77,7 +78,7 @@ import Testing
         let trial = try trial()
         let (isPlanned, isRequested, answer) = (StopSignal(), StopSignal(), DispatchSemaphore(value: 0))
         let asked = Mutex<[String]>([])
-        let server = try FileServer(trial.folder) { request in
+        let server = try MockServer(serving: trial.folder) { request in
             guard isPlanned.isSet, let range = request.range else { return .good }
             asked.withLock { $0.append("\(request.target) \(range)") }
             if !isRequested.set() { answer.wait() }
@@ -106,10 +107,10 @@ import Testing
     @Test(arguments: [1, 3]) func aFileThatTheServerReplacesGivesNoPixels(before checkNumber: Int) throws {
         let trial = try trial()
         let isReplaced = StopSignal()
-        let server = try FileServer(trial.folder) { _ in
+        let server = try MockServer(serving: trial.folder) { _ in
             .good
         } headers: { _ in
-            ["Last-Modified: \(Self.date(isReplaced.isSet ? 2 : 1))", "ETag: \"\(isReplaced.isSet)\""]
+            ["Last-Modified": Self.date(isReplaced.isSet ? 2 : 1), "ETag": "\"\(isReplaced.isSet)\""]
         }
         trial.request.scenes = [server.address + "/a/item.json"]
         let questions = Mutex(0)
@@ -134,12 +135,12 @@ import Testing
         let trial = try trial()
         let expected = try trial.run(into: "local").values()
         let isMoved = StopSignal()
-        let server = try FileServer(trial.folder) { _ in
+        let server = try MockServer(serving: trial.folder) { _ in
             .good
         } headers: { _ in
             let second = isMoved.isSet ? 2 : 1
             let tag = String(1_700_000_000 - 20 + second, radix: 16)
-            return ["Last-Modified: \(Self.date(second))", "ETag: \"\(tag)-8000\""]
+            return ["Last-Modified": Self.date(second), "ETag": "\"\(tag)-8000\""]
         }
         trial.request.scenes = [server.address + "/a/item.json"]
         let questions = Mutex(0)
@@ -162,8 +163,8 @@ import Testing
         let trial = try TrialJob().unmasked
         trial.setFormula("nir")
         let isReplaced = StopSignal()
-        let server = try FileServer(
-            trial.folder, headers: { _ in ["Last-Modified: \(Self.date(isReplaced.isSet ? 2 : 1))"] })
+        let server = try MockServer(
+            serving: trial.folder, headers: { _ in ["Last-Modified": Self.date(isReplaced.isSet ? 2 : 1)] })
         for value in [2000.0, 3000] {
             trial.request.scenes = []
             try trial.scene("a", ["B08": TinyBand(columns: 64, rows: 64) { _, _ in value }], item: Self.item)
@@ -183,7 +184,8 @@ import Testing
             let number = request.number % (sign == "machines" ? 2 : 60)
             let date = Self.date(sign == "tags" ? 0 : number)
             let tag = "\"\(sign == "dates" ? 0 : number)\""
-            return ["Last-Modified: \(date)", sign == "clock" ? "Date: \(date)" : "ETag: \(tag)"]
+            return sign == "clock"
+                ? ["Last-Modified": date, "Date": date] : ["Last-Modified": date, "ETag": tag]
         }
     }
 }

@@ -6,6 +6,7 @@ import Render
 import Requests
 import Scenes
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -22,7 +23,7 @@ import Testing
 
         func open(for next: String) { signature.withLock { $0 = next } }
 
-        func responseMode(_ request: FileServer.Request) -> FileServer.ResponseMode {
+        func responseMode(_ request: MockServer.Request) -> MockServer.ResponseMode {
             let isOpen = signature.withLock { request.target.contains("sig=\($0)") }
             // The signature is valid for GET only.
             return isOpen && request.method == "GET" ? .good : .refuse(403)
@@ -47,7 +48,7 @@ import Testing
     @Test func aNewSignatureRepeatsNoTask() throws {
         let trial = try trial()
         let gate = SignatureCheck("first")
-        let server = try FileServer(trial.folder) { gate.responseMode($0) }
+        let server = try MockServer(serving: trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let first = try trial.run()
         #expect(first.summary.failures == [] && first.summary.tasksReused == 0)
@@ -84,7 +85,7 @@ import Testing
     @Test func aSignatureThatEndsInTheMiddleOfAJobIsRenewed() throws {
         let trial = try trial()
         let gate = SignatureCheck("first")
-        let server = try FileServer(trial.folder) { gate.responseMode($0) }
+        let server = try MockServer(serving: trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif?id=7&sig=first"]
         let plan = try trial.job(edge: 512).plan
         #expect(plan.tasks.count > 3)
@@ -114,8 +115,8 @@ import Testing
     @Test func aHeaderGoesWithItsFileAlone() throws {
         let trial = try trial()
         let isGuarded = StopSignal()
-        let server = try FileServer(trial.folder) { request in
-            !isGuarded.isSet || request.authorization == "Bearer key" ? .good : .refuse(401)
+        let server = try MockServer(serving: trial.folder) { request in
+            !isGuarded.isSet || request.fields["authorization"] == "Bearer key" ? .good : .refuse(401)
         }
         trial.request.scenes = [server.address + "/nir.tif"]
         let plan = try trial.job().plan
@@ -125,14 +126,14 @@ import Testing
         let renderer = try TaskRenderer(plan: plan, cache: cache, sources: BearerTokenOpener())
         #expect(renderer.render(plan.tasks[0])?.failures == [])
         #expect(VirtualFile.status("/vsicurl/\(server.address)/other.tif") == nil)
-        #expect(server.requests.last?.authorization == nil)
+        #expect(server.requests.last?.fields["authorization"] == nil)
     }
 
     /// Signatures travel with a plan to other nodes, but never reach a web page.
     @Test func aPlanCarriesTheSignaturesApart() throws {
         let trial = try trial()
         let gate = SignatureCheck("first")
-        let server = try FileServer(trial.folder) { gate.responseMode($0) }
+        let server = try MockServer(serving: trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let job = try trial.job()
         let places = try #require(job.sources as? PlanSources).places

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 
 /// Generates time series of synthetic scenes for tests.
 extension TrialJob {
@@ -57,7 +58,7 @@ extension TrialJob {
     }
 
     /// Points the request's scenes at a server that serves this fixture's folder.
-    func read(from server: FileServer) {
+    func read(from server: MockServer) {
         request.scenes = request.scenes.map { server.address + $0.dropFirst(folder.count) + "/item.json" }
     }
 }

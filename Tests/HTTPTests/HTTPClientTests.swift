@@ -6,6 +6,8 @@ import Testing
 
 /// Tests the responses, retries, errors and streaming of `HTTPClient` against a local server.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct HTTPClientTests {
+    private static let hello = Data("hello".utf8)
+
     private var client: HTTPClient {
         var client = HTTPClient()
         (client.policy.firstPause, client.policy.maxAttempts, client.policy.seconds) = (0.01, 6, 300)
@@ -19,32 +21,34 @@ import Testing
     }
 
     @Test func aResponseHasStatusHeadersAndBody() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.response(404, "X-Word: one\r\nx-word: two\r\n") }
-        let answer = try await client.send(request(server.url("/a?b=c")))
-        #expect(answer.status == 404 && answer.body == Data("hello".utf8))
-        #expect(answer.head.field("X-WORD") == "one" && answer.head.url == server.url("/a?b=c"))
-        #expect(server.receivedRequests[0].hasPrefix("GET /a?b=c HTTP/1.1\r\n"))
+        let server = try MockServer { _ in
+            .init(status: 404, fields: ["X-Word": "one", "x-word": "two"], body: Self.hello)
+        }
+        let answer = try await client.send(request(server.address + "/a?b=c"))
+        #expect(answer.status == 404 && answer.body == Self.hello)
+        #expect(answer.head.field("X-WORD") == "one" && answer.head.url == server.address + "/a?b=c")
+        #expect(server.requests.map { [$0.method, $0.target] } == [["GET", "/a?b=c"]])
     }
 
     @Test func anIdempotentRequestIsRetried() async throws {
-        let server = ScriptedServer { _, number in
-            switch number {
-            case 0: ScriptedServer.response(429, "Retry-After: 0\r\n")
-            case 1: ScriptedServer.response(502)
-            case 2: Data("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf".utf8)
-            default: ScriptedServer.response(200)
+        let server = try MockServer { request in
+            switch request.number {
+            case 1: .init(status: 429, fields: ["Retry-After": "0"])
+            case 2: .init(status: 502)
+            case 3: .init(body: Self.hello, delivery: .truncated)
+            default: .init(status: 200)
             }
         }
-        #expect(try await client.send(request(server.url())).status == 200)
-        #expect(server.receivedRequests.count == 4)
+        #expect(try await client.send(request(server.address)).status == 200)
+        #expect(server.requests.count == 4)
     }
 
     @Test func theCallerCanChooseWhichStatusesToRetry() async throws {
-        let server = ScriptedServer { _, number in ScriptedServer.response(number < 2 ? 429 : 502) }
+        let server = try MockServer { .init(status: $0.number <= 2 ? 429 : 502) }
         var client = client
         client.shouldRetry = { $0 == 429 }
-        #expect(try await client.send(request(server.url())).status == 502)
-        #expect(server.receivedRequests.count == 3)
+        #expect(try await client.send(request(server.address)).status == 502)
+        #expect(server.requests.count == 3)
     }
 
     /// The remedy depends on what is wrong with the certificate.
@@ -62,27 +66,27 @@ import Testing
     }
 
     @Test func aPostIsNotRetriedByDefault() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.response(503) }
-        var post = HTTPRequest(server.url(), json: Data("{}".utf8))
+        let server = try MockServer { _ in .init(status: 503) }
+        var post = HTTPRequest(server.address, json: Data("{}".utf8))
         post.usesProxy = false
         #expect(try await client.send(post).status == 503)
-        #expect(server.receivedRequests.count == 1 && server.receivedRequests[0].hasSuffix("\r\n\r\n{}"))
+        #expect(server.requests.map(\.body) == [Data("{}".utf8)])
         post.isIdempotent = true
         #expect(try await client.send(post).status == 503)
-        #expect(server.receivedRequests.count == 1 + client.policy.maxAttempts)
+        #expect(server.requests.count == 1 + client.policy.maxAttempts)
     }
 
     @Test func aServerThatAsksForTooLongAPauseIsLeftAlone() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.response(429, "Retry-After: 86400\r\n") }
-        #expect(try await client.send(request(server.url())).status == 429)
-        #expect(server.receivedRequests.count == 1)
+        let server = try MockServer { _ in .init(status: 429, fields: ["Retry-After": "86400"]) }
+        #expect(try await client.send(request(server.address)).status == 429)
+        #expect(server.requests.count == 1)
     }
 
     @Test func aRedirectIsReturnedAndNotFollowed() async throws {
-        let server = ScriptedServer { _, _ in
-            ScriptedServer.response(302, "Location: file:///etc/hostname\r\n")
+        let server = try MockServer { _ in
+            .init(status: 302, fields: ["Location": "file:///etc/hostname"])
         }
-        let answer = try await client.send(request(server.url()))
+        let answer = try await client.send(request(server.address))
         #expect(answer.status == 302 && answer.head.field("location") == "file:///etc/hostname")
         await #expect(throws: HTTPError(.badAddress, "this is not an HTTP URL")) {
             try await client.send(request("file:///etc/hostname"))
@@ -92,23 +96,20 @@ import Testing
     @Test func failuresHaveTheirKind() async throws {
         var once = client
         once.policy.maxAttempts = 1
-        let gone = ScriptedServer { _, _ in nil }
-        let silent = ScriptedServer { _, _ in nil }
-        gone.stop()
+        let silent = try MockServer { _ in .init(delivery: .never) }
         await #expect(throws: HTTPError(.unreachable, "nothing listens at this address")) {
             try await once.send(request("http://127.0.0.1:1/"))
         }
-        var asking = request(silent.url())
+        var asking = request(silent.address)
         asking.timeouts.answer = 0.3
         await #expect(throws: HTTPError(.timedOut, "no answer in time")) { try await once.send(asking) }
-        let halved = ScriptedServer { _, _ in Data("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf".utf8)
-        }
+        let halved = try MockServer { _ in .init(body: Self.hello, delivery: .truncated) }
         await #expect(throws: HTTPError(.broken, "it closed the connection")) {
-            try await once.send(request(halved.url()))
+            try await once.send(request(halved.address))
         }
         once.bodyLimit = 3
-        let long = ScriptedServer { _, _ in ScriptedServer.response(200) }
-        await #expect { try await once.send(request(long.url())) } throws: {
+        let long = try MockServer { _ in .init(body: Self.hello) }
+        await #expect { try await once.send(request(long.address)) } throws: {
             ($0 as? HTTPError)?.kind == .tooLong
         }
     }
@@ -120,8 +121,8 @@ import Testing
             bytes += Data("\(number)".utf8) + Data(repeating: UInt8(number), count: 1 << 18)
         }
         let body = bytes
-        let server = ScriptedServer { _, _ in ScriptedServer.response(200, "", body) }
-        let (head, pieces) = try await client.open(request(server.url()))
+        let server = try MockServer { _ in .init(body: body) }
+        let (head, pieces) = try await client.open(request(server.address))
         #expect(head.status == 200)
         try await Task.sleep(for: .milliseconds(300))
         #expect(try await pieces.whole(upTo: 64 << 20) == body)
@@ -129,11 +130,11 @@ import Testing
 
     /// Nothing but the cancellation can end the request within the suite's time limit.
     @Test func aCancelledRequestEndsAtOnce() async throws {
-        let silent = ScriptedServer { _, _ in nil }
-        var asking = request(silent.url())
+        let silent = try MockServer { _ in .init(delivery: .never) }
+        var asking = request(silent.address)
         asking.timeouts.answer = 3600
         let work = Task { [client, asking] in try await client.send(asking) }
-        try await eventually("the request has arrived") { !silent.receivedRequests.isEmpty }
+        try await eventually("the request has arrived") { !silent.requests.isEmpty }
         work.cancel()
         await #expect(throws: CancellationError.self) { try await work.value }
     }

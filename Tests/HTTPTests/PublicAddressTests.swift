@@ -44,14 +44,14 @@ import Testing
     }
 
     @Test func aRequestForPublicServersDoesNotReachThisMachine() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.response(200) }
-        var request = HTTPRequest(server.url())
+        let server = try MockServer { _ in .init(status: 200) }
+        var request = HTTPRequest(server.address)
         request.usesProxy = false
         #expect(try await HTTPClient().send(request).status == 200)
         request.isForPublicServers = true
         await #expect(throws: HTTPError(.badAddress, "its address is not a public IP address")) {
             _ = try await HTTPClient().send(request)
         }
-        #expect(server.receivedRequests.count == 1)
+        #expect(server.requests.count == 1)
     }
 }
