@@ -272,6 +272,7 @@ let package = Package(
             dependencies: [
                 "CSodium", "Cipher", "Cluster", "Sodium", "Transport",
                 .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOEmbedded", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
             ]),
         .testTarget(name: "WireTests", dependencies: ["Cluster", "Wire"]),

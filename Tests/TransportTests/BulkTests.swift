@@ -91,29 +91,39 @@ struct BulkPair: Sendable {
         await pair.shutDown()
     }
 
-    @Test func aSenderPausesWhileTheReceiverDoes() async throws {
-        var limits = LinkLimits()
-        (limits.lowWatermark, limits.highWatermark) = (256 << 10, 1 << 20)
-        let pair = try await BulkPair(limits: limits)
+    /// Starts to send 100 MiB to a receiver that does not read, and counts the frames that the link has
+    /// taken.
+    private func sendToPausedReceiver(_ pair: BulkPair, counting frames: Counter = Counter()) -> Task<
+        Void, any Error
+    > {
         pair.otherEnd.setReading(false)
-        let counter = Counter()
-        let sender = Task {
+        return Task {
             for _ in 0..<400 {
                 try await pair.link.send(.data, stream: 1, [UInt8](repeating: 2, count: 256 << 10))
-                counter.increment()
+                frames.increment()
             }
         }
-        // The sender offers 100 MB. Only the high watermark, the kernel's buffers and a read or two absorb
-        // any.
-        try await eventually("the first frame") { counter.value > 0 }
-        var before = 0
-        while counter.value != before {
-            before = counter.value
-            try await Task.sleep(for: .milliseconds(500))
-        }
-        #expect(before < 200)
-        try await Task.sleep(for: .milliseconds(300))
-        #expect(counter.value == before)
+    }
+
+    /// The link ends only because the sender is stuck, so the count of frames is final.
+    @Test func aReceiverThatDoesNotReadStopsTheSender() async throws {
+        var limits = LinkLimits()
+        limits.stall = 0.5
+        let pair = try await BulkPair(limits: limits)
+        let frames = Counter()
+        let sender = sendToPausedReceiver(pair, counting: frames)
+        await #expect(throws: LinkEnded.self) { try await sender.value }
+        #expect(try await pair.a.refusal().hasPrefix("the node accepted no data"))
+        // Only the high watermark, the kernel's buffers and a read or two absorb any frames.
+        #expect((1..<200).contains(frames.value))
+        pair.otherEnd.setReading(true)
+        await pair.shutDown()
+    }
+
+    @Test func aSenderResumesWhenTheReceiverDoes() async throws {
+        let pair = try await BulkPair()
+        let sender = sendToPausedReceiver(pair)
+        try await eventually("bytes wait to be sent") { await pair.link.sendStatistics()?.isWaiting == true }
         pair.otherEnd.setReading(true)
         try await sender.value
         try await eventually("all received") { pair.atB.bytes == 400 * 256 << 10 }

@@ -1,6 +1,5 @@
 import Cluster
 import Foundation
-import NIOCore
 import TestSupport
 import Testing
 
@@ -8,41 +7,20 @@ import Testing
 
 /// Tests on real sockets that peers which violate the protocol are disconnected without affecting others.
 @Suite(.tags(.sockets), .serialized) struct HostilePeerTests {
-    private var shortLimits: LinkLimits {
+    @Test func excessHandshakesAreRejectedAndTheNodeRecovers() async throws {
         var limits = LinkLimits()
         limits.handshakesPerAddress = 3
-        limits.silence = 1.2
-        limits.stall = 1.2
-        limits.keepAlive = 1
-        return limits
-    }
-
-    @Test func aSlowHandshakeTimesOutEvenIfBytesKeepArriving() async throws {
-        var limits = shortLimits
-        limits.handshake = 0.3
-        let node = try await LoopbackNode(1, limits: limits)
-        let client = try await RawClient(port: node.port)
-        for byte in Preamble(terms: .current, key: Fixture.keyA).bytes.prefix(12) where !client.isClosed {
-            // The connection may close between the check and the write.
-            do { try await client.send([byte]) } catch is ChannelError { break }
-            try await Task.sleep(for: .milliseconds(20))
-        }
-        try await eventually("the cut") { client.isClosed }
-        #expect(try await node.refusal() == "the handshake took longer than 0.3 s")
-        await node.transport.shutDown()
-    }
-
-    @Test func excessHandshakesAreRejectedAndTheNodeRecovers() async throws {
-        // The timeout lets all ten clients connect before the first one expires, even on a loaded machine.
-        var limits = shortLimits
-        limits.handshake = 4
+        limits.handshake = 3600
         let node = try await LoopbackNode(1, limits: limits)
         var clients: [RawClient] = []
         for _ in 0..<10 { clients.append(try await RawClient(port: node.port)) }
         let busy = LinkHandshake.busyAnswer(.current)
         try await eventually("seven turned away") { clients.count { $0.bytes == busy && $0.isClosed } == 7 }
         #expect(await node.transport.counts().connectionsTurnedAway == 7)
-        try await eventually("the others cut") { clients.allSatisfy(\.isClosed) }
+        for client in clients { client.close() }
+        try await eventually("the other three have ended") {
+            await node.transport.counts().handshakesFailed == 3
+        }
         let friend = try await LoopbackNode(2)
         friend.transport.dial(1, node.address)
         _ = try await friend.linkUp(to: node)
@@ -86,32 +64,10 @@ import Testing
         await node.transport.shutDown()
     }
 
-    @Test func aSilentPeerAndAFrameThatNeverEndsAreCut() async throws {
-        let node = try await LoopbackNode(1, limits: shortLimits)
-        let silent = try await RawClient(port: node.port)
-        _ = try await silent.shakeHands(2)
-        try await eventually("the cut") { silent.isClosed }
-        #expect(try await node.refusal() == "no data for 1.2 s")
-
-        var slow = shortLimits
-        slow.silence = 60
-        let other = try await LoopbackNode(3, limits: slow)
-        let dripping = try await RawClient(port: other.port)
-        _ = try await dripping.shakeHands(4)
-        try await dripping.send([0, 0, 0x10, 0, 1, 0, 0, 0, 0])
-        while !dripping.isClosed {
-            // The connection may close between the check and the write.
-            do { try await dripping.send([0]) } catch is ChannelError { break }
-            try await Task.sleep(for: .milliseconds(100))
-        }
-        #expect(try await other.refusal() == "a partly received message stalled for 1.2 s")
-        await node.transport.shutDown()
-        await other.transport.shutDown()
-    }
-
     @Test func aPeerThatTakesNoBytesIsCut() async throws {
-        var limits = shortLimits
-        limits.silence = 60
+        var limits = LinkLimits()
+        limits.stall = 1.2
+        limits.silence = 3600
         let node = try await LoopbackNode(1, limits: limits)
         let client = try await RawClient(port: node.port)
         let peer = Fixture.identity(2).id

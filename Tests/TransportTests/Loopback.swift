@@ -74,6 +74,17 @@ final class LoopbackNode: Sendable {
         }
     }
 
+    /// Returns whether a dial has led to a link or has failed.
+    func hasOutcome(ofDial number: UInt64) -> Bool {
+        events.contains { event in
+            switch event {
+            case .linkUp(let up): up.dial == number
+            case .dialFailed(let dial, _): dial == number
+            case .linkLost, .refused, .control, .datagram: false
+            }
+        }
+    }
+
     func refusal() async throws -> String {
         try await first("refusal") { if case .refused(_, let why) = $0 { why } else { nil } }
     }

@@ -118,7 +118,7 @@ import Testing
             b.transport.send([UInt8(number)], to: a.identity.id)
         }
         try await eventually("all messages in round \(round)") { a.heard.count == 50 && b.heard.count == 50 }
-        try await Task.sleep(for: .milliseconds(100))
+        try await eventually("both dials have ended") { a.hasOutcome(ofDial: 1) && b.hasOutcome(ofDial: 1) }
         a.transport.send([99], to: b.identity.id)
         b.transport.send([99], to: a.identity.id)
         try await eventually("the last message") { a.heard.count == 51 && b.heard.count == 51 }

@@ -356,7 +356,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private func scheduleTick(idleUntil until: NIODeadline?) {
         nextTick?.cancel()
         isIdle = until != nil
-        nextTick = loop.scheduleTask(deadline: until ?? .now() + .seconds(1)) { self.tick() }
+        nextTick = loop.scheduleTask(deadline: until ?? loop.now + .seconds(1)) { self.tick() }
     }
 
     private func tick() {

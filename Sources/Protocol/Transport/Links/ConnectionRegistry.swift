@@ -192,7 +192,7 @@ final class ConnectionRegistry: ConnectionDelegate, @unchecked Sendable {
         connection.loop.execute { connection.leave(reason, as: loss) }
     }
 
-    private func seconds() -> Double { Double(NIODeadline.now().uptimeNanoseconds) * 1e-9 }
+    private func seconds() -> Double { Double(mainLoop.now.uptimeNanoseconds) * 1e-9 }
 
     // MARK: Requests from the transport, on the main loop
 

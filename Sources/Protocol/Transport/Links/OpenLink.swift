@@ -5,6 +5,8 @@ import NIOCore
 final class OpenLink {
     let session: LinkSession
     private let context: ChannelHandlerContext
+    /// The event loop is also the clock, which tests advance.
+    private let loop: any EventLoop
     private let limits: LinkLimits
     private var sealer: FrameSealer
     private let opener: FrameOpener
@@ -16,16 +18,16 @@ final class OpenLink {
     private(set) var waitingBytes = 0
     /// Is false while the receiver has paused reading, which suspends the receive timeouts.
     var isReading = true {
-        didSet { lastReceived = .now() }
+        didSet { lastReceived = loop.now }
     }
-    private var lastReceived = NIODeadline.now()
-    private var lastSent = NIODeadline.now()
+    private var lastReceived: NIODeadline
+    private var lastSent: NIODeadline
     /// The time when a write last completed, or was queued with none pending.
-    private var lastWriteProgress = NIODeadline.now()
+    private var lastWriteProgress: NIODeadline
     /// When the incomplete frame began or last grew, and its size at that time.
     private var partial: (since: NIODeadline, bytes: Int)?
     /// The bytes that the peer's TCP stack has acknowledged, and when that count last grew.
-    private var acknowledged = (bytes: UInt64(0), at: NIODeadline.now())
+    private var acknowledged: (bytes: UInt64, at: NIODeadline)
     /// The bytes that had been sent at the last call of `takeActivity`.
     private var sentBefore = 0
     private(set) var counts = FrameCounts()
@@ -36,13 +38,18 @@ final class OpenLink {
         self.limits = limits
         sealer = FrameSealer(session.sending)
         opener = FrameOpener(session.receiving)
+        loop = context.eventLoop
+        lastReceived = loop.now
+        lastSent = loop.now
+        lastWriteProgress = loop.now
+        acknowledged = (0, loop.now)
     }
 
     /// Consumes received bytes, and passes complete frames to `deliver` until it returns false.
     func feed(
         _ bytes: UnsafeRawBufferPointer, _ deliver: (FrameKind, UInt32, UnsafeRawBufferPointer) -> Bool
     ) throws(FrameError) {
-        lastReceived = .now()
+        lastReceived = loop.now
         var hasFrame = false
         try opener.feed(bytes) { kind, stream, payload in
             hasFrame = true
@@ -80,7 +87,7 @@ final class OpenLink {
             }
         }
         guard failure == nil else { return context.close(promise: nil) }
-        let now = NIODeadline.now()
+        let now = loop.now
         if waitingBytes == 0 { lastWriteProgress = now }
         lastSent = now
         waitingBytes += size
@@ -90,7 +97,7 @@ final class OpenLink {
         context.writeAndFlush(NIOAny(buffer), promise: promise)
         promise.futureResult.assumeIsolated().whenComplete { [buffer] _ in
             self.waitingBytes -= size
-            self.lastWriteProgress = .now()
+            self.lastWriteProgress = self.loop.now
             if self.spareBuffers.count < Self.maxSpare { self.spareBuffers.append(buffer) }
             whenSent?()
         }
@@ -99,7 +106,7 @@ final class OpenLink {
     /// Records the bytes acknowledged by TCP. A kernel acknowledges for a hung process too, until its buffer
     /// is full, so the few bytes of keep-alives do not count as progress.
     func recordAcknowledged(_ bytes: UInt64) {
-        if bytes >= acknowledged.bytes + UInt64(limits.minGrowth) { acknowledged = (bytes, .now()) }
+        if bytes >= acknowledged.bytes + UInt64(limits.minGrowth) { acknowledged = (bytes, loop.now) }
     }
 
     /// Whether a part of a frame has arrived.
@@ -109,24 +116,24 @@ final class OpenLink {
     func takeActivity() -> Bool {
         defer { sentBefore = counts.bytesSent }
         return isInFrame || waitingBytes > 0 || counts.bytesSent >= sentBefore + limits.minGrowth
-            || NIODeadline.now() - lastReceived > .nanoseconds(seconds: limits.keepAlive + 1)
+            || loop.now - lastReceived > .nanoseconds(seconds: limits.keepAlive + 1)
     }
 
     /// When an idle link is checked next. All links use the same moments, so their thread wakes once for
     /// them.
     var nextIdleCheck: NIODeadline {
         let period = UInt64(max(1, limits.keepAlive) * 1e9)
-        let next = NIODeadline.uptimeNanoseconds((NIODeadline.now().uptimeNanoseconds / period + 1) * period)
+        let next = NIODeadline.uptimeNanoseconds((loop.now.uptimeNanoseconds / period + 1) * period)
         return min(
             next,
             max(
-                .now() + .seconds(1),
+                loop.now + .seconds(1),
                 lastReceived + .nanoseconds(seconds: min(limits.silence, limits.bulkSilence))))
     }
 
     /// Returns the reason to close the link if a timeout has expired.
     func timeoutReason() -> String? {
-        let now = NIODeadline.now()
+        let now = loop.now
         let canResume = session.purpose == .bulk && session.features & LinkTerms.resumableTransfers != 0
         let silence = canResume ? limits.bulkSilence : limits.silence
         let lastSignOfLife = canResume ? max(lastReceived, acknowledged.at) : lastReceived
@@ -150,7 +157,7 @@ final class OpenLink {
 
     /// Returns whether a keep-alive is due now, or with `beforeResting` by the next check of an idle link.
     func wantsKeepAlive(beforeResting: Bool) -> Bool {
-        (beforeResting ? nextIdleCheck - .milliseconds(500) : .now()) - lastSent
+        (beforeResting ? nextIdleCheck - .milliseconds(500) : loop.now) - lastSent
             >= .nanoseconds(seconds: limits.keepAlive)
     }
 }
