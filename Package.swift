@@ -262,8 +262,8 @@ let package = Package(
             dependencies: [
                 "API", "Basics", "Blobs", "CGDAL", "Catalogues", "Cluster", "Engine", "Entries", "Files",
                 "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "ObjectStorage", "Plans",
-                "Platform", "Projection", "Requests", "Sample", "Scenes", "ShareNode", "Threads", "Transfers",
-                "Transport", "Wire", "Writers",
+                "Platform", "Projection", "Requests", "Sample", "Scenes", "ShareNode", "Sodium", "Threads",
+                "Transfers", "Transport", "Wire", "Writers",
                 .product(name: "GRDB", package: "GRDB.swift"),
                 .product(name: "Logging", package: "swift-log"),
             ]),

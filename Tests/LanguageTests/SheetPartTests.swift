@@ -59,7 +59,20 @@ import Testing
         let whole = MosaicPlan(
             grid: small.grid, scenes: small.scenes, extents: small.extents, indices: small.indices,
             rules: small.rules, taskEdge: 1024, periods: nil)
-        #expect(try whole.part(sheet(whole.grid.window), each: nil).taskEdge == 1024)
+        /// Returns the ids of each task's scenes, by the task's window in the whole mosaic.
+        func tasks(of plan: MosaicPlan, at origin: PixelWindow) -> [PixelWindow: [String]] {
+            Dictionary(
+                uniqueKeysWithValues: plan.tasks.map { task in
+                    (task.window.offset(x: origin.x, y: origin.y), task.scenes.map { plan.scenes[$0].id })
+                })
+        }
+        // On their own, grids as small as these sheets would get tasks of 512 pixels.
+        var ofSheets: [PixelWindow: [String]] = [:]
+        for window in try whole.sheets(side: 1024).map(\.window) {
+            ofSheets.merge(
+                tasks(of: try whole.part(sheet(window), each: nil), at: window), uniquingKeysWith: +)
+        }
+        #expect(ofSheets.count == 2 && ofSheets == tasks(of: whole, at: whole.grid.window))
     }
 
     @Test func anOverviewHasLargerPixels() throws {

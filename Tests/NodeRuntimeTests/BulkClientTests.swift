@@ -1,10 +1,11 @@
 import Cluster
 import Foundation
+import Sodium
 import TestSupport
 import Testing
+import Transport
 import Wire
 
-@testable import NodeRuntime
 @testable import Transfers
 
 /// Tests that an unresponsive peer does not hold up the client that fetches files from other nodes.
@@ -60,23 +61,51 @@ import Wire
     /// A stale member id has the address of a node that is already connected. The extra links must be closed,
     /// because a node accepts only a few per peer.
     @Test(.timeLimit(.minutes(1))) func duplicateLinksAreClosed() async throws {
-        let group = try NodeGroup()
-        let (a, b) = (try await group.start("a"), try await group.start("b"))
-        try await eventually("a sees b") { await a.members().count == 1 }
-        for _ in 0..<20 {
-            a.links.dialBulk(NodeID(short: 99), at: Address("127.0.0.1:\(group.ports[1])"))
-            try await Task.sleep(for: .milliseconds(20))
+        let client = client(linkPatience: .zero).0
+        let links = LinkCounter()
+        let caller = transport(1) { client.linkEstablished($0) }
+        let peer = transport(2) { _ in
+            links.opened.add()
+            return links
         }
-        try await Task.sleep(for: .milliseconds(300))
-        try await eventually("b answers a") {
-            if case .success(.some) = await Result.of({ try await a.peerQueries.facts(of: b.id) }) {
-                true
-            } else {
-                false
+        _ = try await caller.open()
+        let address = Address("127.0.0.1:\(try await peer.open())")
+        for number in 1...20 {
+            caller.dial(UInt64(number), address, expecting: NodeID(short: 99), purpose: .bulk)
+            try await eventually("the client has closed all of \(number) links but one") {
+                links.opened.count == number && links.closedByCaller.count == number - 1
             }
         }
-        await group.stop()
+        client.shutDown()
+        try await eventually("the client has closed the link that it kept") {
+            links.closedByCaller.count == 20
+        }
+        await caller.shutDown()
+        await peer.shutDown()
     }
+
+    private func transport(_ number: UInt8, bulk: @escaping @Sendable (BulkLink) -> (any BulkReceiver)?)
+        -> Transport
+    {
+        let options = Transport.Options(
+            identity: NodeIdentity(seed: Secret(copying: [UInt8](repeating: number, count: 32))),
+            start: StartID(bits: 1),
+            keys: SealingKeys(KeyTable(first: KeyID(bits: 1), secret: [UInt8](repeating: 7, count: 32))),
+            listen: Address("127.0.0.1:0"))
+        return Transport(options, bulk: bulk) { _ in }
+    }
+}
+
+/// Counts the bulk links that a node accepts, and those that end with the caller's goodbye.
+private final class LinkCounter: BulkReceiver {
+    let opened = Counter()
+    let closedByCaller = Counter()
+
+    func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {}
+
+    func writabilityChanged(_ isWritable: Bool) {}
+
+    func ended(_ loss: LinkLoss) { if loss == .goodbye(.done) { closedByCaller.add() } }
 }
 
 private final class Counter: @unchecked Sendable {

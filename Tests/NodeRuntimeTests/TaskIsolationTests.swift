@@ -43,6 +43,13 @@ import Testing
         return bench
     }
 
+    /// Reads the number that a child has written to a file, or returns nil if it has not yet.
+    private static func processID(in path: String) -> pid_t? {
+        FileManager.default.contents(atPath: path).flatMap {
+            pid_t(String(decoding: $0, as: UTF8.self).trimmingCharacters(in: .newlines))
+        }
+    }
+
     private func planned(on bench: JobShellHarness) throws -> JobPlan {
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(folder + "/scenes/s", columns: 1100, rows: 700)]
@@ -76,13 +83,16 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func aStoppedChildIsKilled() throws {
-        let bench = try bench(23, child: ["/bin/sleep", "600"])
+        let pidFile = folder + "/child"
+        let bench = try bench(23, child: ["/bin/sh", "-c", "echo $$ > \(pidFile); exec /bin/sleep 600"])
         let plan = try planned(on: bench)
         bench.shell.perform(.start(job, TaskID(0), plan: plan.digest, isolated: true))
+        try eventually("the child has started") { Self.processID(in: pidFile) != nil }
+        let child = try #require(Self.processID(in: pidFile))
+        #expect(kill(child, 0) == 0 && bench.shell.pool.count == 1)
         bench.shell.perform(.stop(job, TaskID(0)))
-        let end = ContinuousClock.now + .seconds(20)
-        while bench.shell.pool.count > 0, ContinuousClock.now < end { Thread.sleep(forTimeInterval: 0.02) }
-        #expect(bench.shell.pool.count == 0)
+        try eventually("the child is gone") { kill(child, 0) != 0 }
+        try eventually("the task has left the pool") { bench.shell.pool.count == 0 }
     }
 
     @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: program)))
@@ -112,9 +122,7 @@ import Testing
         // Crash the child in the middle of its task, when it requests a byte range of a scene.
         let kills = Mutex(0)
         peers.beforeCopy {
-            guard let text = FileManager.default.contents(atPath: pidFile),
-                let child = pid_t(String(decoding: text, as: UTF8.self).trimmingCharacters(in: .newlines))
-            else { return }
+            guard let child = Self.processID(in: pidFile) else { return }
             kills.withLock { $0 += 1 }
             kill(child, SIGSEGV)
         }
