@@ -145,8 +145,8 @@ import Wire
         let group = try NodeGroup()
         let scenes = group.folder + "/scenes"
         let provider = try await group.start("a", roots: [scenes])
-        let reader = try await group.start("b", sees: false)
-        try await group.start("c", sees: false)
+        let reader = try await group.start("b", readsScenesLocally: false)
+        try await group.start("c", readsScenesLocally: false)
         try await group.waitForMembers()
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(scenes + "/s", columns: 3000, rows: 2600)]
@@ -178,7 +178,7 @@ import Wire
         }
         guard case .status(let status) = try peers.reply(.sceneStatus(path: scenes + "/s"), from: provider.id)
         else {
-            Issue.record("the link stands again")
+            Issue.record("the reader got no status after the provider had closed the link")
             return
         }
         #expect(status.isFolder)

@@ -33,11 +33,12 @@ final class JobShellHarness: @unchecked Sendable {
 
     /// - Parameters:
     ///   - roots: the scene folders that other nodes may read.
-    ///   - sees: whether the node may read scenes directly from the disk, which all test nodes share.
+    ///   - readsScenesLocally: whether the node may read scenes from the disk that all test nodes share.
     ///   - members: the ids of the other live nodes.
     ///   - missing: the ids of the offline nodes.
     init(
-        _ number: UInt64, in folder: String, peers: Peers, roots: [String]? = nil, sees: Bool = true,
+        _ number: UInt64, in folder: String, peers: Peers, roots: [String]? = nil,
+        readsScenesLocally: Bool = true,
         members: [UInt64] = [], missing: [UInt64] = [], child: [String] = TaskIsolation.defaultCommand,
         storeLimit: Int = 1 << 30, memory: Int = 1 << 30, logger: Logger = Logger(label: "test"),
         search: SceneSearching? = nil, signer: (any FileSigner)? = nil,
@@ -73,7 +74,7 @@ final class JobShellHarness: @unchecked Sendable {
                 localID: id, journal: journal, store: store, outputs: outputs, peers: peers,
                 limits: MachineLimits(threads: 2, memory: memory), fingerprint: "engine under test",
                 scenes: SceneLocator(
-                    localID: id, roots: roots, sees: { _ in sees }, peers: peers,
+                    localID: id, roots: roots, sees: { _ in readsScenesLocally }, peers: peers,
                     members: { members.map(NodeID.init(short:)) },
                     missing: {
                         OfflineProviders(

@@ -32,7 +32,7 @@ final class NodeGroup {
     ///
     /// - Parameters:
     ///   - roots: the scene folders that other nodes may read.
-    ///   - sees: whether the node may read scenes directly from the disk, which all test nodes share.
+    ///   - readsScenesLocally: whether the node may read scenes from the disk that all test nodes share.
     ///   - hasOwnDisk: simulates a separate disk by hiding all scenes outside `roots`.
     ///   - engine: overrides the engine fingerprint.
     ///   - store: the object storage to which outputs are copied.
@@ -40,7 +40,7 @@ final class NodeGroup {
     ///   - advertise: overrides the address announced to other nodes.
     @discardableResult
     func start(
-        _ name: String, secret: [UInt8]? = nil, roots: [String] = [], sees: Bool = true,
+        _ name: String, secret: [UInt8]? = nil, roots: [String] = [], readsScenesLocally: Bool = true,
         hasOwnDisk: Bool = false, engine: String? = nil, store: StoreSettings? = nil,
         advertise: Address? = nil, free: Int? = nil
     ) async throws -> ClusterNode {
@@ -50,7 +50,9 @@ final class NodeGroup {
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: "\(folder)/\(name)/mosaics",
             logger: log.logger(name))
         (setup.sceneRoots, setup.store, setup.advertise) = (roots, store, advertise)
-        setup.sees = { path in sees && (!hasOwnDisk || roots.contains { path.hasPrefix($0 + "/") }) }
+        setup.sees = { path in
+            readsScenesLocally && (!hasOwnDisk || roots.contains { path.hasPrefix($0 + "/") })
+        }
         setup.makeExtension = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
         setup.scrubs = false
         if let free { setup.free = { _ in free } }

@@ -28,7 +28,8 @@ import Wire
         try FileManager.default.createDirectory(atPath: folder + "/scenes", withIntermediateDirectories: true)
         provider = try JobShellHarness(
             11, in: folder, peers: peers, roots: [folder + "/scenes"], members: [12])
-        reader = try JobShellHarness(12, in: folder, peers: peers, roots: [], sees: false, members: [11])
+        reader = try JobShellHarness(
+            12, in: folder, peers: peers, roots: [], readsScenesLocally: false, members: [11])
     }
 
     deinit {
@@ -216,7 +217,8 @@ import Wire
                 }
             }
         }
-        let lonely = try JobShellHarness(17, in: folder, peers: peers, roots: [], sees: false, missing: [15])
+        let lonely = try JobShellHarness(
+            17, in: folder, peers: peers, roots: [], readsScenesLocally: false, missing: [15])
         defer { lonely.shell.shutDown() }
         #expect(throws: UnsharedScene(path: shared, mayBecomeAvailable: true)) {
             try lonely.shell.dependencies.scenes.checkShared(shared)

@@ -33,11 +33,14 @@ import Testing
         do { try FileManager.default.removeItem(atPath: folder) } catch { print("left \(folder): \(error)") }
     }
 
-    private func bench(_ number: UInt64, child: [String], sees: Bool = true, members: [UInt64] = []) throws
+    private func bench(
+        _ number: UInt64, child: [String], readsScenesLocally: Bool = true, members: [UInt64] = []
+    ) throws
         -> JobShellHarness
     {
         let bench = try JobShellHarness(
-            number, in: folder, peers: peers, roots: [folder + "/scenes"], sees: sees, members: members,
+            number, in: folder, peers: peers, roots: [folder + "/scenes"],
+            readsScenesLocally: readsScenesLocally, members: members,
             child: child)
         benches.append(bench)
         return bench
@@ -98,7 +101,8 @@ import Testing
     @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: program)))
     func theProgramAsAChildMakesTheSameBlobFromAnotherNodesScene() throws {
         let provider = try bench(24, child: [])
-        let reader = try bench(25, child: [Self.program, "render-task"], sees: false, members: [24])
+        let reader = try bench(
+            25, child: [Self.program, "render-task"], readsScenesLocally: false, members: [24])
         let plan = try planned(on: reader)
         #expect(try reader.render(TaskID(0), of: plan, as: job, isolated: true) == nil)
         let content = try #require(try reader.items.journal.content(plan.digest.bytes))
@@ -116,7 +120,7 @@ import Testing
         let pidFile = folder + "/child"
         let reader = try bench(
             27, child: ["/bin/sh", "-c", "echo $$ > \(pidFile); exec \(Self.program) render-task"],
-            sees: false,
+            readsScenesLocally: false,
             members: [26])
         let plan = try planned(on: reader)
         // Crash the child in the middle of its task, when it requests a byte range of a scene.

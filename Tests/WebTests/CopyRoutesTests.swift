@@ -10,7 +10,7 @@ import Testing
 
 /// Tests that the API reports a mosaic's copy in object storage, and redirects to it.
 @Suite(.tags(.sockets), .timeLimit(.minutes(2))) struct CopyRoutesTests {
-    @Test func aCopyIsNamedAndOpened() async throws {
+    @Test func theAPIReportsAStoredCopyAndRedirectsToIt() async throws {
         let folder = NSTemporaryDirectory() + "arbutus-team-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let store = StoreSettings(try StoreAddress("file://" + folder), url: "https://maps.example.org")
