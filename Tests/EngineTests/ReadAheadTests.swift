@@ -30,25 +30,22 @@ import Testing
         private let state = Mutex((now: 0, peak: 0))
         var peak: Int { state.withLock { $0.peak } }
 
-        func answer() {
+        /// Counts a request while `body` runs.
+        func count(during body: () -> Void) {
             state.withLock { $0 = ($0.now + 1, max($0.peak, $0.now + 1)) }
-            Thread.sleep(forTimeInterval: 0.03)
+            body()
             state.withLock { $0.now -= 1 }
         }
     }
 
-    /// Renders from a server that answers after 30 ms, and compares with the disk.
+    /// Renders from a server with two threads, and compares with the disk.
     private func run(
         connections: Int? = nil,
         manner: @escaping @Sendable (MockServer.Request) -> MockServer.ResponseMode = { _ in .good }
-    ) throws -> (requests: [MockServer.Request], maxConcurrent: Int) {
+    ) throws -> [MockServer.Request] {
         let trial = try trial()
         let local = try trial.run(into: "local")
-        let load = ConcurrencyGauge()
-        let server = try MockServer(serving: trial.folder) { request in
-            load.answer()
-            return manner(request)
-        }
+        let server = try MockServer(serving: trial.folder, responseMode: manner)
         if let connections {
             ServerReads.shared.limit(String(server.address.dropFirst("http://".count)), to: connections)
         }
@@ -62,7 +59,7 @@ import Testing
         let remote = try trial.run(threads: 2)
         #expect(remote.summary.failures == [])
         #expect(try remote.bytes("shown.tif") == local.bytes("shown.tif"))
-        return (server.requests, load.peak)
+        return server.requests
     }
 
     private func ranges(_ requests: [MockServer.Request], of name: String) -> [ClosedRange<Int>] {
@@ -71,9 +68,16 @@ import Testing
         }
     }
 
+    /// The server holds back all blocks until it has more requests for them than the job has threads.
     @Test func manyBlocksAreAskedForAtOnceAndNoneTwice() throws {
-        let (requests, peak) = try run()
-        #expect(peak > 2)
+        let load = ConcurrencyGauge()
+        let requests = try run { request in
+            guard let range = request.range, range.lowerBound > 0 else { return .good }
+            // The test's own thread reports a timeout, by its check of the peak.
+            load.count { try? eventually("three blocks are requested at once") { load.peak > 2 } }
+            return .good
+        }
+        #expect(load.peak > 2)
         for name in ["B04.tif", "B08.tif"] {
             let ranges = ranges(requests, of: name)
             #expect(zip(ranges, ranges.dropFirst()).allSatisfy { $0.upperBound < $1.lowerBound }, "\(ranges)")
@@ -98,11 +102,17 @@ import Testing
     }
 
     @Test func aHostIsNotAskedForMoreThanItTakes() throws {
-        #expect(try run(connections: 1).maxConcurrent == 1)
+        let load = ConcurrencyGauge()
+        _ = try run(connections: 1) { _ in
+            // This simulates the latency of a distant server.
+            load.count { Thread.sleep(forTimeInterval: 0.03) }
+            return .good
+        }
+        #expect(load.peak == 1)
     }
 
     @Test(arguments: [429, 503]) func aServerThatIsBusyInBetweenIsRetried(status: Int) throws {
-        let (requests, _) = try run { $0.number.isMultiple(of: 5) ? .refuse(status) : .good }
+        let requests = try run { $0.number.isMultiple(of: 5) ? .refuse(status) : .good }
         #expect(requests.count > 5)
     }
 }

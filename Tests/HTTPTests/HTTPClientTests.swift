@@ -124,7 +124,7 @@ import Testing
         let server = try MockServer { _ in .init(body: body) }
         let (head, pieces) = try await client.open(request(server.address))
         #expect(head.status == 200)
-        try await Task.sleep(for: .milliseconds(300))
+        try await eventually("the transfer pauses") { pieces.transfer.isPaused }
         #expect(try await pieces.whole(upTo: 64 << 20) == body)
     }
 

@@ -49,23 +49,29 @@ import Testing
         #expect(loop.droppedInputs == 0)
     }
 
-    @Test func stoppingEndsTheThread() {
-        let calls = Mutex(0)
-        let loop = NodeLoop { _, _ in calls.withLock { $0 += 1 } }
+    @Test func stoppingEndsTheThread() throws {
+        let thread = Mutex<String?>(nil)
+        let loop = NodeLoop { _, _ in
+            // Without the link, the test fails below.
+            thread.withLock {
+                $0 = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/thread-self")
+            }
+        }
         loop.start(node())
         loop.stop()
         loop.stop()
-        let before = calls.withLock { $0 }
-        loop.post(.timer)
-        Thread.sleep(forTimeInterval: 0.05)
-        #expect(calls.withLock { $0 } == before)
+        let path = "/proc/" + (try #require(thread.withLock { $0 }))
+        try eventually("the thread has ended") { !FileManager.default.fileExists(atPath: path) }
     }
 
-    @Test func theClockAdvances() {
+    @Test func theClockAdvancesWithTheSystemsClock() throws {
         let clock = MonotonicClock()
+        let before = ContinuousClock.now
         let first = clock.now
-        Thread.sleep(forTimeInterval: 0.02)
-        let passed = clock.now - first
-        #expect(passed >= .milliseconds(20) && passed < .seconds(600))
+        let start = ContinuousClock.now
+        try eventually("the clock advances") { clock.now > first }
+        let atLeast = start.duration(to: .now)
+        let passed = Duration.nanoseconds((clock.now - first).nanoseconds)
+        #expect(atLeast <= passed && passed <= before.duration(to: .now))
     }
 }

@@ -324,6 +324,9 @@ final class CurlTransfer: Sendable {
         }
     }
 
+    /// Whether the buffer is full, so that the transfer waits for its reader.
+    var isPaused: Bool { state.withLock { $0.isPaused } }
+
     /// The next bytes; nil after the last.
     func piece() async throws -> Data? {
         try await withCheckedThrowingContinuation { reader in

@@ -5,7 +5,7 @@ public final class HTTPBody: AsyncSequence, Sendable {
     /// A chunk of the body.
     public typealias Element = Data
 
-    private let transfer: CurlTransfer
+    let transfer: CurlTransfer
 
     init(_ transfer: CurlTransfer) { self.transfer = transfer }
 
