@@ -21,6 +21,19 @@ import Testing
         #expect(found.text == "Limited by downloads from example.org at 1.0 MB/s; more nodes will not help")
     }
 
+    @Test func aSlowPeerIsNamedWithItsRate() {
+        let found = conclusion {
+            $0.cpuSeconds = 20
+            $0.sources = [.init(kind: .peer, name: "vm1", waitSeconds: 370, bytes: 5_000_000)]
+        }
+        #expect(found.text.hasPrefix("Limited by reading scenes from the disk of node vm1 at 50 kB/s; "))
+    }
+
+    @Test func aLongAssemblyIsNamedWithItsShareOfTheTime() {
+        let found = conclusion { $0.assemblySeconds = 315 }
+        #expect(found.text.hasPrefix("Limited by writing the output files (75 % of the time); "))
+    }
+
     @Test func aCPUQuotaIsNotMistakenForSlowInput() {
         #expect(
             conclusion { ($0.cpuSeconds, $0.sources) = (30, [.init(kind: .disk, name: "", waitSeconds: 60)]) }
@@ -28,7 +41,7 @@ import Testing
     }
 
     @Test func moreNodesHelpOnlyWhileThereAreTasksForThem() {
-        #expect(conclusion { _ in }.text.contains("will help"))
+        #expect(conclusion { _ in }.text.hasPrefix("Limited by CPU; more cores or nodes will help"))
         #expect(conclusion(slots: 16) { _ in }.text.contains("will not help"))
     }
 

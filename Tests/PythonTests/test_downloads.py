@@ -1,15 +1,47 @@
 """Jobs download what their pixels need, and ask for it before they need it."""
 
 import json
+import re
 import threading
 
 import numpy as np
 import rasterio
+from cluster import PATIENCE
 from cube_case import cube, netcdf, store
 from harness import WORK
 from numpy.testing import assert_allclose
 from rasterio.transform import from_origin
 from server_case import Case, Server, fresh
+
+
+def is_late_chunk(ask, path):
+    """Whether a request is for pixels after the first quarter of a cube, which planning does not read."""
+    if path.is_dir():
+        chunk = re.search(r"/v/(c/)?(\d+)", ask.path)
+        return chunk and int(chunk[2]) >= 10
+    first, last = map(int, re.findall(r"\d+", ask.headers["Range"]))
+    # The dates of a classic NetCDF file lie between its pixels, and planning reads 16 KiB around each.
+    return first > path.stat().st_size / 4 and last - first > 1 << 15
+
+
+class Barrier:
+    """Holds back the late chunks of a cube until four of them are requested at once."""
+
+    def __init__(self, path):
+        self.path = path
+        self.held = set()
+        self.opened = threading.Event()
+        self.was_full = False
+
+    def answer(self, ask):
+        if is_late_chunk(ask, self.path) and not self.opened.is_set():
+            self.held.add((ask.path, ask.headers["Range"]))
+            if len(self.held) >= 4:
+                self.was_full = True
+            else:
+                self.opened.wait(PATIENCE)
+            self.opened.set()
+        ask.file()
 
 
 class Downloads(Case):
@@ -47,35 +79,16 @@ class Downloads(Case):
             netcdf(data.assign(other=data.v), "NETCDF3_CLASSIC", ["time"]),
             netcdf(cube(40, 200, 200, "float64", 1 / 64), chunksizes=(1, 200, 200)),
         ]:
-            waiting, crowd = [], threading.Event()
-
-            def answer(ask, waiting=waiting, crowd=crowd):
-                """Delays each request until four have been open at once."""
-                waiting.append(ask)
-                if len(waiting) >= 4:
-                    crowd.set()
-                crowd.wait(0.2)
-                waiting.remove(ask)
-                ask.file()
-
-            server, results = Server(WORK, answer), []
+            job = "--expression", "m = sum(v)", "--threads", "1", "--no-png"
+            chunks = Barrier(path)
+            server, results = Server(WORK, chunks.answer), []
             for address in path, f"{server.url}/{path.name}":
-                done = self.call(
-                    "run",
-                    address,
-                    "--expression",
-                    "m = sum(v)",
-                    "--threads",
-                    "1",
-                    "--no-png",
-                    "--out",
-                    out := fresh(),
-                )
+                done = self.call("run", address, *job, "--out", out := fresh())
                 assert done.returncode == 0, done.stderr
                 with rasterio.open(out / "m.tif") as file:
                     results.append(file.read(1))
             assert_allclose(*results)
-            assert crowd.is_set(), path
+            assert chunks.was_full, path
             assert server.bytes() < 1.2 * sum(file.stat().st_size for file in [path, *path.rglob("*")])
 
     def search(self, level, *words):

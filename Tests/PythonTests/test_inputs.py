@@ -1,7 +1,11 @@
-"""Jobs on real nodes whose scenes are elsewhere, and what the jobs say has limited them."""
+"""Jobs on real nodes whose scenes are elsewhere, and where the jobs say that their time went.
+
+Which phase is the longest depends on the machine. BottleneckTests.swift tests what follows from it.
+"""
 
 import json
 import re
+import time
 
 import catalogue
 import pytest
@@ -42,33 +46,41 @@ def test_any_node_uses_the_catalogue_of_one(tmp_path):
             nodes.call("watch", nodes.submit("--stac", "lap", *search))
 
 
-def test_a_job_is_limited_by_cpu(tmp_path):
+def test_a_job_counts_the_cpu_time_of_its_tasks(tmp_path):
     scenes = write_rain(tmp_path / "scenes", 4, 256, places=2)
     formula = "+".join(f"log(rain + {n}) ^ 1.{n}" for n in range(1, 6))
-    # Rendering has to be the longest phase, even if a busy machine delays planning.
-    (hold := tmp_path / "hold").write_text("0")
-    with Nodes(tmp_path, 1, scenes, {0: {"ARBUTUS_HOLD": str(hold)}}) as nodes:
+    with Nodes(tmp_path, 1, scenes) as nodes:
         job = nodes.submit(scenes, "--expression", f"slow = {formula}", "--range", "0,1", "--select", "mean")
-        until("a task has started", lambda: nodes.metric("arbutus_tasks_started_total"))
-        nodes.outlast()
-        hold.unlink()
-        assert nodes.conclusion(job).startswith("Limited by CPU; more cores or nodes will help")
+        usage = nodes.usage(job)
         tasks = json.loads(nodes.read(f"/artifacts/{job}/provenance.json"))["tasks"]
-        assert all(task["cpuSeconds"] > task["waitSeconds"] and task["bytesRead"] > 0 for task in tasks)
+    assert all(task["cpuSeconds"] > 0 and task["bytesRead"] > 0 for task in tasks)
+    assert usage["tasks"] == len(tasks)
+    assert usage["cpuSeconds"] == pytest.approx(sum(task["cpuSeconds"] for task in tasks))
+    assert {source["kind"] for source in usage["sources"]} <= {"disk"}
 
 
-def test_a_job_is_limited_by_a_server(tmp_path):
+def inspect_and_release(nodes, job, release):
+    """Looks at a job that is held, then releases it. Returns how many seconds it was held at least."""
+    start = time.monotonic()
+    assert "running" in nodes.call("job", job)
+    seconds = time.monotonic() - start
+    release()
+    return seconds
+
+
+def test_a_job_counts_the_wait_for_a_server(tmp_path):
     scene = next(write_rain(tmp_path / "scenes", 1, 512).iterdir())
-    with silent_server(scene.parent) as server, Nodes(tmp_path, 1, empty(tmp_path)) as nodes:
+    patient = {0: {"GDAL_HTTP_LOW_SPEED_TIME": "3600"}}
+    with silent_server(scene.parent) as server, Nodes(tmp_path, 1, empty(tmp_path), patient) as nodes:
         job = nodes.submit(f"http://{server.host}/files/{scene.name}", *RAIN)
-        until("a task waits", server.waits.is_set)
-        nodes.outlast()
-        server.answers.set()
-        expected = f"Limited by downloads from {server.host} at \\d+ kB/s; more nodes will not help"
-        assert re.fullmatch(expected, nodes.conclusion(job))
+        nodes.wait_for_cause(job, "waitingForRead")
+        held = inspect_and_release(nodes, job, server.answers.set)
+        [source] = nodes.usage(job)["sources"]
+    assert (source["kind"], source["name"]) == ("server", server.host)
+    assert source["waitSeconds"] >= held and source["bytes"] > 0
 
 
-def test_a_job_is_limited_by_the_disk_of_a_peer(tmp_path):
+def test_a_job_counts_the_wait_for_the_disk_of_a_peer(tmp_path):
     scenes = write_rain(tmp_path / "scenes", 1, 512)
     # The provider renders nothing, so the other node takes its task.
     (tmp_path / "provider").write_text("0")
@@ -79,14 +91,22 @@ def test_a_job_is_limited_by_the_disk_of_a_peer(tmp_path):
         until("the plan is made", lambda: list(tmp_path.glob("reader.planning.*")))
         (tmp_path / "provider.serving").touch()
         (tmp_path / "reader.planning").unlink()
-        nodes.release(tmp_path / "provider.serving")
-        assert nodes.conclusion(job).startswith("Limited by reading scenes from the disk of node vm1 at")
+        until("the reader reports its wait", lambda: "arbutus_hung_reads{" in nodes.read("/metrics"))
+        held = inspect_and_release(nodes, job, (tmp_path / "provider.serving").unlink)
+        [source] = nodes.usage(job)["sources"]
+    assert (source["kind"], source["name"]) == ("peer", "vm1")
+    assert source["waitSeconds"] >= held and source["bytes"] > 0
 
 
-def test_a_job_is_limited_by_assembly(tmp_path):
+def test_a_job_counts_the_time_of_its_assembly(tmp_path):
     scenes = write_rain(tmp_path / "scenes", 1, 64)
     (tmp_path / "hold.assembly").touch()
     with Nodes(tmp_path, 1, scenes, {0: {"ARBUTUS_HOLD": str(tmp_path / "hold")}}) as nodes:
+        start = time.monotonic()
         job = nodes.submit(scenes, *RAIN)
-        nodes.release(tmp_path / "hold.assembly")
-        assert nodes.conclusion(job).startswith("Limited by writing the output files")
+        until("the assembly has begun", lambda: list(tmp_path.glob("hold.assembly.*")))
+        before = time.monotonic() - start
+        held = inspect_and_release(nodes, job, (tmp_path / "hold.assembly").unlink)
+        usage = nodes.usage(job)
+    assert usage["assemblySeconds"] >= held
+    assert usage["planningSeconds"] + usage["renderingSeconds"] <= before

@@ -4,7 +4,7 @@ import json
 import random
 import re
 import subprocess
-import time
+import sys
 from pathlib import Path
 
 import catalogue
@@ -89,8 +89,21 @@ def all_kinds_of_jobs(folder, limit):
 
 
 def peak_megabytes(process):
+    """Returns the kernel's record of the peak of a process that still runs."""
     found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{process.pid}/status").read_text())
-    return int(found[1]) * 1024 / 1e6 if found else 0
+    return int(found[1]) * 1024 / 1e6
+
+
+def peak_megabytes_of_run(*words):
+    """Returns the kernel's record of the peak of `arbutus run`, which includes its last moment."""
+    # A process inherits the peak of its parent, so a small one starts the program.
+    launcher = (
+        "import resource, subprocess, sys;"
+        "subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL);"
+        "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)"
+    )
+    command = [sys.executable, "-S", "-c", launcher, PROGRAM, "run", *map(str, words)]
+    return int(subprocess.check_output(command)) * 1024 / 1e6
 
 
 LIMITS = [256, pytest.param(1000, marks=pytest.mark.nightly)]
@@ -116,12 +129,9 @@ def test_run_keeps_the_limit(tmp_path, limit):
     jobs = all_kinds_of_jobs(tmp_path / "in", limit)
     for name in ["warped median", "large tiles", "model", "clip", "table", "server"]:
         words = [*jobs[name], "--memory", f"{limit}MB", "--threads", 4, "--out", tmp_path / name]
-        with subprocess.Popen([PROGRAM, "run", *map(str, words)], stdout=subprocess.DEVNULL) as process:
-            while now := peak_megabytes(process):
-                peak = now
-                time.sleep(0.01)
+        peak = peak_megabytes_of_run(*words)
         print(f"peak of {name}: {peak:.0f} of {limit} MB")
-        assert process.returncode == 0 and peak <= 1.15 * limit, name
+        assert peak <= 1.15 * limit, name
 
 
 def test_large_jobs_go_to_the_large_node_or_name_the_memory(tmp_path):

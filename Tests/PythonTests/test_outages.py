@@ -12,7 +12,7 @@ import threading
 import h2.config
 import h2.connection
 import h2.events
-from cluster import until
+from cluster import PATIENCE, until
 from harness import PROGRAM
 from rain_jobs import Nodes, empty
 from server_case import Ask, Case, Server, certificate, fresh
@@ -118,7 +118,7 @@ class Outages(Case):
             try:
                 assert any("waiting" in json.loads(line) for line in run.stdout)
                 run.send_signal(signal.SIGINT)
-                assert run.wait(timeout=120) == -signal.SIGINT
+                assert run.wait(timeout=PATIENCE) == -signal.SIGINT
             finally:
                 run.kill()
 

@@ -9,7 +9,7 @@ import rasterio
 from harness import PROGRAM
 
 METHODS = '''
-import ctypes, os, time
+import ctypes, os, threading
 import numpy as np
 import scipy.ndimage
 import xarray as xr
@@ -33,7 +33,7 @@ def unlucky(ds, how):
                 pass
         if how == "memory":
             hoard = [np.ones(1 << 22) for _ in range(200)]
-            time.sleep(600)
+            threading.Event().wait()
         if how == "rename":
             return ds.rename(rain="other")
     return ds

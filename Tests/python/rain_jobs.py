@@ -7,7 +7,6 @@ import json
 import re
 import subprocess
 import threading
-import time
 import urllib.request
 
 import catalogue
@@ -51,7 +50,6 @@ class Nodes(Cluster):
 
     def submit(self, *words):
         until("all have joined", lambda: self.read("/members").count('"alive"') == len(self.web))
-        self.submitted = time.monotonic()
         return self.call("submit", *words).strip()
 
     def status(self, job, number=0):
@@ -66,21 +64,15 @@ class Nodes(Cluster):
 
         return until(f"the job says {code}", message)
 
-    def outlast(self):
-        """Waits much longer than the job has taken so far, however fast this machine is."""
-        time.sleep(2 + 2 * (time.monotonic() - self.submitted))
-
-    def release(self, hold):
-        until("a node waits", lambda: list(hold.parent.glob(hold.name + ".*")))
-        self.outlast()
-        hold.unlink()
-
-    def conclusion(self, job):
+    def usage(self, job):
+        """Waits for the end of a job, and returns where its time went. All views name one bottleneck."""
         self.call("watch", job)
-        text = json.loads(self.read(f"/jobs/{job}/summary"))["bottleneck"]["text"]
+        summary = json.loads(self.read(f"/jobs/{job}/summary"))
+        text = summary["bottleneck"]["text"]
+        assert text.startswith("Limited by ")
         assert text in " ".join(self.call("job", job).split())
         assert text in self.read(f"/jobs/{job}/report")
-        return text
+        return summary["usage"]
 
 
 def empty(folder):
