@@ -62,7 +62,8 @@ function onGlobe(latitude, longitude) {
 /** OpenStreetMap, Google, Apple, Bing and `geo:`. */
 function inLink(link) {
   const two = String.raw`(-?\d+(?:\.\d+)?)`;
-  const text = decodeURIComponent(link.replace(/%(?![\da-f]{2})/gi, '%25'));
+  // Coordinates are ASCII, and other escapes may be invalid UTF-8.
+  const text = link.replace(/%[0-7][\da-f]/gi, decodeURIComponent);
   const forms = [
     String.raw`[?&]mlat=${two}&mlon=${two}`,
     String.raw`!3d${two}!4d${two}`,

@@ -126,11 +126,11 @@ export function amount(value, unit) {
   if (!Number.isFinite(value) || value <= 0) return '–';
   const steps = ['', 'k', 'M', 'G', 'T'];
   let step = 0;
-  while (value >= 1000 && step < steps.length - 1) {
+  while (value >= 999.5 && step < steps.length - 1) {
     value /= 1000;
     step += 1;
   }
-  return `${value.toFixed(value >= 100 ? 0 : value >= 10 ? 1 : 2)} ${steps[step]}${unit}`;
+  return `${value.toFixed(value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2)} ${steps[step]}${unit}`;
 }
 
 export function duration(seconds) {

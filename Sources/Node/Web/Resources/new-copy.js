@@ -48,6 +48,7 @@ function options(whole) {
 
 /** An option of the command line with its value; several for formulas. */
 function flags(name, value) {
+  if (value === null) return [];
   const flag = name.replaceAll('_', '-');
   if (typeof value === 'boolean') return [`--${value ? '' : 'no-'}${flag}`];
   const texts =

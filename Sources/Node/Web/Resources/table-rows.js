@@ -6,7 +6,7 @@ function cellsOf(text) {
   // A cell in quotes, with two for one, or one without; then what ends it.
   const cell = /(?:"((?:[^"]|"")*)"|([^",\r\n]*))(,|\r?\n|$)/y;
   let row = [];
-  while (cell.lastIndex < text.length) {
+  while (cell.lastIndex < text.length || row.length) {
     const match = cell.exec(text);
     if (!match) break;
     row.push(match[1] === undefined ? match[2] : match[1].replaceAll('""', '"'));
