@@ -1,4 +1,4 @@
-"""Tests and their results, in the same form for Swift Testing and pytest."""
+"""Tests and their results, in the same form for Swift Testing, pytest and Node."""
 
 from dataclasses import dataclass
 from typing import Literal, Protocol
@@ -12,7 +12,7 @@ class Test:
     # The id selects the test in its framework. The name is shown to people.
     id: str
     name: str
-    # Only tests of the same group share a process: a Swift module, or a Python file.
+    # Only tests of the same group share a process: a Swift module, or a file of Python or JavaScript.
     group: str
     tags: frozenset[str]
 
