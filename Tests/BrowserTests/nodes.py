@@ -1,4 +1,5 @@
 """Real nodes on loopback for the browser's tests, and what all of these need."""
+import contextlib
 import json
 import os
 import signal
@@ -43,15 +44,46 @@ def granules(folder):
     return [str(path) for path in sorted(folder.iterdir()) if path.is_dir()]
 
 
+def next_frame(page):
+    """Waits until the page has drawn a frame, and has run the observers of that frame."""
+    page.evaluate("() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+
+
 def at_rest(element):
-    """The box of an element, once the map below it has stood still for half a second."""
+    """The box of an element, once the values of a pixel have arrived and the map has stopped moving."""
+    page = element.page
+
     def still():
         box = element.bounding_box()
-        element.page.wait_for_timeout(500)
-        is_moving = element.page.locator(".leaflet-pan-anim, .leaflet-zoom-anim").count()
-        return not is_moving and element.bounding_box() == box and box
+        next_frame(page)
+        # Values that arrive enlarge their popup, which may move the map.
+        is_loading = page.locator(".popup, .dock:visible").filter(has_text="Loading").count()
+        is_moving = page.locator(".leaflet-pan-anim, .leaflet-zoom-anim").count()
+        return not is_loading and not is_moving and element.bounding_box() == box and box
 
     return until("the map stands still", still)
+
+
+@contextlib.contextmanager
+def all_answered(page):
+    """Waits after the block until its requests, and those that follow from their answers, are answered."""
+    pending = set()
+    listeners = {
+        "request": lambda request: pending.add(request),
+        "response": lambda response: pending.discard(response.request),
+        "requestfailed": lambda request: pending.discard(request),
+    }
+    for event, listener in listeners.items():
+        page.on(event, listener)
+    yield
+
+    def is_quiet():
+        next_frame(page)
+        return not pending
+
+    until("all requests of the page are answered", is_quiet)
+    for event, listener in listeners.items():
+        page.remove_listener(event, listener)
 
 
 def estimate(page):
@@ -71,9 +103,11 @@ def shoot(page, shots, name):
         return
     size = page.viewport_size
     for scheme, width, height in [("light", 1360, 860), ("dark", 1360, 860), ("light", 390, 844), ("dark", 390, 844)]:
-        page.emulate_media(color_scheme=scheme)
-        page.set_viewport_size({"width": width, "height": height})
-        page.wait_for_timeout(700)
+        with all_answered(page):
+            page.emulate_media(color_scheme=scheme)
+            page.set_viewport_size({"width": width, "height": height})
+        until("the tiles have faded in", lambda: page.locator(".leaflet-tile-loaded").evaluate_all(
+            "tiles => tiles.every((tile) => getComputedStyle(tile).opacity === '1')"))
         page.screenshot(path=str(shots / f"{name}-{scheme}-{width}.png"))
     page.emulate_media(color_scheme="light")
     page.set_viewport_size(size)

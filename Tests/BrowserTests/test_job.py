@@ -17,7 +17,7 @@ from playwright.sync_api import expect
 import catalogue
 from cluster import free_port, until
 from harness import WORK
-from nodes import Node, estimate, granules, shoot
+from nodes import Node, all_answered, at_rest, estimate, granules, shoot
 
 
 def press(page, *keys):
@@ -133,10 +133,10 @@ def look_aside(page):
 
 def hurry(page, job):
     """Pages that are left before they are complete leave nothing behind, and the link past the menu stays here."""
-    for name in (f"job/{job}", "share", "new", "map", "cluster"):
-        page.evaluate("name => { location.hash = '#/' + name; }", name)
-    expect(page.locator("main h1")).to_have_text("Cluster")
-    page.wait_for_timeout(1000)
+    with all_answered(page):
+        for name in (f"job/{job}", "share", "new", "map", "cluster"):
+            page.evaluate("name => { location.hash = '#/' + name; }", name)
+        expect(page.locator("main h1")).to_have_text("Cluster")
     expect(page.locator("main h1")).to_have_text("Cluster")
     expect(page.locator("main .map")).to_have_count(0)
     assert page.url.endswith("#/cluster") and page.title() == "Cluster · Arbutus", (page.url, page.title())
@@ -242,7 +242,7 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, 
     page.wait_for_url("**/#/job/*")
     job = page.url.split("/")[-1]
     until("a task is done", lambda: home.get(f"/jobs/{job}/tasks").get("progress", {}).get("done", 0) > 2)
-    page.wait_for_timeout(1500)
+    expect(page.locator(".chip").first).to_have_text("Running")
     shoot(page, shots, "job-running")
     # The coordinator dies; if it is the node that shows the page, another one leads by its own page.
     leader = home.get(f"/jobs/{job}")["coordinator"]
@@ -251,7 +251,7 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, 
     if victim is home:
         home = next(node for node in nodes if node is not victim)
         page.goto(f"http://127.0.0.1:{home.web}/#/job/{job}")
-        page.wait_for_timeout(1000)
+        expect(page.locator(".chip").first).to_have_text("Running")
     victim.kill()
     (work / "hold").unlink()
     page.goto(f"http://127.0.0.1:{home.web}/#/cluster")
@@ -270,7 +270,6 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, 
     until("the job is complete", lambda: home.get(f"/jobs/{job}")["state"] == "complete")
     expect(page.locator(".chip").first).to_have_text("Complete")
     expect(page.locator("#job-limit")).to_contain_text("Limited by")
-    page.wait_for_timeout(1500)
     shoot(page, shots, "job-complete")
     find_job(page, home, job, shots)
     look_aside(page)
@@ -278,7 +277,7 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, 
     download(page, work)
     page.get_by_role("link", name="Open on the map").click()
     page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
-    page.wait_for_timeout(1500)
+    at_rest(page.locator(".leaflet-container"))
     shoot(page, shots, "map")
     compare_pixel(page, home, job, work)
     shoot(page, shots, "map-point")

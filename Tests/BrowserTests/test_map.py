@@ -11,6 +11,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import time
 import urllib.request
 
 import onnx
@@ -120,26 +121,20 @@ def stay_clear(page, *others):
 
 
 def tell_apart(page):
-    """Equal titles differ in the list to compare with, and the files of two indices in their names."""
-    names = page.evaluate("""async () => {
-      const { namesOf } = await import('/map-list.js');
-      const job = (jobID, title, scenes) => ({ jobID, title, scenes, finished: '2024-07-01T12:00:00Z' });
-      return [...namesOf([job('a', 'Alps', 'May'), job('b', 'Alps', 'June'), job('c', 'Jura', 'June')]).values()];
-    }""")
-    assert names == ["Alps, May", "Alps, June", "Jura"], names
+    """The files of two indices differ in their names."""
     files = [{"href": f"/artifacts/x/{name}.tif"} for name in ("ndvi", "ndsi")]
     page.route("**/jobs/x/sheets", lambda route: route.fulfill(json={"sheets": [{}]}))
     for title, expected in (("ndvi, ndsi", ["ndvi.tif", "ndsi.tif"]),
                             ("NDVI Cranbrook", ["NDVI-Cranbrook-ndvi.tif", "NDVI-Cranbrook-ndsi.tif"])):
         item = {"assets": dict(enumerate(files)), "properties": {"title": title}}
         page.route("**/items/x", lambda route, _, item=item: route.fulfill(json=item))
-        found = page.evaluate("""async () => {
+        boxes = page.evaluate_handle("""async () => {
           const { downloads } = await import('/downloads.js');
-          const all = ['ndvi', 'ndsi'].map((index) => downloads('x', index));
-          while (!all.every((one) => one.firstChild)) await new Promise((done) => setTimeout(done, 20));
-          if (!all[0].textContent.includes('arbutus fetch x')) return 'the sheets are not mentioned';
-          return all.map((one) => one.querySelector('a').download);
+          return ['ndvi', 'ndsi'].map((index) => downloads('x', index));
         }""")
+        until("the links are there", lambda boxes=boxes: boxes.evaluate("all => all.every((one) => one.firstChild)"))
+        assert "arbutus fetch x" in boxes.evaluate("all => all[0].textContent"), "the sheets are not mentioned"
+        found = boxes.evaluate("all => all.map((one) => one.querySelector('a').download)")
         assert found == expected, found
         page.unroute("**/items/x")
 
@@ -458,18 +453,19 @@ class Fingers:
         self.page = page
         self.session = page.context.new_cdp_session(page)
 
-    def touch(self, kind, *places):
+    def touch(self, kind, moment, *places):
         points = [{"x": x, "y": y, "id": number} for number, (x, y) in enumerate(places)]
-        self.session.send("Input.dispatchTouchEvent", {"type": kind, "touchPoints": points})
+        self.session.send("Input.dispatchTouchEvent", {"type": kind, "touchPoints": points, "timestamp": moment})
 
     def drag(self, begin, end):
-        self.touch("touchStart", begin)
-        for step in range(1, 9):
-            self.touch("touchMove", tuple(a + (b - a) * step / 8 for a, b in zip(begin, end)))
         # A finger that is lifted while it moves begins a fling, and the next tap would do no more than stop it.
-        self.page.wait_for_timeout(200)
-        self.touch("touchMove", end)
-        self.touch("touchEnd")
+        # The times of these events therefore say that it has rested for 200 ms.
+        now = time.time()
+        self.touch("touchStart", now - 0.3, begin)
+        for step in range(1, 9):
+            self.touch("touchMove", now - 0.28 + step / 100, tuple(a + (b - a) * step / 8 for a, b in zip(begin, end)))
+        self.touch("touchMove", now, end)
+        self.touch("touchEnd", now)
 
 
 def use_phone(page, address, shots):

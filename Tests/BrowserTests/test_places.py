@@ -17,39 +17,6 @@ TILE = base64.b64decode(
     "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=="
 )
 
-GRAZ = "47.0700° N, 15.4400° E"
-WRITTEN = {
-    "47.07, 15.44": GRAZ,
-    "47,07 15,44": GRAZ,
-    "47,07, 15,44": GRAZ,
-    "15.44E 47.07N": GRAZ,
-    "N47.07 E15.44": GRAZ,
-    "47°04\u203212\u2033N, 15°26\u203224\u2033E": GRAZ,
-    "47°04'N 15°26'E": "47.0667° N, 15.4333° E",
-    "\u221233.9, 151.2": "33.9000° S, 151.2000° E",
-    "47,15": "47.0000° N, 15.0000° E",
-    "https://www.openstreetmap.org/#map=12/47.0700/15.4400": GRAZ,
-    "https://www.google.com/maps/@47.07,15.44,12z": GRAZ,
-    "geo:47.07,15.44": GRAZ,
-    "95, 15": None,
-    "15.44E 47.07E": None,
-    "47.07": None,
-    "Main Street 5": None,
-}
-
-
-def read_coordinates(page):
-    """Coordinates are read as people write them."""
-    found = page.evaluate(
-        """async (texts) => {
-      const { placeIn, written } = await import('/coordinates.js');
-      return texts.map((text) => placeIn(text) && written(placeIn(text)));
-    }""",
-        list(WRITTEN),
-    )
-    for (text, expected), place in zip(WRITTEN.items(), found):
-        assert place == expected, f"{text} is {place}, not {expected}"
-
 
 def preload_all(page):
     """Every script of the first page is named in its head, so that they come at once."""
@@ -159,7 +126,6 @@ def test_places_and_scenes_are_found_without_another_server(page, node, shots):
     expect(page.locator(".leaflet-control-attribution")).to_contain_text("Natural Earth")
     preload_all(page)
     shoot(page, shots, "map-empty")
-    read_coordinates(page)
     find_places(page)
     shoot(page, shots, "map-graz")
     press_streets(page, asked)

@@ -23,13 +23,16 @@ def search_the_view(page, form):
 def test_moving_the_map_requests_one_background_at_a_time(page, form):
     held = []
     page.route("**/processes/mosaic/picture", lambda route: held.append(route))
+    page.clock.install()
     search_the_view(page, form)
     # Playwright calls routes only while it is asked something, such as the title.
     until("the page requests a background", lambda: page.title() and held)
     for key in ("ArrowLeft", "ArrowRight", "ArrowLeft"):
         page.locator(".leaflet-container").press(key)
         # The page would send its request within this time.
-        page.wait_for_timeout(1000)
+        page.clock.run_for(1000)
+    # Such a request would reach its route before this one is answered.
+    page.evaluate("fetch('healthz').then(Boolean)")
     assert len(held) == 1
 
     page.route("**/processes/mosaic/picture", lambda route: route.continue_())

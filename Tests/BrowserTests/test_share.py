@@ -49,7 +49,13 @@ def add_unconnected(page, node, photo):
     page.context.set_offline(False)
     expect(page.get_by_text("waiting in this browser")).to_have_count(0)
     page.reload()
-    page.wait_for_timeout(1500)
+    expect(page.get_by_role("option").filter(has_text="Beech 7")).to_be_visible()
+    kept = page.evaluate("""async () => {
+      const { outbox } = await import('/share-outbox.js');
+      await outbox.begin();
+      return outbox.changes.length;
+    }""")
+    assert kept == 0, "the browser would send the entry again"
     found = node.get("/entries")["features"]
     assert len(found) == 1, f"the entry is there {len(found)} times"
     assert len(found[0]["properties"]["photos"]) == 1, f"its photo is missing: {found[0]}"

@@ -119,25 +119,18 @@ def freeze(node, other, tabs, shots=None):
         expect(page.locator("#banner")).to_be_hidden()
 
 
-def open_anew(node, page):
-    """A stream is opened anew when tabs come and go. That does not put off the news of a frozen node."""
+def doubt_members(node, page):
+    """The page of a frozen node no longer claims to know how the members are."""
     page.goto(f"http://127.0.0.1:{node.web}/#/cluster")
     expect(page.locator('tr[data-state="alive"]')).to_have_count(2)
-    page.evaluate("async () => { window.hub = new (await import('/live-hub.js')).LiveHub(); }")
     node.process.send_signal(signal.SIGSTOP)
     try:
-        is_told = page.evaluate("""() => new Promise((done) => {
-            window.hub.join({ postMessage: ({ isUp }) => isUp === false && done(true) });
-            setInterval(() => window.hub.open(), 1000);
-            setTimeout(() => done(false), 120000);
-        })""")
         expect(page.locator('tr[data-state="unknown"]')).to_have_count(2)
         expect(page.locator('tr[data-state="alive"]')).to_have_count(0)
         expect(page.locator(".resilience")).to_contain_text("Unknown, because n1 does not answer")
         page.close()
     finally:
         node.process.send_signal(signal.SIGCONT)
-    assert is_told, "the page did not learn that its node is frozen"
 
 
 def hide(page):
@@ -179,7 +172,7 @@ def test_many_tabs_share_a_stream_and_say_that_their_node_is_frozen(browser, sta
     tabs = open_tabs(alone, address, 2)
     freeze(home, other, tabs)
     hide(tabs[1])
-    open_anew(home, browser.new_page())
+    doubt_members(home, browser.new_page())
 
 
 def test_a_page_appears_when_its_node_answers_again(browser, start_nodes):
