@@ -10,6 +10,7 @@ import Platform
 import Requests
 import Scenes
 import Synchronization
+import TestSupport
 import Testing
 import Transport
 import Wire
@@ -32,11 +33,12 @@ final class JobShellHarness: @unchecked Sendable {
 
     /// - Parameters:
     ///   - roots: the scene folders that other nodes may read.
-    ///   - sees: whether the node may read scenes directly from the disk, which all test nodes share.
+    ///   - readsScenesLocally: whether the node may read scenes from the disk that all test nodes share.
     ///   - members: the ids of the other live nodes.
     ///   - missing: the ids of the offline nodes.
     init(
-        _ number: UInt64, in folder: String, peers: Peers, roots: [String]? = nil, sees: Bool = true,
+        _ number: UInt64, in folder: String, peers: Peers, roots: [String]? = nil,
+        readsScenesLocally: Bool = true,
         members: [UInt64] = [], missing: [UInt64] = [], child: [String] = TaskIsolation.defaultCommand,
         storeLimit: Int = 1 << 30, memory: Int = 1 << 30, logger: Logger = Logger(label: "test"),
         search: SceneSearching? = nil, signer: (any FileSigner)? = nil,
@@ -72,7 +74,7 @@ final class JobShellHarness: @unchecked Sendable {
                 localID: id, journal: journal, store: store, outputs: outputs, peers: peers,
                 limits: MachineLimits(threads: 2, memory: memory), fingerprint: "engine under test",
                 scenes: SceneLocator(
-                    localID: id, roots: roots, sees: { _ in sees }, peers: peers,
+                    localID: id, roots: roots, sees: { _ in readsScenesLocally }, peers: peers,
                     members: { members.map(NodeID.init(short:)) },
                     missing: {
                         OfflineProviders(
@@ -95,7 +97,7 @@ final class JobShellHarness: @unchecked Sendable {
 
     /// Waits for an event for which `pick` gives a value.
     func wait<T>(_ pick: (JobEvent) -> T?) throws -> T {
-        let end = Date(timeIntervalSinceNow: 30)
+        let end = Date(timeIntervalSinceNow: hangLimit)
         return try condition.withLock {
             while true {
                 for event in events { if let found = pick(event) { return found } }

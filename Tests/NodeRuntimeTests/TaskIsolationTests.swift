@@ -33,14 +33,24 @@ import Testing
         do { try FileManager.default.removeItem(atPath: folder) } catch { print("left \(folder): \(error)") }
     }
 
-    private func bench(_ number: UInt64, child: [String], sees: Bool = true, members: [UInt64] = []) throws
+    private func bench(
+        _ number: UInt64, child: [String], readsScenesLocally: Bool = true, members: [UInt64] = []
+    ) throws
         -> JobShellHarness
     {
         let bench = try JobShellHarness(
-            number, in: folder, peers: peers, roots: [folder + "/scenes"], sees: sees, members: members,
+            number, in: folder, peers: peers, roots: [folder + "/scenes"],
+            readsScenesLocally: readsScenesLocally, members: members,
             child: child)
         benches.append(bench)
         return bench
+    }
+
+    /// Reads the number that a child has written to a file, or returns nil if it has not yet.
+    private static func processID(in path: String) -> pid_t? {
+        FileManager.default.contents(atPath: path).flatMap {
+            pid_t(String(decoding: $0, as: UTF8.self).trimmingCharacters(in: .newlines))
+        }
     }
 
     private func planned(on bench: JobShellHarness) throws -> JobPlan {
@@ -76,19 +86,23 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func aStoppedChildIsKilled() throws {
-        let bench = try bench(23, child: ["/bin/sleep", "600"])
+        let pidFile = folder + "/child"
+        let bench = try bench(23, child: ["/bin/sh", "-c", "echo $$ > \(pidFile); exec /bin/sleep 600"])
         let plan = try planned(on: bench)
         bench.shell.perform(.start(job, TaskID(0), plan: plan.digest, isolated: true))
+        try eventually("the child has started") { Self.processID(in: pidFile) != nil }
+        let child = try #require(Self.processID(in: pidFile))
+        #expect(kill(child, 0) == 0 && bench.shell.pool.count == 1)
         bench.shell.perform(.stop(job, TaskID(0)))
-        let end = ContinuousClock.now + .seconds(20)
-        while bench.shell.pool.count > 0, ContinuousClock.now < end { Thread.sleep(forTimeInterval: 0.02) }
-        #expect(bench.shell.pool.count == 0)
+        try eventually("the child is gone") { kill(child, 0) != 0 }
+        try eventually("the task has left the pool") { bench.shell.pool.count == 0 }
     }
 
     @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: program)))
     func theProgramAsAChildMakesTheSameBlobFromAnotherNodesScene() throws {
         let provider = try bench(24, child: [])
-        let reader = try bench(25, child: [Self.program, "render-task"], sees: false, members: [24])
+        let reader = try bench(
+            25, child: [Self.program, "render-task"], readsScenesLocally: false, members: [24])
         let plan = try planned(on: reader)
         #expect(try reader.render(TaskID(0), of: plan, as: job, isolated: true) == nil)
         let content = try #require(try reader.items.journal.content(plan.digest.bytes))
@@ -106,15 +120,13 @@ import Testing
         let pidFile = folder + "/child"
         let reader = try bench(
             27, child: ["/bin/sh", "-c", "echo $$ > \(pidFile); exec \(Self.program) render-task"],
-            sees: false,
+            readsScenesLocally: false,
             members: [26])
         let plan = try planned(on: reader)
         // Crash the child in the middle of its task, when it requests a byte range of a scene.
         let kills = Mutex(0)
         peers.beforeCopy {
-            guard let text = FileManager.default.contents(atPath: pidFile),
-                let child = pid_t(String(decoding: text, as: UTF8.self).trimmingCharacters(in: .newlines))
-            else { return }
+            guard let child = Self.processID(in: pidFile) else { return }
             kills.withLock { $0 += 1 }
             kill(child, SIGSEGV)
         }
