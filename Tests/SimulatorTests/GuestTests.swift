@@ -29,7 +29,7 @@ import Testing
     private func expectKept(_ simulation: Simulation, hosts: Int, sheets: Int = 0) throws {
         #expect(simulation.world.checks.violation == nil)
         let table = try #require(simulation.world.machines[0].node.jobs?.jobTable)
-        let all = [try #require(table[job])] + table.sheets(of: job)
+        let all = [try #require(table[job])] + table.children(of: job)
         #expect(all.count == 1 + sheets)
         for header in all {
             let files = try #require(header.files)

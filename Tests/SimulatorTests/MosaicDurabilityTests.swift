@@ -31,7 +31,7 @@ import Testing
     /// The job and its sheets, as the first running node knows them.
     private func headers(_ simulation: Simulation) throws -> [JobHeader] {
         let table = try #require(running(simulation).first?.node.jobs?.jobTable)
-        return [try #require(table[job])] + table.sheets(of: job)
+        return [try #require(table[job])] + table.children(of: job)
     }
 
     /// Expects that the job and its sheets are complete, and that at least `copies` running machines have the
@@ -147,7 +147,7 @@ import Testing
         simulation.run(for: .seconds(30))
         try expectKept(simulation, sheets: 6, copies: 2)
         let now = Set(try headers(simulation).map(\.id))
-        #expect(before.dropFirst().filter { !now.contains($0.id) }.map(\.sheet?.number) == [2])
+        #expect(before.dropFirst().filter { !now.contains($0.id) }.map(\.origin?.number) == [2])
     }
 
     @Test func cancellingAJobStopsItsSheets() throws {
@@ -164,7 +164,7 @@ import Testing
             nodes: 2, sheets: 6, for: 70,
             [(3.03, .kill(1)), (30, .kill(0)), (31, .start(1)), (33, .delete(job: 0, 1)), (40, .start(0))])
         #expect(try headers(simulation).map(\.isDeleted) == [true])
-        #expect(simulation.world.checks.observed.sheets.count == 6)
+        #expect(simulation.world.checks.observed.children.count == 6)
         #expect(running(simulation).allSatisfy { $0.work.outputsByJob.isEmpty })
     }
 

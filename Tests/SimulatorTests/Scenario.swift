@@ -32,7 +32,7 @@ final class Scenario {
     }
     var coordinator: Machine? { world.machineInRole(.coordinator, of: id) }
     /// The finished sheets or partitions that the coordinator knows.
-    var children: [JobHeader] { coordinator?.node.jobs?.jobTable.sheets(of: id).filter(\.isComplete) ?? [] }
+    var children: [JobHeader] { coordinator?.node.jobs?.jobTable.children(of: id).filter(\.isComplete) ?? [] }
 
     /// The digests of the job's outputs, including those of its sheets or partitions.
     var files: [Digest] {

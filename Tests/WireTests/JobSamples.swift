@@ -31,8 +31,9 @@ extension Samples {
                 })
         }
         let sheet = maybe {
-            SheetOrigin(
-                whole: JobID(high: 77, low: 78), number: 1 + $0.number(65_534), key: $0.maybe { $0.digest() },
+            ChildOrigin(
+                parent: JobID(high: 77, low: 78), number: 1 + $0.number(65_534),
+                key: $0.maybe { $0.digest() },
                 run: $0.run())
         }
         let manifests: [RunOutcome] = [
@@ -43,7 +44,7 @@ extension Samples {
             id: job(), title: text(areExtreme ? 800 : 40), request: digest(), termState: reign,
             state: RunState(run: run(), outcome: manifests[number(4)], author: term()),
             note: reason(), outputReplicas: some(JobHeader.maxOutputReplicas) { $0.node() },
-            sheet: sheet)
+            origin: sheet)
         header.dates = maybe {
             JobDates(created: $0.maybe { _ in 1 << 31 }, run: $0.run(), started: 5, finished: 7)
         }

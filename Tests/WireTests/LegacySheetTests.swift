@@ -13,8 +13,8 @@ import Testing
     @Test func aLegacySheetIsLinkedToItsParentJob() throws {
         var old = ProtoJobHeader(header)
         old.isNoSheet = false
-        let whole = JobID(high: 7, low: 0x5_0000)
-        #expect(try JobHeader(old).sheet == SheetOrigin(whole: whole, number: 3, key: nil, run: .first))
+        let parent = JobID(high: 7, low: 0x5_0000)
+        #expect(try JobHeader(old).origin == ChildOrigin(parent: parent, number: 3, key: nil, run: .first))
     }
 
     @Test func aNewJobWithASimilarTitleIsNotASheet() throws {

@@ -61,14 +61,14 @@ extension ProtoJobHeader {
                 ($0.started, $0.finished) = (known.started ?? 0, known.finished ?? 0)
             }
         }
-        if let origin = header.sheet {
+        if let origin = header.origin {
             sheet = .with {
-                ($0.whole, $0.number) = (Data(origin.whole), UInt32(clamping: origin.number))
+                ($0.whole, $0.number) = (Data(origin.parent), UInt32(clamping: origin.number))
                 $0.run = origin.run.number
                 if let key = origin.key { $0.key = Data(key) }
             }
         } else {
-            isNoSheet = SheetOrigin(legacy: header.id, title: header.title) != nil
+            isNoSheet = ChildOrigin(legacy: header.id, title: header.title) != nil
         }
     }
 }
@@ -81,10 +81,10 @@ extension JobHeader {
             proto.outputHolders.count, most: JobHeader.maxOutputReplicas, "header.outputHolders")
         let id = try Field.job(proto.id, "header.id")
         let title = proto.fullTitle.isEmpty ? proto.title : proto.fullTitle
-        var sheet = proto.isNoSheet ? nil : SheetOrigin(legacy: id, title: title)
+        var sheet = proto.isNoSheet ? nil : ChildOrigin(legacy: id, title: title)
         if proto.hasSheet {
-            sheet = SheetOrigin(
-                whole: try Field.job(proto.sheet.whole, "sheet.whole"), number: Int(proto.sheet.number),
+            sheet = ChildOrigin(
+                parent: try Field.job(proto.sheet.whole, "sheet.whole"), number: Int(proto.sheet.number),
                 key: try Field.digest(proto.sheet.hasKey, proto.sheet.key, "sheet.key"),
                 run: RunID(proto.sheet.run))
         }
@@ -94,7 +94,7 @@ extension JobHeader {
             state: try RunState(proto.state), note: try JobReason(proto.note, proto.cause, "header.cause"),
             outputReplicas: proto.outputHolders.map(NodeID.init(short:)),
             replicaRemovals: proto.holderChanges,
-            sheet: sheet)
+            origin: sheet)
         owner = proto.owner
         if proto.hasDates {
             func known(_ seconds: UInt32) -> UInt32? { seconds == 0 ? nil : seconds }
@@ -132,7 +132,7 @@ extension TermState {
         recordReplicas = proto.keepers.map(NodeID.init(short:))
         phase = try proto.phase.decoded()
         reason = try JobReason(proto.reason, proto.cause, "reign.cause")
-        try Field.checkCount(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
+        try Field.checkCount(Int(proto.sheetCount), most: ChildOrigin.maxCount, "reign.sheetCount")
         deaths = PhaseDeaths(proto.deaths)
         if proto.hasRequirements { requirements = try JobRequirements(proto.requirements) }
         if proto.sheetCount > 0 {

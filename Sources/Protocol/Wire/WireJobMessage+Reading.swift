@@ -84,7 +84,7 @@ extension JobMessage.Body {
     }
 
     private static func takeSheet(_ proto: ProtoTakeSheet) throws(WireError) -> Self {
-        guard (1...SheetOrigin.maxCount).contains(Int(proto.number)) else {
+        guard (1...ChildOrigin.maxCount).contains(Int(proto.number)) else {
             throw .refused("takeSheet.number", "there is no sheet \(proto.number)")
         }
         let sheet = PlannedSheet(number: Int(proto.number), key: try Field.digest(proto.key, "takeSheet.key"))

@@ -19,7 +19,7 @@ extension ProtoPartitionOrder {
     }
 
     func decoded() throws(WireError) -> PartitionOrder {
-        guard number >= 1, number <= count, count <= SheetOrigin.maxCount else {
+        guard number >= 1, number <= count, count <= ChildOrigin.maxCount else {
             throw .refused("assemble.number", "there is no partition \(number) of \(count)")
         }
         guard sources.count == held.count else {

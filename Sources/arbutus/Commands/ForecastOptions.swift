@@ -109,9 +109,9 @@ struct ForecastOptions: ParsableArguments {
         options.configuration.link = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 0)
         options.checks = options.nodes <= 64
         let all = try costs().tasks(tasks, seed: options.seed)
-        guard (1...min(tasks, SheetOrigin.maxCount)).contains(sheets ?? 1) else {
+        guard (1...min(tasks, ChildOrigin.maxCount)).contains(sheets ?? 1) else {
             throw RequestError(
-                "invalid value \(sheets ?? 1) for --sheets: use 1 to \(min(tasks, SheetOrigin.maxCount))")
+                "invalid value \(sheets ?? 1) for --sheets: use 1 to \(min(tasks, ChildOrigin.maxCount))")
         }
         // The overview of a mosaic in sheets is one more task.
         var job = Workload(

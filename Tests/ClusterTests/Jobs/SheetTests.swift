@@ -8,16 +8,16 @@ import Testing
     private let term = Term(counter: 1, node: node(1), start: 1)
     private let parentJob = JobID(high: 5, low: 0x10000)
 
-    private func header(_ id: JobID, sheet: SheetOrigin? = nil, isLive: Bool = false) -> JobHeader {
+    private func header(_ id: JobID, origin: ChildOrigin? = nil, isLive: Bool = false) -> JobHeader {
         JobHeader(
             id: id, title: "t", request: digest(1), termState: TermState(term: term),
             state: RunState(
                 run: .first, outcome: isLive ? .running : .complete(outputs: digest(5)), author: term),
-            outputReplicas: isLive ? [] : [node(1)], sheet: sheet)
+            outputReplicas: isLive ? [] : [node(1)], origin: origin)
     }
 
-    private func origin(_ number: Int) -> SheetOrigin {
-        SheetOrigin(whole: parentJob, number: number, key: digest(UInt64(number)), run: .first)
+    private func origin(_ number: Int) -> ChildOrigin {
+        ChildOrigin(parent: parentJob, number: number, key: digest(UInt64(number)), run: .first)
     }
 
     private func view(hasLegacyNode: Bool) -> PeerView {
@@ -29,7 +29,7 @@ import Testing
     @Test func deletingAJobSparesUnrelatedJobsWithConsecutiveIDs() {
         var table = JobTable()
         let (next, sheet) = (JobID(high: 5, low: 0x10001), JobID(high: 9, low: 9))
-        for header in [header(parentJob), header(next), header(sheet, sheet: origin(1))] {
+        for header in [header(parentJob), header(next), header(sheet, origin: origin(1))] {
             _ = table.update(header, now: at(0))
         }
         _ = table.delete(parentJob, now: at(1))
@@ -37,12 +37,12 @@ import Testing
     }
 
     @Test func mergingRestoresFieldsThatAnOlderNodeDropped() {
-        var full = header(JobID(high: 5, low: 0x10001), sheet: origin(1))
+        var full = header(JobID(high: 5, low: 0x10001), origin: origin(1))
         full.termState.sheets = SheetTally(ended: 1, count: 2)
-        let guessed = SheetOrigin(legacy: full.id, title: "Graz, July, sheet 0, 0")
-        #expect(guessed == SheetOrigin(whole: parentJob, number: 1, key: nil, run: .first))
-        #expect(SheetOrigin(legacy: full.id, title: "plot 1, 2") == nil)
-        for relayed in [header(full.id), header(full.id, sheet: guessed)] {
+        let guessed = ChildOrigin(legacy: full.id, title: "Graz, July, sheet 0, 0")
+        #expect(guessed == ChildOrigin(parent: parentJob, number: 1, key: nil, run: .first))
+        #expect(ChildOrigin(legacy: full.id, title: "plot 1, 2") == nil)
+        for relayed in [header(full.id), header(full.id, origin: guessed)] {
             #expect(relayed.comparisonHash != full.comparisonHash)
             #expect(relayed.merged(with: full) == full && full.merged(with: relayed) == full)
         }
@@ -52,10 +52,10 @@ import Testing
         var table = JobTable()
         let sheet = JobID(high: 9, low: 9)
         _ = table.update(header(parentJob), finishedFor: .seconds(86_400), now: at(0))
-        _ = table.update(header(sheet, sheet: origin(1)), finishedFor: .seconds(100 * 86_400), now: at(0))
+        _ = table.update(header(sheet, origin: origin(1)), finishedFor: .seconds(100 * 86_400), now: at(0))
         table.keepEnded(for: .seconds(50 * 86_400), now: at(0))
         for second in [600.0, 660, 720] { _ = table.advance(now: at(second)) }
-        #expect(table.sheets(of: parentJob).map(\.id) == [sheet])
+        #expect(table.children(of: parentJob).map(\.id) == [sheet])
     }
 
     /// In a cluster with an older node, a sheet gets the ID which that node expects, unless a user's job has

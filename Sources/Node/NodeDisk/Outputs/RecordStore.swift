@@ -41,7 +41,7 @@ package struct RecordStore {
             if let bytes = try content(digest) { try write(bytes, to: path(job, "\(digest.hash)")) }
         }
         let former = self.header(of: job)
-        guard former?.files != header.files || former?.sheet != header.sheet else { return }
+        guard former?.files != header.files || former?.origin != header.origin else { return }
         if let former, former.isComplete, former.files != header.files {
             let hasRivalPlan =
                 former.files?.outputs == header.files?.outputs && header.term != header.state.author

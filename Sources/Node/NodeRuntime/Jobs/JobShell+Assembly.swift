@@ -55,18 +55,18 @@ extension JobShell {
     }
 
     /// Writes the files of a partition and publishes them on this node.
-    func assemble(_ order: PartitionOrder, as origin: SheetOrigin, _ signal: StopSignal) {
+    func assemble(_ order: PartitionOrder, as origin: ChildOrigin, _ signal: StopSignal) {
         let work = dependencies.outputs.workFolder()
         defer { remove(work) }
         let sources = ResultSources(order, besides: dependencies.localID, peers: dependencies.peers)
         do {
             guard !signal.isSet else { throw JobCancelled() }
             try dependencies.outputs.checkIsThere()
-            let loaded = try contents.plan(order.plan, of: origin.whole, from: dependencies.scenes.members())
+            let loaded = try contents.plan(order.plan, of: origin.parent, from: dependencies.scenes.members())
             let partitions = OutputPartition.all(of: loaded.renderPlan)
             guard partitions.count == order.count, order.missing.upper <= loaded.renderPlan.keys.count else {
                 throw RuntimeError(
-                    "the plan of job \(origin.whole) does not contain the requested group of output files")
+                    "the plan of job \(origin.parent) does not contain the requested group of output files")
             }
             let manifest = OutputManifest(
                 files: try write(
@@ -88,7 +88,7 @@ extension JobShell {
         } catch {
             if !signal.isSet {
                 dependencies.logger.warning(
-                    "cannot assemble partition \(order.number) of job \(origin.whole): \(error)")
+                    "cannot assemble partition \(order.number) of job \(origin.parent): \(error)")
                 dependencies.disks.noteFailure(error, in: .mosaics)
             }
             postEvent(.partitionFailed(origin, PartitionFailure(reason: "\(error)")))

@@ -41,10 +41,10 @@ extension JobShell {
     }
 
     /// Creates and stores the request of a sheet, which is identical on every node.
-    func prepare(_ sheet: SheetOrigin, as job: JobID, plan: Digest, from node: NodeID) {
+    func prepare(_ sheet: ChildOrigin, as job: JobID, plan: Digest, from node: NodeID) {
         do {
             let others = dependencies.scenes.members().filter { $0 != node }
-            let whole = try contents.plan(plan, of: sheet.whole, from: [node] + others).content
+            let whole = try contents.plan(plan, of: sheet.parent, from: [node] + others).content
             guard let cut = whole.cut, cut.sheets.contains(where: { $0.number == sheet.number }) else {
                 throw RuntimeError("its plan has no such sheet")
             }
@@ -58,14 +58,14 @@ extension JobShell {
         } catch {
             guard !dependencies.disks.noteJournalFailure(error) else { return }
             dependencies.logger.warning(
-                "cannot prepare sheet \(sheet.number) of job \(sheet.whole): \(error)")
+                "cannot prepare sheet \(sheet.number) of job \(sheet.parent): \(error)")
         }
     }
 }
 
 extension SheetPosition {
     /// Returns the title of a sheet's job. The format must match release 0.3.0, whose sheets record their
-    /// position only there (`SheetOrigin.init(legacy:title:)`).
+    /// position only there (`ChildOrigin.init(legacy:title:)`).
     static func title(column: Int, row: Int, in whole: String) -> String {
         "\(whole.prefix(170)), sheet \(column), \(row)"
     }

@@ -157,7 +157,7 @@ final class JobShell: Sendable {
                 if let key = key(of: task, plan, job) { dependencies.store.remove(key) }
             }
         case .assemblePartition(let origin, let order):
-            let signal = stopSignal(of: origin.whole)
+            let signal = stopSignal(of: origin.parent)
             assembling.async { self.assemble(order, as: origin, signal) }
         case .assemble(let job, let run, let assembly):
             // Get the signal now, because a job that is cancelled while queued is forgotten.

@@ -56,7 +56,7 @@ struct NodeJournal: Sendable {
             read("a job") { try WireHeader.decode(job.header) }.map { (job: job, header: $0) }
         }
         // Parent jobs are restored first, because a sheet is retained only as long as its parent.
-        let ordered = jobs.filter { $0.header.sheet == nil } + jobs.filter { $0.header.sheet != nil }
+        let ordered = jobs.filter { $0.header.origin == nil } + jobs.filter { $0.header.origin != nil }
         let dates = try JobStartTimes.stored(in: journal)
         return try ordered.map { job, stored in
             var header = stored

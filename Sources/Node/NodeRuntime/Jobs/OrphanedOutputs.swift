@@ -104,7 +104,7 @@ struct OrphanedOutputs {
         var header = JobHeader(
             id: job, title: stored.title, request: stored.request, termState: stored.termState,
             state: stored.state,
-            note: stored.note, outputReplicas: [localID], sheet: stored.sheet)
+            note: stored.note, outputReplicas: [localID], origin: stored.origin)
         (header.dates, header.owner) = (stored.dates, stored.owner)
         let contents = files.contents.compactMap { content in
             outputs.records.content(content, of: job).map { (content.bytes, $0) }
@@ -132,7 +132,7 @@ struct OrphanedOutputs {
         if let part = provenance.request.sheet, part.side > 0 {
             let sheetTitle = SheetPosition.title(
                 column: part.window.x / part.side, row: part.window.y / part.side, in: title)
-            if SheetOrigin(legacy: job, title: sheetTitle) != nil { title = sheetTitle }
+            if ChildOrigin(legacy: job, title: sheetTitle) != nil { title = sheetTitle }
         }
         let header = JobHeader(
             id: job, title: title, request: Digest(of: request), termState: termState,
@@ -140,7 +140,7 @@ struct OrphanedOutputs {
                 run: .first,
                 outcome: done == provenance.tasks.count
                     ? .complete(outputs: outputs) : .partial(done: done, outputs: outputs),
-                author: term), outputReplicas: [localID], sheet: SheetOrigin(legacy: job, title: title))
+                author: term), outputReplicas: [localID], origin: ChildOrigin(legacy: job, title: title))
         return (header, [(header.request.bytes, request)])
     }
 }

@@ -302,7 +302,7 @@ private struct WorkSnapshot: Sendable {
         for job in diskUsage?.largest ?? [] {
             guard let id = JobID(job.job), jobs.jobTable[id]?.isDeleted != true else { continue }
             // The size of a sheet is added to that of its parent job.
-            sizes[jobs.jobTable[id].flatMap(jobs.jobTable.whole)?.id ?? id, default: 0] += job.bytes
+            sizes[jobs.jobTable[id].flatMap(jobs.jobTable.parent)?.id ?? id, default: 0] += job.bytes
         }
         let largest = sizes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(5)
         self.diskUsage?.largest = largest.map { id, bytes in

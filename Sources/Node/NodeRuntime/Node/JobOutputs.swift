@@ -77,10 +77,10 @@ public struct JobOutputs: Sendable {
             func better(_ one: JobView, _ other: JobView) -> JobView {
                 one.outputReplicas.count < other.outputReplicas.count ? other : one
             }
-            let best = Dictionary(views.map { ($0.header.sheet?.key, $0) }, uniquingKeysWith: better)
+            let best = Dictionary(views.map { ($0.header.origin?.key, $0) }, uniquingKeysWith: better)
             return Dictionary(
                 views.compactMap { view in
-                    view.outputs.map { ("\($0.hash)", better(view, best[view.header.sheet?.key] ?? view)) }
+                    view.outputs.map { ("\($0.hash)", better(view, best[view.header.origin?.key] ?? view)) }
                 },
                 uniquingKeysWith: better)
         }

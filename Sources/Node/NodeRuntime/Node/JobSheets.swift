@@ -27,24 +27,24 @@ public struct JobSheets: Sendable {
     public func all(of job: JobView) async throws -> [SheetView] {
         let id = job.id
         let known = await loop.readState { node in
-            node.jobs.map { (all: $0.jobTable.sheets(of: id, includingDeleted: true), view: $0.view) }
+            node.jobs.map { (all: $0.jobTable.children(of: id, includingDeleted: true), view: $0.view) }
         }
         guard let (children, view) = known else { return [] }
-        let all = children.filter { $0.sheet?.isPartition == false }
+        let all = children.filter { $0.origin?.isPartition == false }
         func best(_ jobs: [JobHeader]) -> JobView? {
             (jobs.filter { !$0.isDeleted }.bestSheet(in: view) ?? jobs.first).map {
                 JobView($0.seen(in: view))
             }
         }
-        let byNumber = Dictionary(grouping: all) { $0.sheet?.number ?? 0 }
-        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.sheet?.key == nil }) else {
+        let byNumber = Dictionary(grouping: all) { $0.origin?.number ?? 0 }
+        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.origin?.key == nil }) else {
             return byNumber.sorted { $0.key < $1.key }.compactMap { _, jobs in
-                best(jobs.filter { $0.sheet?.key == nil }).flatMap(SheetView.init(legacy:))
+                best(jobs.filter { $0.origin?.key == nil }).flatMap(SheetView.init(legacy:))
             }
         }
         let sheets = cut.sheets.compactMap { sheet -> SheetView? in
             let (key, place) = (Digest(hexadecimal: sheet.key), cut.place(of: sheet.number))
-            return best(byNumber[sheet.number, default: []].filter { $0.sheet?.key == key })
+            return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == key })
                 .map { SheetView(job: $0, column: place.column, row: place.row) }
         }
         guard sheets.count == cut.sheets.count || job.outputs == nil else {
@@ -60,7 +60,7 @@ public struct JobSheets: Sendable {
     public func exist(for job: JobView) async -> Bool {
         guard job.header.termState.sheets == nil else { return true }
         return await loop.readState { [id = job.id] in
-            $0.jobs?.jobTable.sheets(of: id).contains { $0.sheet?.isPartition == false } == true
+            $0.jobs?.jobTable.children(of: id).contains { $0.origin?.isPartition == false } == true
         }
     }
 
@@ -80,7 +80,7 @@ public struct JobSheets: Sendable {
         await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
             return parents.reduce(into: [:]) { sheets, parent in
-                let found = jobs.jobTable.sheets(of: parent).filter {
+                let found = jobs.jobTable.children(of: parent).filter {
                     !jobs.jobTable.isSuperseded($0, in: jobs.view)
                 }.map { JobView($0.seen(in: jobs.view)) }
                 if !found.isEmpty { sheets[parent] = found }

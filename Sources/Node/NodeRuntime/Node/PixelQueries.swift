@@ -153,7 +153,7 @@ public struct PixelQueries: Sendable {
 
     /// The sheets under a map tile, or nil if the job's own pixels are fine enough for it.
     private func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
-        guard job.header.sheet == nil,
+        guard job.header.origin == nil,
             let cells = try await node.plans.grid(of: job)?.sheets?.sheets(under: tile)
         else { return nil }
         let found = try await node.sheets.all(of: job).filter {

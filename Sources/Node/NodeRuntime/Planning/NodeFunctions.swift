@@ -108,7 +108,7 @@ final class NodeFunctions: Sendable {
     func log(_ text: String, of job: JobID?) {
         echo?(text)
         guard let job else { return }
-        let parent = (loop.readStateBlocking { $0.jobs?.jobTable[job]?.sheet?.whole } ?? nil) ?? job
+        let parent = (loop.readStateBlocking { $0.jobs?.jobTable[job]?.origin?.parent } ?? nil) ?? job
         logs.withLock { logs in
             let before = logs.firstIndex { $0.job == parent }.map { logs.remove(at: $0).text } ?? ""
             let tail = String(decoding: (before + text).utf8.suffix(Self.maxLogBytes), as: UTF8.self)
@@ -130,7 +130,7 @@ final class NodeFunctions: Sendable {
             guard !part.isEmpty else { continue }
             let key = Digest(hexadecimal: sheet.key)
             let headers =
-                loop.readStateBlocking { $0.jobs?.jobTable.headers.filter { $0.sheet?.key == key } } ?? nil
+                loop.readStateBlocking { $0.jobs?.jobTable.headers.filter { $0.origin?.key == key } } ?? nil
             let sources = (headers ?? []).flatMap { header in
                 JobView(header).outputReplicas.map { (header.id, $0) }
             }

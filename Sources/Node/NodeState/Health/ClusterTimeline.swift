@@ -49,7 +49,7 @@ public struct ClusterTimeline: Sendable {
 
     /// Records that a job has a new coordinator. The sheets and partitions of a job are left out.
     package mutating func noteTakeover(of header: JobHeader, from old: NodeID, at time: Double) {
-        guard header.sheet == nil else { return }
+        guard header.origin == nil else { return }
         let job = header.title.isEmpty ? "job \(header.id)" : "the job \"\(header.title)\""
         let text = "\(name(of: header.term.node)) \(Self.verbPhrase(.takeover)) \(job) from \(name(of: old))."
         add(.takeover, header.term.node, job: header.id, text, at: time)

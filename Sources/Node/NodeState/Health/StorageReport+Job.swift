@@ -5,11 +5,13 @@ extension StorageReport {
     /// Looks up the parts of a job in the job table. Returns nil for a job without outputs.
     package init?(_ job: JobHeader, _ table: JobTable, _ view: PeerView) {
         guard job.files?.outputs != nil else { return nil }
-        let parts = table.results(of: job, in: view).sorted { $0.sheet?.number ?? 0 < $1.sheet?.number ?? 0 }
+        let parts = table.results(of: job, in: view).sorted {
+            $0.origin?.number ?? 0 < $1.origin?.number ?? 0
+        }
         let served = parts.map { view.readableReplicas(among: $0.outputReplicas) }
         let offline = zip(parts, served).filter(\.1.isEmpty).map(\.0)
         // The header of a sheet may be on the very nodes that are away.
-        let knownSheets = Set(table.sheets(of: job.id).map(\.sheet?.number)).count
+        let knownSheets = Set(table.children(of: job.id).map(\.origin?.number)).count
         let unknown = job.isComplete ? max(0, (job.termState.sheets?.count ?? 0) - knownSheets) : 0
         self.init(
             nodes: Set(served.joined()).sorted().map { "\($0)" }, parts: parts.count + unknown,
@@ -22,7 +24,7 @@ extension StorageReport {
     }
 
     private static func name(of part: JobHeader, in job: JobHeader, isOnlyPart: Bool) -> String {
-        guard part.id != job.id, let origin = part.sheet else {
+        guard part.id != job.id, let origin = part.origin else {
             return isOnlyPart ? "all files" : job.termState.sheets == nil ? "the metadata" : "the overview"
         }
         if origin.isPartition { return "partition \(origin.number)" }

@@ -28,7 +28,7 @@ public struct JobQuery: Sendable {
     ) {
         var found: [(index: Int, id: JobID, begin: Double)] = []
         for (index, header) in jobTable.headers.enumerated()
-        where admits(header) && jobTable.whole(of: header) == nil {
+        where admits(header) && jobTable.parent(of: header) == nil {
             // The end time substitutes for an unknown submission time.
             let known = header.dates.flatMap { $0.created ?? $0.finished }.map(Double.init)
             let begin = known ?? clock - (jobTable.age(ofEnded: header.id, now: now)?.seconds ?? 0)

@@ -48,7 +48,7 @@ extension ActiveRun {
         if record.header.isComplete, let used = partitions?.finished?.map(\.id) {
             let run = record.header.state.run
             replaced = jobTable.partitions(of: record.header.id).filter {
-                $0.sheet?.run ?? run < run && !used.contains($0.id)
+                $0.origin?.run ?? run < run && !used.contains($0.id)
             }.map(\.id)
         }
         return actions

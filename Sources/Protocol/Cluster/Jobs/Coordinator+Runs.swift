@@ -14,11 +14,11 @@ extension Coordinator {
     ///
     /// - Parameter isAtWork: whether run k was running before this node began a term to handle the request.
     mutating func resume(
-        _ run: RunID, isAtWork: Bool, lacksSheets: Bool = false, _ view: PeerView, now: Instant
+        _ run: RunID, isAtWork: Bool, lacksChildren: Bool = false, _ view: PeerView, now: Instant
     ) -> (UserAnswer, [JobAction]) {
         if let known = header.answer(to: .resume, of: run, isAtWork: isAtWork) { return (known, []) }
         let refusal = header.nothingToResume(
-            view, hasObjectStore: record.hasObjectStore, lacksSheets: lacksSheets)
+            view, hasObjectStore: record.hasObjectStore, lacksChildren: lacksChildren)
         if let refusal { return (refusal, []) }
         let isOffline =
             header.state.outcome.outputs != nil && !header.outputReplicas.isEmpty

@@ -31,7 +31,7 @@ public enum JobAction: Equatable, Sendable {
     /// Write the job's outputs. Then `assembled` or `assemblyFailed`.
     case assemble(JobID, RunID, Assembly)
     /// Write the files of a partition. Then `partitionAssembled` or `partitionFailed`, always.
-    case assemblePartition(SheetOrigin, PartitionOrder)
+    case assemblePartition(ChildOrigin, PartitionOrder)
     /// Replicate a run's outputs and manifest from the first of these nodes that can send them; then
     /// `outputsStored` or `outputsNotStored`. A repeat is ignored during the transfer, and resumes a broken
     /// one.
@@ -45,7 +45,7 @@ public enum JobAction: Equatable, Sendable {
     case keepContents(JobHeader, from: [NodeID])
     /// Derive a sheet's request from the parent job's plan, which that node or another has; then
     /// `sheetPrepared`. A failure is not reported, since another node is then asked.
-    case prepareSheet(JobID, SheetOrigin, plan: Digest, from: NodeID)
+    case prepareSheet(JobID, ChildOrigin, plan: Digest, from: NodeID)
     /// The drain is over: shut down with `Farewell.left`. `isWhole` is false if the drain was forced before
     /// everything was handed over.
     case drained(isWhole: Bool)

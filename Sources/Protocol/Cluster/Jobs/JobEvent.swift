@@ -37,8 +37,8 @@ public enum JobEvent: Equatable, Sendable {
     case pulled(JobID, plan: Digest, TaskResult, from: NodeID, PullOutcome)
     case lostBlob(JobID, plan: Digest, TaskID)
     case assembled(JobID, RunID, outputs: Digest, bytes: Int = 0)
-    case partitionAssembled(SheetOrigin, outputs: Digest)
-    case partitionFailed(SheetOrigin, PartitionFailure)
+    case partitionAssembled(ChildOrigin, outputs: Digest)
+    case partitionFailed(ChildOrigin, PartitionFailure)
     case assemblyFailed(JobID, RunID, reason: String)
     case outputsStored(JobID, outputs: Digest)
     case outputsNotStored(JobID, outputs: Digest, asker: NodeID)
@@ -50,7 +50,7 @@ public enum JobEvent: Equatable, Sendable {
     case cacheLost
     case dated(JobID, JobDates)
     case contentsKept(JobID, RunFiles, missing: [Digest])
-    case sheetPrepared(JobID, SheetOrigin, title: String, request: Digest)
+    case sheetPrepared(JobID, ChildOrigin, title: String, request: Digest)
     case saturated(Bool)
     /// Reports the recently measured speed of transfers to this node.
     case linkMeasured(LinkMeasure)

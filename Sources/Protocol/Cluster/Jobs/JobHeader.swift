@@ -70,7 +70,7 @@ public struct JobHeader: Hashable, Sendable {
     /// Counts removals from the list of replica nodes. In a merge, the list with the higher count wins.
     public internal(set) var replicaRemovals: UInt32
     /// The parent of a sheet or partition, or nil for a job that a user submitted.
-    public internal(set) var sheet: SheetOrigin?
+    public internal(set) var origin: ChildOrigin?
     /// When the job ran, if known. Job tables do not compare this, because older releases drop it.
     public var dates: JobDates?
     /// The name of the API token that submitted the job. Jobs without one are scheduled as one user's.
@@ -86,9 +86,9 @@ public struct JobHeader: Hashable, Sendable {
     public init(
         id: JobID, title: String, request: Digest, termState: TermState, state: RunState,
         note: JobReason = .none,
-        outputReplicas: [NodeID] = [], replicaRemovals: UInt32 = 0, sheet: SheetOrigin? = nil
+        outputReplicas: [NodeID] = [], replicaRemovals: UInt32 = 0, origin: ChildOrigin? = nil
     ) {
-        self.sheet = sheet
+        self.origin = origin
         self.id = id
         self.title = title
         self.request = request
@@ -130,7 +130,7 @@ public struct JobHeader: Hashable, Sendable {
         let texts =
             3 * 4 + shortTitleBytes + title.utf8.count + note.encodedSize + termState.reason.encodedSize
         let nodes = 2 * 2 + 8 * (termState.recordReplicas.count + outputReplicas.count)
-        let sheets = (sheet == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
+        let sheets = (origin == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
             + (termState.deaths.isEmpty ? 0 : 5) + (dates == nil ? 0 : JobDates.encodedSize)
             + (owner.isEmpty ? 0 : 2 + owner.utf8.count) + (termState.requirements?.encodedSize ?? 0)
@@ -150,7 +150,7 @@ public struct JobHeader: Hashable, Sendable {
         if !termState.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
         if state.run.number == 0 || state.run.number == .max { return "an invalid run" }
         if case .partial(let done, _) = state.outcome, done < 0 { return "negative count of tasks" }
-        if let sheet, sheet.whole == id || !(1...SheetOrigin.maxCount).contains(sheet.number) {
+        if let origin, origin.parent == id || !(1...ChildOrigin.maxCount).contains(origin.number) {
             return "an invalid sheet"
         }
         if let tally = termState.sheets, tally.ended < 0 || tally.ended > tally.count {
@@ -172,7 +172,7 @@ public struct JobHeader: Hashable, Sendable {
         result.dates = .merged(dates, other.dates)
         if other.termState.isNewer(than: termState) {
             (result.termState, result.title, result.request) = (other.termState, other.title, other.request)
-            (result.sheet, result.owner) = (other.sheet, other.owner)
+            (result.origin, result.owner) = (other.origin, other.owner)
         } else if !termState.isNewer(than: other.termState) {
             result.termState.sheets = termState.sheets ?? other.termState.sheets
             result.termState.requirements = termState.requirements ?? other.termState.requirements
@@ -180,8 +180,8 @@ public struct JobHeader: Hashable, Sendable {
             result.termState.reason = .moreComplete(termState.reason, other.termState.reason)
         }
         if request == other.request {
-            (result.sheet, result.owner) = (
-                SheetOrigin.moreComplete(sheet, other.sheet), max(owner, other.owner)
+            (result.origin, result.owner) = (
+                ChildOrigin.moreComplete(origin, other.origin), max(owner, other.owner)
             )
         }
         if state < other.state {
@@ -216,7 +216,7 @@ public struct JobHeader: Hashable, Sendable {
     /// The hash as releases up to 0.6.0 compute it.
     var formerComparisonHash: UInt64 {
         let fullReplicaList = outputReplicas.count < Self.maxOutputReplicas ? [] : outputReplicas
-        let extra = fullReplicaList.reduce(sheet?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }
+        let extra = fullReplicaList.reduce(origin?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }
         return rumour.comparisonHash &+ extra &+ UInt64(termState.sheets?.count ?? 0)
             &+ UInt64(owner.utf8.count)
     }

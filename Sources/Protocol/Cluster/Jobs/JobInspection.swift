@@ -62,7 +62,7 @@ extension Coordinator {
     func unpublishedReplicas(_ view: PeerView) -> ReplicaSet? {
         guard let made = madeOutputs else { return nil }
         let others = view.others.map(\.id)
-        let first = header.sheet == nil ? header.termState.recordReplicas : others.filter { $0 > view.me }
+        let first = header.origin == nil ? header.termState.recordReplicas : others.filter { $0 > view.me }
         return ReplicaSet(
             job: job, name: made.outputs, kind: .unpublished(bytes: made.bytes),
             nodes: made.nodes(with: view.me),

@@ -156,8 +156,8 @@ extension JobHeader {
     }
 
     /// Returns the refusal to resume a complete run, or nil if any of its outputs are missing.
-    func nothingToResume(_ view: PeerView, hasObjectStore: Bool, lacksSheets: Bool) -> UserAnswer? {
-        guard isComplete, hasObjectStore || isServed(in: view), !lacksSheets else { return nil }
+    func nothingToResume(_ view: PeerView, hasObjectStore: Bool, lacksChildren: Bool) -> UserAnswer? {
+        guard isComplete, hasObjectStore || isServed(in: view), !lacksChildren else { return nil }
         return .refused(reason: "\(state.run) is complete; there is nothing to resume")
     }
 }

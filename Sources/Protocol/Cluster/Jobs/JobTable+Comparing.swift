@@ -115,7 +115,7 @@ extension JobTable {
             young = Array(young.sorted { ($0.end, $0.id) > ($1.end, $1.id) }.prefix(Self.formerLimit))
         }
         let jobs = young.map(\.id) + buckets.joined().filter { finishedAt[$0] == nil }
-        return jobs + jobs.flatMap { sheets(of: $0).filter { !$0.isLive }.map(\.id) }
+        return jobs + jobs.flatMap { children(of: $0).filter { !$0.isLive }.map(\.id) }
     }
 
     // MARK: Digests

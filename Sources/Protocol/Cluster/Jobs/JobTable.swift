@@ -55,11 +55,11 @@ public struct JobTable: Sendable {
     }
 
     private struct Slot: Hashable {
-        let whole: JobID
+        let parent: JobID
         let number: Int
 
-        init(_ origin: SheetOrigin) {
-            whole = origin.whole
+        init(_ origin: ChildOrigin) {
+            parent = origin.parent
             number = origin.number
         }
     }
@@ -71,8 +71,8 @@ public struct JobTable: Sendable {
     /// The number of jobs in each state.
     public private(set) var counts = JobCounts()
     /// The jobs of sheets, by their parent job.
-    private var sheetIDs: [JobID: Set<JobID>] = [:]
-    private var sheetCount = 0
+    private var childIDs: [JobID: Set<JobID>] = [:]
+    private var childCount = 0
     /// The sheets and partitions by their parent and number, and the numbers that have several of them.
     private var variantIDs: [Slot: [JobID]] = [:]
     private var contestedSlots: Set<Slot> = []
@@ -102,33 +102,33 @@ public struct JobTable: Sendable {
     public var all: [JobHeader] { indexByID.keys.sorted().compactMap { self[$0] } }
 
     /// Returns the sub-jobs for the sheets of a mosaic, including those of earlier runs, sorted by id.
-    public func sheets(of whole: JobID, includingDeleted: Bool = false) -> [JobHeader] {
-        sheetIDs[whole]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
+    public func children(of parent: JobID, includingDeleted: Bool = false) -> [JobHeader] {
+        childIDs[parent]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
             ?? []
     }
 
     /// Returns all sheets or partitions that have the parent and the number of this one, including itself.
     public func variants(of child: JobHeader) -> [JobHeader] {
-        child.sheet.flatMap { variantIDs[Slot($0)] }?.compactMap { self[$0] }.filter { !$0.isDeleted } ?? []
+        child.origin.flatMap { variantIDs[Slot($0)] }?.compactMap { self[$0] }.filter { !$0.isDeleted } ?? []
     }
 
     /// The sheets and partitions that may not be in use. The many of jobs that completed at once are left
     /// out.
     var doubtfulChildren: [JobHeader] {
         var ids = Set(contestedSlots.flatMap { variantIDs[$0] ?? [] })
-        for (whole, children) in sheetIDs
-        where self[whole].map({ !$0.isComplete || $0.state.run > .first }) == true {
+        for (parent, children) in childIDs
+        where self[parent].map({ !$0.isComplete || $0.state.run > .first }) == true {
             ids.formUnion(children)
         }
         return ids.compactMap { self[$0] }
     }
 
     /// Whether any job is a sheet of another.
-    var hasSheets: Bool { sheetCount > 0 }
+    var hasChildren: Bool { childCount > 0 }
 
     /// Returns the parent of a sheet's job. It is nil for other jobs, and while the parent is unknown.
-    public func whole(of header: JobHeader) -> JobHeader? {
-        header.sheet.flatMap { self[$0.whole] }.flatMap { $0.sheet == nil ? $0 : nil }
+    public func parent(of header: JobHeader) -> JobHeader? {
+        header.origin.flatMap { self[$0.parent] }.flatMap { $0.origin == nil ? $0 : nil }
     }
 
     /// The time at which `advance` must next be called.
@@ -222,14 +222,14 @@ public struct JobTable: Sendable {
         let news: [Action] = [.changed(header), .rumour(header.rumour)]
         guard !fault.isInjected.sheetsOutliveDeletion else { return news }
         if header.isDeleted {
-            return news + sheets(of: header.id).flatMap { delete($0.id, now: now) }
+            return news + children(of: header.id).flatMap { delete($0.id, now: now) }
         }
-        return whole(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
+        return parent(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
     }
 
     /// Returns whether a job is a sheet, which expires with its parent regardless of its own age.
     func expiresWithParent(_ id: JobID) -> Bool {
-        self[id].map { !$0.isDeleted && whole(of: $0) != nil } ?? false
+        self[id].map { !$0.isDeleted && parent(of: $0) != nil } ?? false
     }
 
     /// Sets the retention period. The first node that finds a job expired deletes it in the whole cluster.
@@ -237,7 +237,7 @@ public struct JobTable: Sendable {
 
     private mutating func deleteExpired(_ now: Instant, _ view: PeerView?) -> [Action] {
         let ends = finishedAt.filter { id, _ in
-            indexByID[id].map { !headers[$0].isDeleted && whole(of: headers[$0]) == nil } ?? false
+            indexByID[id].map { !headers[$0].isDeleted && parent(of: headers[$0]) == nil } ?? false
         }
         let isAlone = (view?.peers.count ?? 1) == 1
         guard let verdict = lifetime?.judge(ends, most: Self.chunk, isAlone: isAlone, now: now) else {
@@ -302,11 +302,11 @@ public struct JobTable: Sendable {
         bucketSums[Self.bucket(header.id)] &+= header.comparisonHash
         formerBucketSums[Self.bucket(header.id)] &+= header.formerComparisonHash
         counts.add(header, 1)
-        guard let origin = header.sheet else { return }
-        sheetIDs[origin.whole, default: []].insert(header.id)
+        guard let origin = header.origin else { return }
+        childIDs[origin.parent, default: []].insert(header.id)
         variantIDs[Slot(origin), default: []].append(header.id)
         if variantIDs[Slot(origin)]?.count == 2 { contestedSlots.insert(Slot(origin)) }
-        sheetCount += 1
+        childCount += 1
     }
 
     /// Removes a header from the digests and the lists of sheets.
@@ -314,13 +314,13 @@ public struct JobTable: Sendable {
         bucketSums[Self.bucket(header.id)] &-= header.comparisonHash
         formerBucketSums[Self.bucket(header.id)] &-= header.formerComparisonHash
         counts.add(header, -1)
-        guard let origin = header.sheet else { return }
-        sheetIDs[origin.whole]?.remove(header.id)
-        if sheetIDs[origin.whole]?.isEmpty == true { sheetIDs[origin.whole] = nil }
+        guard let origin = header.origin else { return }
+        childIDs[origin.parent]?.remove(header.id)
+        if childIDs[origin.parent]?.isEmpty == true { childIDs[origin.parent] = nil }
         variantIDs[Slot(origin)]?.removeAll { $0 == header.id }
         if variantIDs[Slot(origin)]?.count == 1 { contestedSlots.remove(Slot(origin)) }
-        sheetCount -= 1
-        invariant(sheetCount >= 0, "job \(header.id) was unlisted twice")
+        childCount -= 1
+        invariant(childCount >= 0, "job \(header.id) was unlisted twice")
     }
 
     private mutating func forgetEnd(of job: JobID) {

@@ -60,7 +60,7 @@ extension NodeJobs {
         if !header.isLive { actions += releaseState(of: header) }
         reconcileRelatives(of: header, now)
         // A sheet or partition that has come back may make an earlier result whole again.
-        if let parent = header.sheet?.whole, !header.isLive, eclipsedJobs.contains(parent) {
+        if let parent = header.origin?.parent, !header.isLive, eclipsedJobs.contains(parent) {
             actions += reviewPublishedRun(of: parent, now)
         }
         return actions + reviewLocalReplica(jobTable[id] ?? header, now)

@@ -112,12 +112,12 @@ extension NodeJobs {
         var actions: [JobAction] = []
         let known = answers.first { $0.job == id && $0.node == peer && $0.number == number }
         var answer = known?.answer
-        let hasGaps = kind == .resume && lacksSheets(header)
+        let hasGaps = kind == .resume && lacksChildren(header)
         // A refusal needs no new term, and a new term would make a partial run look alive.
         if answer == nil, coordinators[id] == nil {
             answer = header.answer(to: kind, of: message.run)
             if answer == nil, kind == .resume {
-                answer = header.nothingToResume(view, hasObjectStore: hasObjectStore, lacksSheets: hasGaps)
+                answer = header.nothingToResume(view, hasObjectStore: hasObjectStore, lacksChildren: hasGaps)
             }
         }
         if answer == nil {
@@ -131,7 +131,7 @@ extension NodeJobs {
                     kind == .cancel
                     ? coordinator.cancel(message.run)
                     : coordinator.resume(
-                        message.run, isAtWork: isAtWork, lacksSheets: hasGaps, view, now: now)
+                        message.run, isAtWork: isAtWork, lacksChildren: hasGaps, view, now: now)
                 answer = outcome
                 return steps
             }

@@ -7,13 +7,13 @@ extension NodeJobs {
     mutating func assemble(_ order: PartitionOrder, of parent: JobHeader, now: Instant) -> [JobAction] {
         guard parent.isLive, parent.termState.plan == order.plan else { return [] }
         let child = jobTable.partitions(of: parent.id).first {
-            $0.sheet?.key == order.key && records[$0.id]?.outputs.isEmpty == false
+            $0.origin?.key == order.key && records[$0.id]?.outputs.isEmpty == false
         }
         if let child, view.hasSoundReplicas(me) {
             return announce(partition: child) + listAsReplicaNode(child, now)
         }
-        let origin = SheetOrigin(
-            whole: parent.id, number: order.number, key: order.key, run: parent.state.run)
+        let origin = ChildOrigin(
+            parent: parent.id, number: order.number, key: order.key, run: parent.state.run)
         guard assemblies[origin] == nil else { return [report(order, nil, parent)] }
         guard view.localPeer.canCoordinateAndStore, view.localPeer.fingerprint == parent.termState.fingerprint
         else {
@@ -27,11 +27,11 @@ extension NodeJobs {
         return [.assemblePartition(origin, order)]
     }
 
-    /// The files of a partition are on our disk, under the id that `SheetOrigin.partitionID` gives.
-    public mutating func partitionAssembled(_ origin: SheetOrigin, outputs: Digest, now: Instant)
+    /// The files of a partition are on our disk, under the id that `ChildOrigin.partitionID` gives.
+    public mutating func partitionAssembled(_ origin: ChildOrigin, outputs: Digest, now: Instant)
         -> [JobAction]
     {
-        guard let order = assemblies.removeValue(forKey: origin), let parent = jobTable[origin.whole] else {
+        guard let order = assemblies.removeValue(forKey: origin), let parent = jobTable[origin.parent] else {
             return []
         }
         let id = origin.partitionID(outputs: outputs)
@@ -45,7 +45,7 @@ extension NodeJobs {
             id: id, title: "partition \(order.number) of job \(parent.id)", request: parent.request,
             termState: termState,
             state: RunState(run: .first, outcome: .complete(outputs: outputs), author: termState.term),
-            sheet: origin)
+            origin: origin)
         header.owner = parent.owner
         records[id, default: JobRecord()].addOutputs(outputs)
         records[id]?.preferredReplica = order.replica
@@ -56,10 +56,10 @@ extension NodeJobs {
     }
 
     /// A partition could not be assembled, or its job has ended.
-    public mutating func partitionFailed(_ origin: SheetOrigin, _ failure: PartitionFailure, now: Instant)
+    public mutating func partitionFailed(_ origin: ChildOrigin, _ failure: PartitionFailure, now: Instant)
         -> [JobAction]
     {
-        guard let order = assemblies.removeValue(forKey: origin), let parent = jobTable[origin.whole],
+        guard let order = assemblies.removeValue(forKey: origin), let parent = jobTable[origin.parent],
             parent.isLive
         else { return [] }
         return deliverLocally([report(order, failure, parent)], now)
@@ -71,10 +71,10 @@ extension NodeJobs {
     /// Returns whether the free slots are taken by this node's own sheets or partitions of a mosaic. It
     /// steals no tasks of that mosaic then, because their results would have to cross the network.
     public func isBusyAtHome(with header: JobHeader) -> Bool {
-        var busy = assemblies.keys.count { $0.whole == header.id }
-        if let parent = header.sheet?.whole, header.term.node != me {
-            for child in coordinators.values.map(\.header) where child.sheet?.whole == parent && child.isLive
-            {
+        var busy = assemblies.keys.count { $0.parent == header.id }
+        if let parent = header.origin?.parent, header.term.node != me {
+            for child in coordinators.values.map(\.header)
+            where child.origin?.parent == parent && child.isLive {
                 if [.accepted, .planning].contains(child.termState.phase), child.term.counter == 1 {
                     return true
                 }
@@ -92,7 +92,7 @@ extension NodeJobs {
 
     /// Sends the header of a partition to the coordinator that waits for it, ahead of the gossip.
     func announce(partition header: JobHeader) -> [JobAction] {
-        guard let origin = header.sheet, origin.isPartition, let parent = jobTable[origin.whole],
+        guard let origin = header.origin, origin.isPartition, let parent = jobTable[origin.parent],
             parent.isLive, parent.term.node != me
         else { return [] }
         return [.send(message(header, .peer(.header(header))), to: parent.term.node)]

@@ -5,22 +5,22 @@
 extension NodeJobs {
     /// Starts coordinating an assigned sheet, once the runtime has prepared its request.
     public mutating func sheetPrepared(
-        _ id: JobID, _ sheet: SheetOrigin, title: String, request: Digest, now: Instant
+        _ id: JobID, _ sheet: ChildOrigin, title: String, request: Digest, now: Instant
     ) -> [JobAction] {
         guard jobTable[id] == nil, coordinators[id] == nil, !jobTable.isFull,
             view.localPeer.canCoordinateAndStore,
-            let parent = jobTable[sheet.whole], parent.isLive, parent.state.run == sheet.run
+            let parent = jobTable[sheet.parent], parent.isLive, parent.state.run == sheet.run
         else { return [] }
         var header = JobHeader(
             id: id, title: title, request: request, term: Term(counter: 1, node: me, start: start))
-        (header.sheet, header.owner) = (sheet, parent.owner)
+        (header.origin, header.owner) = (sheet, parent.owner)
         // All sheets must use the same rendering engine, or there would be seams.
         header.termState.fingerprint = parent.termState.fingerprint
         return accept(header, now)
     }
 
     /// Handles the parent coordinator's command to make a sheet here.
-    func take(_ sheet: SheetOrigin, as id: JobID, plan: Digest, from peer: NodeID) -> [JobAction] {
+    func take(_ sheet: ChildOrigin, as id: JobID, plan: Digest, from peer: NodeID) -> [JobAction] {
         guard jobTable[id] == nil, coordinators[id] == nil, view.localPeer.canCoordinateAndStore else {
             return []
         }
@@ -29,8 +29,8 @@ extension NodeJobs {
 
     /// Derives a sheet's request again from the parent's plan, since all nodes that stored it may be gone.
     func remakeRequest(ofSheet id: JobID) -> [JobAction] {
-        guard let header = coordinators[id]?.header, header.term.counter > 1, let sheet = header.sheet,
-            let parent = jobTable[sheet.whole], parent.state.run == sheet.run,
+        guard let header = coordinators[id]?.header, header.term.counter > 1, let sheet = header.origin,
+            let parent = jobTable[sheet.parent], parent.state.run == sheet.run,
             let plan = parent.termState.plan
         else { return [] }
         return [.prepareSheet(id, sheet, plan: plan, from: parent.term.node)]
@@ -40,11 +40,11 @@ extension NodeJobs {
     ///
     /// - Parameter changed: jobs whose headers changed since the last time.
     mutating func reviewChildren(changed: Set<JobID>, _ now: Instant) -> [JobAction] {
-        guard jobTable.hasSheets || coordinators.values.contains(where: { $0.nextReview != nil }) else {
+        guard jobTable.hasChildren || coordinators.values.contains(where: { $0.nextReview != nil }) else {
             return []
         }
         let changedParents = Set(
-            changed.compactMap { jobTable[$0].flatMap { $0.isRendering ? nil : $0.sheet?.whole } })
+            changed.compactMap { jobTable[$0].flatMap { $0.isRendering ? nil : $0.origin?.parent } })
         var actions: [JobAction] = []
         for id in coordinators.keys.sorted() {
             if let reviewTime = coordinators[id]?.nextReview, reviewTime <= now || changedParents.contains(id)
@@ -66,27 +66,27 @@ extension NodeJobs {
     /// Returns whether the parent run that requested a sheet is over. A sheet that was resumed separately
     /// continues.
     private func isAbandoned(_ header: JobHeader) -> Bool {
-        guard header.isLive, header.state.run == .first, let sheet = header.sheet, sheet.key != nil,
-            let parent = jobTable[sheet.whole]
+        guard header.isLive, header.state.run == .first, let sheet = header.origin, sheet.key != nil,
+            let parent = jobTable[sheet.parent]
         else { return false }
         return parent.state.run > sheet.run || parent.state.run == sheet.run && !parent.isLive
     }
 
     /// Whether a sheet or a partition of a job has no outputs that a node could serve.
-    func lacksSheets(_ parent: JobHeader) -> Bool {
+    func lacksChildren(_ parent: JobHeader) -> Bool {
         if jobTable.lacksPartitions(of: parent, view) { return true }
-        let all = jobTable.sheets(of: parent.id, includingDeleted: true).filter {
-            $0.sheet?.isPartition == false
+        let all = jobTable.children(of: parent.id, includingDeleted: true).filter {
+            $0.origin?.isPartition == false
         }
         let served = Set(
             all.filter { $0.isServed(in: view) && !jobTable.isOfAnotherPlan($0, parent) }.compactMap(
-                \.sheet?.number))
-        return served.count < parent.termState.sheets?.count ?? Set(all.compactMap(\.sheet?.number)).count
+                \.origin?.number))
+        return served.count < parent.termState.sheets?.count ?? Set(all.compactMap(\.origin?.number)).count
     }
 
     /// Returns the refusal for a user who cancels or deletes a single sheet, or nil for other jobs.
     func refusal(toTouch header: JobHeader, verb: String) -> UserAnswer? {
-        guard let parent = header.sheet?.whole, jobTable[parent] != nil else { return nil }
+        guard let parent = header.origin?.parent, jobTable[parent] != nil else { return nil }
         return .refused(
             reason: "job \(header.id) computes one part (a sheet) of job \(parent); \(verb) that job instead")
     }

@@ -58,7 +58,7 @@ public struct NodeJobs: Sendable {
     var eclipsedJobs: Set<JobID> = []
     var contentReplicator = ContentReplicator()
     /// The partitions that this node is assembling.
-    var assemblies: [SheetOrigin: PartitionOrder] = [:]
+    var assemblies: [ChildOrigin: PartitionOrder] = [:]
     /// The state of the drain, while this node is being decommissioned.
     public internal(set) var drain: Drain?
     var thief = Thief()
@@ -266,7 +266,7 @@ public struct NodeJobs: Sendable {
                 jobTable[job] == nil ? "this node does not know job \(job)" : "job \(job) was deleted"
             return [.answered(job, number: number, .refused(reason: reason))]
         }
-        if kind == .cancel || header.sheet?.isPartition == true,
+        if kind == .cancel || header.origin?.isPartition == true,
             let refusal = refusal(toTouch: header, verb: "\(kind)")
         {
             return [.answered(job, number: number, refusal)]

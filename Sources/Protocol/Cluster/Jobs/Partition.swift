@@ -36,7 +36,7 @@ public struct PartitionOrder: Equatable, Sendable {
 
     /// Identifies the files that will result.
     public var key: Digest {
-        SheetOrigin.partitionKey(plan: plan, number: number, count: count, missing: missing)
+        ChildOrigin.partitionKey(plan: plan, number: number, count: count, missing: missing)
     }
 }
 
@@ -55,7 +55,7 @@ public struct PartitionFailure: Equatable, Sendable {
     }
 }
 
-extension SheetOrigin {
+extension ChildOrigin {
     /// The last word of a partition's key, "partitio" in ASCII. The mark is in the key because release 0.5.0
     /// drops unknown fields when it passes a header on.
     private static let partitionMark: UInt64 = 0x7061_7274_6974_696F
@@ -81,17 +81,17 @@ extension SheetOrigin {
 
 extension JobTable {
     /// Returns the headers of a job's partitions, of all its runs.
-    public func partitions(of whole: JobID) -> [JobHeader] {
-        sheets(of: whole).filter { $0.sheet?.isPartition == true }
+    public func partitions(of parent: JobID) -> [JobHeader] {
+        children(of: parent).filter { $0.origin?.isPartition == true }
     }
 
     /// Returns whether the files of one of a complete job's partitions may be on no live node.
-    func lacksPartitions(of whole: JobHeader, _ view: PeerView) -> Bool {
-        let all = partitions(of: whole.id).filter {
-            $0.termState.plan == whole.termState.plan && $0.sheet?.hasGaps == false
+    func lacksPartitions(of parent: JobHeader, _ view: PeerView) -> Bool {
+        let all = partitions(of: parent.id).filter {
+            $0.termState.plan == parent.termState.plan && $0.origin?.hasGaps == false
         }
-        guard let key = all.first?.sheet?.key else { return false }
+        guard let key = all.first?.origin?.key else { return false }
         // Word 2 of a key ends with the number of partitions.
-        return Set(all.filter { $0.isServed(in: view) }.map(\.sheet?.number)).count < key.words.2 & 0xFFFF
+        return Set(all.filter { $0.isServed(in: view) }.map(\.origin?.number)).count < key.words.2 & 0xFFFF
     }
 }

@@ -33,9 +33,9 @@ struct PartitionAssigner: Sendable {
     private(set) var assembledTasks = TaskSet()
 
     /// Returns nil if the job is assembled in one piece.
-    init?(_ plan: JobPlan, of whole: JobHeader, _ jobTable: JobTable, _ view: PeerView) {
+    init?(_ plan: JobPlan, of parent: JobHeader, _ jobTable: JobTable, _ view: PeerView) {
         let homes = view.assemblers(with: plan.fingerprint, AssemblyNeed(memory: plan.assemblyMemory))
-        let hasBegun = jobTable.partitions(of: whole.id).contains { $0.termState.plan == plan.digest }
+        let hasBegun = jobTable.partitions(of: parent.id).contains { $0.termState.plan == plan.digest }
         guard !plan.partitions.isEmpty, hasBegun || view.allowsPartitions && homes.count > 1 else {
             return nil
         }
@@ -70,7 +70,7 @@ struct PartitionAssigner: Sendable {
 
     /// Finds the finished partitions. One with gaps counts only if exactly these tasks are given up.
     mutating func update(from headers: [JobHeader], givenUp: TaskSet, _ view: PeerView) {
-        let served = Dictionary(grouping: headers.filter { $0.isServed(in: view) }) { $0.sheet?.key }
+        let served = Dictionary(grouping: headers.filter { $0.isServed(in: view) }) { $0.origin?.key }
         assembledTasks = plan.all
         for (index, partition) in plan.partitions.enumerated() {
             let former = states[index].finished?.header.id
@@ -170,7 +170,7 @@ struct PartitionAssigner: Sendable {
     }
 
     private func key(_ index: Int, _ missing: TaskSet) -> Digest {
-        SheetOrigin.partitionKey(plan: plan.digest, number: index + 1, count: states.count, missing: missing)
+        ChildOrigin.partitionKey(plan: plan.digest, number: index + 1, count: states.count, missing: missing)
     }
 
     /// Chooses the node with the fewest bytes to move: the partitions that it is assembling, the results that

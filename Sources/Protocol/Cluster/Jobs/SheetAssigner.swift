@@ -32,7 +32,7 @@ struct SheetAssigner: Sendable {
         sheetsOf plan: JobPlan, of parent: JobHeader, _ jobTable: JobTable, _ view: PeerView, now: Instant
     ) -> Verdict {
         let sheets = plan.sheets
-        let jobs = Dictionary(grouping: jobTable.sheets(of: parent.id)) { $0.sheet?.number ?? 0 }
+        let jobs = Dictionary(grouping: jobTable.children(of: parent.id)) { $0.origin?.number ?? 0 }
         var chosen: [Int: JobHeader] = [:]
         for sheet in sheets {
             let usableJobs = jobs[sheet.number, default: []].filter {
@@ -48,7 +48,7 @@ struct SheetAssigner: Sendable {
         verdict.finished = ended.filter { $0.state.outcome.outputs != nil }
         if ended.count == sheets.count {
             verdict.replaced = jobs.values.joined().filter { job in
-                Self.isReplaced(job, by: chosen[job.sheet?.number ?? 0], parent.state.run)
+                Self.isReplaced(job, by: chosen[job.origin?.number ?? 0], parent.state.run)
             }.map(\.id).sorted()
         }
         assignments = assignments.filter { chosen[$0.key] == nil }
@@ -97,7 +97,7 @@ struct SheetAssigner: Sendable {
     private static func providesSheet(
         _ job: JobHeader, _ sheet: PlannedSheet, _ run: RunID, _ view: PeerView
     ) -> Bool {
-        guard let origin = job.sheet, origin.key == sheet.key else { return false }
+        guard let origin = job.origin, origin.key == sheet.key else { return false }
         if job.isLive { return origin.run >= run || job.state.run > .first }
         switch job.state.outcome {
         case .complete: return job.isServed(in: view)
@@ -115,7 +115,7 @@ struct SheetAssigner: Sendable {
     /// Returns whether a job of an earlier run may be deleted. Outputs are not deleted in favour of worse
     /// ones.
     private static func isReplaced(_ job: JobHeader, by replacement: JobHeader?, _ run: RunID) -> Bool {
-        guard let origin = job.sheet, origin.run < run, job.id != replacement?.id else { return false }
+        guard let origin = job.origin, origin.run < run, job.id != replacement?.id else { return false }
         guard let replacement, job.state.outcome.outputs != nil else { return true }
         return replacement.isComplete || !job.isComplete && replacement.state.outcome.outputs != nil
     }
@@ -124,8 +124,8 @@ struct SheetAssigner: Sendable {
     private static func id(
         of sheet: PlannedSheet, _ parent: JobHeader, _ jobTable: JobTable, _ view: PeerView
     ) -> JobID {
-        let origin = SheetOrigin(
-            whole: parent.id, number: sheet.number, key: sheet.key, run: parent.state.run)
+        let origin = ChildOrigin(
+            parent: parent.id, number: sheet.number, key: sheet.key, run: parent.state.run)
         let hasLegacyNodes = view.peers.contains { $0.isLegacy && $0.status != .left }
         if hasLegacyNodes, let id = origin.legacyID, jobTable[id] == nil { return id }
         var attempt = 0

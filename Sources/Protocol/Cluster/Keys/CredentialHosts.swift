@@ -54,7 +54,7 @@ public struct CredentialHosts: Equatable, Sendable {
 extension Node {
     /// Returns whether a job was submitted with the nodes' own token, or by a person who is an admin now.
     public func isOfAdmin(_ job: JobID) -> Bool {
-        guard let header = jobs?.jobTable[job], !header.isDeleted, header.sheet == nil else { return false }
+        guard let header = jobs?.jobTable[job], !header.isDeleted, header.origin == nil else { return false }
         let tokens = membership.keys.table.tokens.filter { $0.name == header.owner && !$0.isRevoked }
         return header.owner.isEmpty || !tokens.isEmpty && tokens.allSatisfy { $0.role == .admin }
     }

@@ -6,13 +6,13 @@ extension JobTable {
     /// Returns whether a finished sheet or partition is not part of its job's outputs. The variants of a
     /// running job are all kept, since its coordinator may use any of them.
     public func isSuperseded(_ child: JobHeader, in view: PeerView) -> Bool {
-        guard let parent = whole(of: child), !parent.isLive else { return false }
+        guard let parent = parent(of: child), !parent.isLive else { return false }
         return isOfAnotherPlan(child, parent) || hasBetterVariant(child, view)
     }
 
     /// Returns the job and those of its sheets and partitions that make up its finished outputs.
     public func results(of job: JobHeader, in view: PeerView) -> [JobHeader] {
-        ([job] + sheets(of: job.id)).filter { isResult($0, view) }
+        ([job] + children(of: job.id)).filter { isResult($0, view) }
     }
 
     /// Counts the finished results by the nodes that are listed for them. Each sheet and partition is one.
@@ -29,21 +29,21 @@ extension JobTable {
     /// The partitions of a job without outputs are no results: nobody can fetch them.
     private func isResult(_ header: JobHeader, _ view: PeerView) -> Bool {
         guard header.files?.outputs != nil else { return false }
-        guard let parent = whole(of: header) else { return true }
-        if header.sheet?.isPartition == true, parent.files?.outputs == nil { return false }
+        guard let parent = parent(of: header) else { return true }
+        if header.origin?.isPartition == true, parent.files?.outputs == nil { return false }
         return !isOfAnotherPlan(header, parent) && !hasBetterVariant(header, view)
     }
 
     /// Returns whether a sheet or partition belongs to another plan than the outputs of `parent` do.
     func isOfAnotherPlan(_ child: JobHeader, _ parent: JobHeader) -> Bool {
-        guard let origin = child.sheet, parent.files?.outputs != nil, let plan = parent.termState.plan else {
+        guard let origin = child.origin, parent.files?.outputs != nil, let plan = parent.termState.plan else {
             return false
         }
         if origin.isPartition { return child.termState.plan != plan || parent.isComplete && origin.hasGaps }
         // The sheet is of a run that failed, after which the outputs of an earlier run were published again.
         return origin.run > parent.outputsRun
             && !variants(of: child).contains {
-                $0.sheet?.key == origin.key && $0.sheet?.run ?? .first <= parent.outputsRun
+                $0.origin?.key == origin.key && $0.origin?.run ?? .first <= parent.outputsRun
             }
     }
 
@@ -57,7 +57,7 @@ extension JobTable {
             )
         }
         return variants(of: child).contains {
-            $0.sheet?.key == child.sheet?.key && $0.files?.outputs != nil && rank($0) > rank(child)
+            $0.origin?.key == child.origin?.key && $0.files?.outputs != nil && rank($0) > rank(child)
         }
     }
 }

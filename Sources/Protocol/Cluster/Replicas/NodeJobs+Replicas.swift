@@ -68,7 +68,7 @@ extension NodeJobs {
             return outputsNotStored(header.id, outputs: name, asker: peer)
         }
         // A partition that is being assembled here will give the same files.
-        if let origin = header.sheet, assemblies[origin] != nil { return [] }
+        if let origin = header.origin, assemblies[origin] != nil { return [] }
         guard name == header.request else {
             // The node that asks may do so because its own disk is bad.
             let listed = header.files?.outputs == name ? header.outputReplicas : []
@@ -138,7 +138,7 @@ extension NodeJobs {
     mutating func reconcileRelatives(of header: JobHeader, _ now: Instant) {
         let hasChildrenToReview = !header.isLive || header.termState.phase == .accepted
         let relatives =
-            jobTable.variants(of: header) + (hasChildrenToReview ? jobTable.sheets(of: header.id) : [])
+            jobTable.variants(of: header) + (hasChildrenToReview ? jobTable.children(of: header.id) : [])
         for relative in relatives where relative.id != header.id && reconciler.jobs.contains(relative.id) {
             reconcile(relative.id, now)
         }
@@ -153,7 +153,7 @@ extension NodeJobs {
                 guard let header = jobTable[id] else { continue }
                 // The header of a new partition has not reached the other node by gossip yet.
                 let first: [JobMessage.Body] =
-                    header.sheet?.isPartition == true ? [.peer(.header(header))] : []
+                    header.origin?.isPartition == true ? [.peer(.header(header))] : []
                 actions += (first + [.order(.keepOutputs(name))]).map { .send(message(header, $0), to: node) }
             case .uncopyable(let id):
                 actions += coordinate(id, now) { coordinator, _ in coordinator.work { $0.reassemble(&$1) } }

@@ -33,7 +33,7 @@ extension NodeJobs {
         eclipsedJobs.insert(id)
         let term = (coordinators[id]?.header ?? header).term.next(for: me, start: start)
         let new = published.header(replacing: header, term: term)
-        guard canPublish(new, over: header), !published.isReconstructed || !lacksSheets(new) else {
+        guard canPublish(new, over: header), !published.isReconstructed || !lacksChildren(new) else {
             return []
         }
         var coordinator = Coordinator(accepting: new, hasObjectStore: hasObjectStore, now: now)
@@ -59,6 +59,6 @@ extension NodeJobs {
             return true
         }
         // A run that is at work, or has files of its own, gives way only to files that are all available.
-        return local.state(of: .mosaics).keepsData && !lacksSheets(new)
+        return local.state(of: .mosaics).keepsData && !lacksChildren(new)
     }
 }

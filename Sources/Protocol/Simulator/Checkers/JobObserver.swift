@@ -108,7 +108,7 @@ struct JobObserver {
     /// Jobs that a user deleted.
     var deletions: Set<JobID> = []
     /// The jobs that make sheets, in the order in which they appeared.
-    var sheets: [JobID] = []
+    var children: [JobID] = []
     /// The keys of the sheets that were complete at some time.
     var completeSheets: Set<Digest> = []
     /// Nodes that have finished draining.

@@ -5,7 +5,7 @@ import Cluster
 
 extension Checks {
     /// The IDs of submitted jobs and of the child jobs that render their sheets.
-    var jobIDs: [JobID] { options.jobs.indices.map(Workload.id) + observed.sheets }
+    var jobIDs: [JobID] { options.jobs.indices.map(Workload.id) + observed.children }
 
     /// S15: a leaving node does not have the last replica of any file. The check is skipped after a rollback
     /// or a recent disk loss, which may have destroyed a confirmed replica.
@@ -16,7 +16,7 @@ extension Checks {
         guard observed.lastDiskLoss.map({ world.time - $0 > 60_000_000_000 }) ?? true else { return }
         for header in jobs.jobTable.all {
             guard let files = header.files, let outputs = files.outputs, machine.work.hasOutputs(outputs),
-                !observed.deletions.contains(header.sheet?.whole ?? header.id),
+                !observed.deletions.contains(header.origin?.parent ?? header.id),
                 !others.contains(where: { $0.work.isDeleted(header.id) })
             else { continue }
             let storedContents = files.contents.filter(machine.work.has)
@@ -52,7 +52,7 @@ extension Checks {
 
     private func leftovers(of header: JobHeader, on machine: Machine, _ jobTable: JobTable) -> String? {
         guard header.isDeleted else { return nil }
-        if !jobTable.sheets(of: header.id).isEmpty { return "sheets" }
+        if !jobTable.children(of: header.id).isEmpty { return "sheets" }
         return machine.work.outputsByJob[header.id] == nil ? nil : "outputs"
     }
 
@@ -67,14 +67,14 @@ extension Checks {
             !machine.work.has(content) && running.contains { $0.work.has(content) }
         }
         if let lacking { return "it lacks content \(lacking)" }
-        guard header.isComplete, header.sheet == nil, let plan = files.plan.flatMap({ world.plans[$0] }),
+        guard header.isComplete, header.origin == nil, let plan = files.plan.flatMap({ world.plans[$0] }),
             let jobTable = machine.node.jobs?.jobTable, header.state.author == header.term
         else { return nil }
-        let sheets = jobTable.sheets(of: header.id)
+        let sheets = jobTable.children(of: header.id)
         for sheet in plan.sheets
-        where !sheets.contains(where: { $0.isComplete && $0.sheet?.key == sheet.key }) {
+        where !sheets.contains(where: { $0.isComplete && $0.origin?.key == sheet.key }) {
             // The sheet's header may be on disks that are or were down.
-            let isKnown = sheets.contains { $0.sheet?.key == sheet.key }
+            let isKnown = sheets.contains { $0.origin?.key == sheet.key }
             if isKnown && !observed.completeSheets.contains(sheet.key)
                 || observed.lostJobs.isEmpty && !isKnown
             {

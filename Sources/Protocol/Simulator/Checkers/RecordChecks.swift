@@ -71,9 +71,9 @@ extension Checks {
             }
         }
         guard options.checks else { return }
-        if let sheet = header.sheet {
+        if let sheet = header.origin {
             // The protocol cancels and deletes sheets itself. L9 detects it if a needed sheet is removed.
-            if !observed.sheets.contains(header.id) { observed.sheets.append(header.id) }
+            if !observed.children.contains(header.id) { observed.children.append(header.id) }
             if header.isComplete, let key = sheet.key { observed.completeSheets.insert(key) }
         } else if header.isDeleted {
             if !observed.deletions.contains(header.id) {

@@ -32,12 +32,12 @@ extension Checks {
 
     /// Describes a finished file that is on one sound disk. Parts with equal keys can replace each other.
     private func soleReplica(_ table: JobTable, _ running: [Machine]) -> String? {
-        for header in table.all where header.sheet == nil {
+        for header in table.all where header.origin == nil {
             guard let outputs = header.files?.outputs else { continue }
             let used = observed.outputs[outputs]?.children ?? []
-            let children = table.sheets(of: header.id)
+            let children = table.children(of: header.id)
             let parts = children.filter { $0.files?.outputs.map(used.contains) == true }.map { part in
-                children.filter { $0.sheet?.key == part.sheet?.key }.compactMap(\.files?.outputs)
+                children.filter { $0.origin?.key == part.origin?.key }.compactMap(\.files?.outputs)
             }
             for variants in [[outputs]] + parts {
                 let holders = running.filter {
@@ -59,7 +59,7 @@ extension Checks {
 
     /// Describes a running job that depends on one node.
     private func soleWorker(_ table: JobTable, _ running: [Machine], _ world: World) -> String? {
-        for header in table.all where header.isLive && header.sheet == nil {
+        for header in table.all where header.isLive && header.origin == nil {
             guard let plan = header.termState.plan.flatMap({ world.plans[$0] }) else {
                 return "job \(header.id) has no plan yet"
             }
@@ -85,7 +85,7 @@ extension Checks {
                     machine.work.outputsByJob[id]?.contains(outputs) == true, let header = jobs.jobTable[id],
                     !header.isComplete, !header.isDeleted, jobs.coordinators[id]?.isStored != false
                 else { continue }
-                let children = jobs.jobTable.sheets(of: id)
+                let children = jobs.jobTable.children(of: id)
                 let isWhole = observed.outputs[outputs]?.children.allSatisfy { part in
                     sound.contains { knows($0, [part], in: children) }
                 }

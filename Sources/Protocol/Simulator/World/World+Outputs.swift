@@ -45,7 +45,7 @@ extension World {
         }
     }
 
-    func assemble(_ order: PartitionOrder, as origin: SheetOrigin, _ machine: Machine) {
+    func assemble(_ order: PartitionOrder, as origin: ChildOrigin, _ machine: Machine) {
         guard let plan = plans[order.plan] else { preconditionFailure("no plan \(order.plan)") }
         var death = PartitionFailure(reason: "assembly crashed")
         death.isFatal = true

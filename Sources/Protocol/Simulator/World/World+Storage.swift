@@ -26,10 +26,10 @@ extension World {
     }
 
     /// Creates the request of a sheet, if the plan of its parent job is available.
-    func prepare(_ sheet: SheetOrigin, as id: JobID, plan: Digest, from node: NodeID, _ machine: Machine) {
+    func prepare(_ sheet: ChildOrigin, as id: JobID, plan: Digest, from node: NodeID, _ machine: Machine) {
         scheduleWork(machine, after: .milliseconds(20)) { world, machine in
             let hasPlan = world.find(on: machine) { $0.has(plan) } != nil
-            guard hasPlan, machine.canWrite(.journal), !machine.work.isDeleted(sheet.whole) else { return }
+            guard hasPlan, machine.canWrite(.journal), !machine.work.isDeleted(sheet.parent) else { return }
             let request = Workload.request(Workload.number(of: plan), sheet: sheet.number, as: id)
             machine.work.requests.insert(request)
             world.deliver(machine, .job(.sheetPrepared(id, sheet, title: "sheet", request: request)))
@@ -44,7 +44,7 @@ extension World {
             if !machine.work.isDeleted(header.id) { machine.work.ends[header.id] = world.wallClock }
             machine.work.headers[header.id] = header
             // A partition has the request of its job.
-            let parent = header.sheet.flatMap { machine.node.jobs?.jobTable[$0.whole] }
+            let parent = header.origin.flatMap { machine.node.jobs?.jobTable[$0.parent] }
             if parent?.isDeleted != false || parent?.request != header.request {
                 machine.work.requests.remove(header.request)
             }

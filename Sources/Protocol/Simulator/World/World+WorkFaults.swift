@@ -125,7 +125,7 @@ extension World {
         guard let table = machines.first(where: \.isRunning)?.node.jobs?.jobTable, let job = table[id],
             job.files?.outputs != nil
         else { return }
-        let parts = ([job] + table.sheets(of: id)).compactMap(\.files?.outputs)
+        let parts = ([job] + table.children(of: id)).compactMap(\.files?.outputs)
         let outputs = parts[pick % 2 == 0 ? 0 : Int(pick / 2 % UInt64(parts.count))]
         for machine in machines where machine.isRunning {
             if machine.work.hasOutputs(outputs) { end(machine, isCrash: false, back: back) }

@@ -2,12 +2,12 @@
 // whose header refers to the parent job (Jobs.md, Sheets).
 
 /// Names the job that a sheet or a partition belongs to.
-public struct SheetOrigin: Hashable, Sendable {
+public struct ChildOrigin: Hashable, Sendable {
     /// The maximum number of sheets of one mosaic.
     public static let maxCount = 65_535
 
     /// The job of the whole mosaic.
-    public let whole: JobID
+    public let parent: JobID
     /// The sheet's number in that mosaic, counted row by row from 1.
     public let number: Int
     /// A hash of everything that determines the sheet's files; nil for a sheet of release 0.3.0.
@@ -15,18 +15,18 @@ public struct SheetOrigin: Hashable, Sendable {
     /// The run of the parent job that requested the sheet.
     public let run: RunID
 
-    public init(whole: JobID, number: Int, key: Digest?, run: RunID) {
-        (self.whole, self.number, self.key, self.run) = (whole, number, key, run)
+    public init(parent: JobID, number: Int, key: Digest?, run: RunID) {
+        (self.parent, self.number, self.key, self.run) = (parent, number, key, run)
     }
 
     /// A hash that is the same on every node.
     var comparisonHash: UInt64 {
-        let name = scrambled(whole.high ^ scrambled(whole.low ^ scrambled(UInt64(number))))
+        let name = scrambled(parent.high ^ scrambled(parent.low ^ scrambled(UInt64(number))))
         return scrambled(name ^ scrambled(key?.words.0 ?? 0) ^ UInt64(run.number))
     }
 
     /// Returns the more complete value, since older releases drop it when they forward a header.
-    static func moreComplete(_ a: SheetOrigin?, _ b: SheetOrigin?) -> SheetOrigin? {
+    static func moreComplete(_ a: ChildOrigin?, _ b: ChildOrigin?) -> ChildOrigin? {
         [a, b].compactMap(\.self).max {
             ($0.key == nil ? 0 : 1, $0.comparisonHash) < ($1.key == nil ? 0 : 1, $1.comparisonHash)
         }
@@ -35,11 +35,11 @@ public struct SheetOrigin: Hashable, Sendable {
     /// Returns a job id for the sheet, which differs for each `attempt`.
     func id(attempt: Int) -> JobID {
         let high = scrambled(comparisonHash &+ UInt64(attempt))
-        return JobID(high: high, low: scrambled(high ^ whole.low ^ (key?.words.1 ?? 0)))
+        return JobID(high: high, low: scrambled(high ^ parent.low ^ (key?.words.1 ?? 0)))
     }
 }
 
-extension SheetOrigin {
+extension ChildOrigin {
     /// Release 0.3.0 identifies a sheet by the parent's id, with the sheet's number in these bits.
     private static let legacyBits: UInt64 = 0xFFFF
 
@@ -51,13 +51,13 @@ extension SheetOrigin {
             column.hasPrefix(" sheet "), UInt16(column.dropFirst(7)) != nil, UInt16(row.dropFirst()) != nil
         else { return nil }
         self.init(
-            whole: JobID(high: id.high, low: id.low & ~Self.legacyBits),
+            parent: JobID(high: id.high, low: id.low & ~Self.legacyBits),
             number: Int(id.low & Self.legacyBits), key: nil, run: .first)
     }
 
     /// The id under which release 0.3.0 finds the sheet, or nil if the parent's id does not allow one.
     var legacyID: JobID? {
-        whole.low & Self.legacyBits == 0 ? JobID(high: whole.high, low: whole.low | UInt64(number)) : nil
+        parent.low & Self.legacyBits == 0 ? JobID(high: parent.high, low: parent.low | UInt64(number)) : nil
     }
 }
 
@@ -108,7 +108,7 @@ extension [JobHeader] {
             let kind =
                 header.isServed(in: view)
                 ? 4 : header.isLive ? 3 : header.isComplete ? 2 : header.state.outcome.outputs == nil ? 0 : 1
-            return (kind, header.sheet?.run ?? .first, header.id)
+            return (kind, header.origin?.run ?? .first, header.id)
         }
         return self.max { rank($0) < rank($1) }
     }
