@@ -76,7 +76,7 @@ import Testing
         job.world.inject(.partition([]))
         try job.run {
             job.jobTables.allSatisfy {
-                $0[job.id]?.isComplete == true && $0.partitions(of: job.id).count > 12
+                $0[job.id]?.isComplete == true && $0.children(.partition, of: job.id).count > 12
             }
         }
         #expect(job.files == files && job.isReplicated)

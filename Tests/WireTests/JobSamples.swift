@@ -9,6 +9,14 @@ extension Samples {
         Term(counter: UInt64(number(areExtreme ? (1 << 48) + 1 : 100)), node: node(), start: word())
     }
 
+    mutating func partitionKey() -> PartitionKey {
+        PartitionKey(planHash: word(), gapsHash: word(), number: 1 + number(65_534), count: 65_535)
+    }
+
+    mutating func childKey() -> ChildKey {
+        flag() ? .partition(partitionKey()) : .sheet(maybe { $0.digest() })
+    }
+
     mutating func header() -> JobHeader {
         let phases: [JobPhase] = [
             .accepted, .planning, .running, .waitingForRoom, .waitingForInput, .waitingForEngine, .assembling,
@@ -30,11 +38,10 @@ extension Samples {
                     $0.some(JobRequirements.maxReaders) { $0.node() }
                 })
         }
-        let sheet = maybe {
+        let origin = maybe {
             ChildOrigin(
                 parent: JobID(high: 77, low: 78), number: 1 + $0.number(65_534),
-                key: $0.maybe { $0.digest() },
-                run: $0.run())
+                key: $0.childKey(), run: $0.run())
         }
         let manifests: [RunOutcome] = [
             .running, .cancelled, .partial(done: task().index, outputs: maybe { $0.digest() }),
@@ -44,7 +51,7 @@ extension Samples {
             id: job(), title: text(areExtreme ? 800 : 40), request: digest(), termState: reign,
             state: RunState(run: run(), outcome: manifests[number(4)], author: term()),
             note: reason(), outputReplicas: some(JobHeader.maxOutputReplicas) { $0.node() },
-            origin: sheet)
+            origin: origin)
         header.dates = maybe {
             JobDates(created: $0.maybe { _ in 1 << 31 }, run: $0.run(), started: 5, finished: 7)
         }
@@ -158,10 +165,10 @@ extension Samples {
                     PartitionOrder(
                         plan: digest(), number: 2, count: 12, missing: tasks(),
                         sources: [NodeID(short: word()): tasks()], replica: NodeID(short: word())))),
-            .report(.partition(key: digest(), nil)),
+            .report(.partition(key: partitionKey(), nil)),
             .report(
                 .partition(
-                    key: digest(),
+                    key: partitionKey(),
                     PartitionFailure(reason: "the disk is full", lost: tasks(), unreachable: tasks()))),
             .order(.damaged(plan: digest(), task())),
             .order(.keepOutputs(digest())),

@@ -14,7 +14,9 @@ import Testing
         var old = ProtoJobHeader(header)
         old.isNoSheet = false
         let parent = JobID(high: 7, low: 0x5_0000)
-        #expect(try JobHeader(old).origin == ChildOrigin(parent: parent, number: 3, key: nil, run: .first))
+        #expect(
+            try JobHeader(old).origin == ChildOrigin(parent: parent, number: 3, key: .sheet(nil), run: .first)
+        )
     }
 
     @Test func aNewJobWithASimilarTitleIsNotASheet() throws {

@@ -11,7 +11,8 @@ import SwiftProtobuf
 /// between nodes embed the same encoding.
 ///
 /// The wire format keeps older names: a reign is a `TermState`, keepers are the replicas of the job's record,
-/// holders are the replicas of its outputs, and a book is a job table.
+/// holders are the replicas of its outputs, a book is a job table, and the sheet of a header is its
+/// `ChildOrigin`, of whichever kind.
 public enum WireHeader {
     /// Encodes a header.
     public static func encode(_ header: JobHeader) -> [UInt8] { Field.write(ProtoJobHeader(header)) }
@@ -65,7 +66,7 @@ extension ProtoJobHeader {
             sheet = .with {
                 ($0.whole, $0.number) = (Data(origin.parent), UInt32(clamping: origin.number))
                 $0.run = origin.run.number
-                if let key = origin.key { $0.key = Data(key) }
+                if let key = origin.key.encoded { $0.key = Data(key) }
             }
         } else {
             isNoSheet = ChildOrigin(legacy: header.id, title: header.title) != nil
@@ -81,11 +82,11 @@ extension JobHeader {
             proto.outputHolders.count, most: JobHeader.maxOutputReplicas, "header.outputHolders")
         let id = try Field.job(proto.id, "header.id")
         let title = proto.fullTitle.isEmpty ? proto.title : proto.fullTitle
-        var sheet = proto.isNoSheet ? nil : ChildOrigin(legacy: id, title: title)
+        var origin = proto.isNoSheet ? nil : ChildOrigin(legacy: id, title: title)
         if proto.hasSheet {
-            sheet = ChildOrigin(
+            origin = ChildOrigin(
                 parent: try Field.job(proto.sheet.whole, "sheet.whole"), number: Int(proto.sheet.number),
-                key: try Field.digest(proto.sheet.hasKey, proto.sheet.key, "sheet.key"),
+                key: ChildKey(encoded: try Field.digest(proto.sheet.hasKey, proto.sheet.key, "sheet.key")),
                 run: RunID(proto.sheet.run))
         }
         self.init(
@@ -94,7 +95,7 @@ extension JobHeader {
             state: try RunState(proto.state), note: try JobReason(proto.note, proto.cause, "header.cause"),
             outputReplicas: proto.outputHolders.map(NodeID.init(short:)),
             replicaRemovals: proto.holderChanges,
-            origin: sheet)
+            origin: origin)
         owner = proto.owner
         if proto.hasDates {
             func known(_ seconds: UInt32) -> UInt32? { seconds == 0 ? nil : seconds }

@@ -88,6 +88,9 @@ extension JobMessage.Body {
             throw .refused("takeSheet.number", "there is no sheet \(proto.number)")
         }
         let sheet = PlannedSheet(number: Int(proto.number), key: try Field.digest(proto.key, "takeSheet.key"))
+        guard ChildKey(encoded: sheet.key).kind == .sheet else {
+            throw .refused("takeSheet.key", "it is not the key of a sheet")
+        }
         return .order(
             .takeSheet(
                 try Field.job(proto.job, "takeSheet.job"), sheet,

@@ -39,9 +39,9 @@ extension ProtoPartitionOrder {
 }
 
 extension ProtoPartitionReport {
-    init(_ key: Digest, _ failure: PartitionFailure?) {
+    init(_ key: PartitionKey, _ failure: PartitionFailure?) {
         self.init()
-        self.key = Data(key)
+        self.key = Data(key.encoded)
         guard let failure else { return }
         fatal = failure.isFatal
         (self.failure, lost, unreachable) = (
@@ -55,6 +55,9 @@ extension ProtoPartitionReport {
             lost: try Field.tasks(lost, "partition.lost"),
             unreachable: try Field.tasks(unreachable, "partition.unreachable"))
         details.isFatal = fatal
-        return .partition(key: try Field.digest(key, "partition.key"), hasFailure ? details : nil)
+        guard let key = PartitionKey(encoded: try Field.digest(key, "partition.key")) else {
+            throw .refused("partition.key", "it is not the key of a partition")
+        }
+        return .partition(key: key, hasFailure ? details : nil)
     }
 }

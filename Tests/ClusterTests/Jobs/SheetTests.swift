@@ -17,13 +17,7 @@ import Testing
     }
 
     private func origin(_ number: Int) -> ChildOrigin {
-        ChildOrigin(parent: parentJob, number: number, key: digest(UInt64(number)), run: .first)
-    }
-
-    private func view(hasLegacyNode: Bool) -> PeerView {
-        var other = Peer(id: node(2), start: 1, fingerprint: digest(2))
-        other.isLegacy = hasLegacyNode
-        return PeerView(me: node(1), peers: [Peer(id: node(1), start: 1, fingerprint: digest(2)), other])
+        ChildOrigin(parent: parentJob, number: number, key: .sheet(digest(UInt64(number))), run: .first)
     }
 
     @Test func deletingAJobSparesUnrelatedJobsWithConsecutiveIDs() {
@@ -40,7 +34,7 @@ import Testing
         var full = header(JobID(high: 5, low: 0x10001), origin: origin(1))
         full.termState.sheets = SheetTally(ended: 1, count: 2)
         let guessed = ChildOrigin(legacy: full.id, title: "Graz, July, sheet 0, 0")
-        #expect(guessed == ChildOrigin(parent: parentJob, number: 1, key: nil, run: .first))
+        #expect(guessed == ChildOrigin(parent: parentJob, number: 1, key: .sheet(nil), run: .first))
         #expect(ChildOrigin(legacy: full.id, title: "plot 1, 2") == nil)
         for relayed in [header(full.id), header(full.id, origin: guessed)] {
             #expect(relayed.comparisonHash != full.comparisonHash)
@@ -56,23 +50,5 @@ import Testing
         table.keepEnded(for: .seconds(50 * 86_400), now: at(0))
         for second in [600.0, 660, 720] { _ = table.advance(now: at(second)) }
         #expect(table.children(of: parentJob).map(\.id) == [sheet])
-    }
-
-    /// In a cluster with an older node, a sheet gets the ID which that node expects, unless a user's job has
-    /// it.
-    @Test(arguments: [true, false]) func sheetsTakeIdsThatAreFree(hasLegacyNode: Bool) {
-        var table = JobTable()
-        _ = table.update(header(JobID(high: 5, low: 0x10001)), now: at(0))
-        var dealer = SheetAssigner()
-        let sheets = (1...5).map { PlannedSheet(number: $0, key: digest(UInt64($0))) }
-        let plan = JobPlan(digest: digest(1), fingerprint: digest(2), tasks: [], sheets: sheets)
-        let (running, view) = (header(parentJob, isLive: true), view(hasLegacyNode: hasLegacyNode))
-        let orders = dealer.review(sheetsOf: plan, of: running, table, view, now: at(0)).orders
-        #expect(orders.map(\.sheet.number) == [1, 2], "one for each node")
-        #expect(orders.map { $0.id.high == 5 } == [false, hasLegacyNode])
-        #expect(dealer.review(sheetsOf: plan, of: running, table, view, now: at(1)).orders.isEmpty)
-        let again = dealer.review(sheetsOf: plan, of: running, table, view, now: at(5)).orders
-        #expect(again.map(\.id) == orders.map(\.id))
-        #expect(zip(again, orders).allSatisfy { $0.node != $1.node })
     }
 }

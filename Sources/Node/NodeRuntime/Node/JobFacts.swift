@@ -61,7 +61,7 @@ public struct JobFacts: Sendable {
         let cache = shell.sizes
         // A job's manifest already lists the files of its partitions.
         let sheets = await sheets.jobs(of: Set(jobs.map(\.id))).mapValues {
-            $0.filter { $0.header.origin?.isPartition != true }
+            $0.filter { $0.header.origin?.kind != .partition }
         }
         let questions = cache.assignQueries(about: jobs + sheets.values.joined())
         if !questions.isEmpty {

@@ -73,7 +73,7 @@ public struct JobOutputs: Sendable {
     private func knownPartitions(of job: JobView) async -> [String: JobView] {
         await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
-            let views = jobs.jobTable.partitions(of: job.id).map { JobView($0.seen(in: jobs.view)) }
+            let views = jobs.jobTable.children(.partition, of: job.id).map { JobView($0.seen(in: jobs.view)) }
             func better(_ one: JobView, _ other: JobView) -> JobView {
                 one.outputReplicas.count < other.outputReplicas.count ? other : one
             }

@@ -27,24 +27,26 @@ public struct JobSheets: Sendable {
     public func all(of job: JobView) async throws -> [SheetView] {
         let id = job.id
         let known = await loop.readState { node in
-            node.jobs.map { (all: $0.jobTable.children(of: id, includingDeleted: true), view: $0.view) }
+            node.jobs.map {
+                (all: $0.jobTable.children(.sheet, of: id, includingDeleted: true), view: $0.view)
+            }
         }
-        guard let (children, view) = known else { return [] }
-        let all = children.filter { $0.origin?.isPartition == false }
+        guard let (all, view) = known else { return [] }
         func best(_ jobs: [JobHeader]) -> JobView? {
             (jobs.filter { !$0.isDeleted }.bestSheet(in: view) ?? jobs.first).map {
                 JobView($0.seen(in: view))
             }
         }
         let byNumber = Dictionary(grouping: all) { $0.origin?.number ?? 0 }
-        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.origin?.key == nil }) else {
+        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.origin?.key == .sheet(nil) })
+        else {
             return byNumber.sorted { $0.key < $1.key }.compactMap { _, jobs in
-                best(jobs.filter { $0.origin?.key == nil }).flatMap(SheetView.init(legacy:))
+                best(jobs.filter { $0.origin?.key == .sheet(nil) }).flatMap(SheetView.init(legacy:))
             }
         }
         let sheets = cut.sheets.compactMap { sheet -> SheetView? in
             let (key, place) = (Digest(hexadecimal: sheet.key), cut.place(of: sheet.number))
-            return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == key })
+            return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == .sheet(key) })
                 .map { SheetView(job: $0, column: place.column, row: place.row) }
         }
         guard sheets.count == cut.sheets.count || job.outputs == nil else {
@@ -60,7 +62,7 @@ public struct JobSheets: Sendable {
     public func exist(for job: JobView) async -> Bool {
         guard job.header.termState.sheets == nil else { return true }
         return await loop.readState { [id = job.id] in
-            $0.jobs?.jobTable.children(of: id).contains { $0.origin?.isPartition == false } == true
+            $0.jobs?.jobTable.children(.sheet, of: id).isEmpty == false
         }
     }
 

@@ -117,12 +117,12 @@ final class OutputUploader: Sendable {
     private func poll(_ cluster: ClusterAccess) async -> Int {
         let jobs = await cluster.jobs()
         let byID = Dictionary(uniqueKeysWithValues: jobs.map { ($0.id, $0) })
-        let partitions = Dictionary(grouping: jobs.filter { $0.origin?.isPartition == true }) {
+        let partitions = Dictionary(grouping: jobs.filter { $0.origin?.kind == .partition }) {
             $0.origin?.parent
         }
         // The files of a partition go to the folder of its job, when that has ended.
         let parent = { @Sendable (job: JobHeader) in
-            job.origin?.isPartition == true ? job.origin.flatMap { byID[$0.parent] } : job
+            job.origin?.kind == .partition ? job.origin.flatMap { byID[$0.parent] } : job
         }
         let place = { @Sendable (job: JobHeader) in parent(job).flatMap { self.place(of: job, in: $0) } }
         let (due, before) = tracker.withLock { tracker in

@@ -20,7 +20,7 @@ extension MosaicImages {
         let plan = loaded.renderPlan.plan
         let shown = plan.outputs
         let sources = pixels(of: header, loaded.renderPlan)
-        guard sources.count == shown.count || header.origin?.isPartition == true && !sources.isEmpty,
+        guard sources.count == shown.count || header.origin?.kind == .partition && !sources.isEmpty,
             plan.fields == nil
         else { return nil }
         return try pool.run { [self] context in

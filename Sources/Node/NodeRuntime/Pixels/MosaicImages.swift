@@ -151,7 +151,7 @@ final class MosaicImages: Sendable {
         guard let manifest = outputs.manifest(digest.hash), manifest.partitions == nil else { return [:] }
         let files = Dictionary(manifest.files.map { ($0.name, $0.digest) }) { first, _ in first }
         let partition = header.origin.flatMap {
-            $0.isPartition ? OutputPartition.all(of: job).dropFirst($0.number - 1).first : nil
+            $0.kind == .partition ? OutputPartition.all(of: job).dropFirst($0.number - 1).first : nil
         }
         return layers.indices.reduce(into: [:]) { pixels, number in
             if let file = files["\(layers[number].name).tif"].flatMap({ ContentHash(hexadecimal: $0) }) {

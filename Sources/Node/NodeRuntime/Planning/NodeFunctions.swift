@@ -128,7 +128,7 @@ final class NodeFunctions: Sendable {
                 height: (place.height + scale - 1) / scale)
             let part = scaledSheet.intersection(window)
             guard !part.isEmpty else { continue }
-            let key = Digest(hexadecimal: sheet.key)
+            let key = ChildKey.sheet(Digest(hexadecimal: sheet.key))
             let headers =
                 loop.readStateBlocking { $0.jobs?.jobTable.headers.filter { $0.origin?.key == key } } ?? nil
             let sources = (headers ?? []).flatMap { header in

@@ -11,7 +11,7 @@ extension StorageReport {
         let served = parts.map { view.readableReplicas(among: $0.outputReplicas) }
         let offline = zip(parts, served).filter(\.1.isEmpty).map(\.0)
         // The header of a sheet may be on the very nodes that are away.
-        let knownSheets = Set(table.children(of: job.id).map(\.origin?.number)).count
+        let knownSheets = Set(table.children(.sheet, of: job.id).map(\.origin?.number)).count
         let unknown = job.isComplete ? max(0, (job.termState.sheets?.count ?? 0) - knownSheets) : 0
         self.init(
             nodes: Set(served.joined()).sorted().map { "\($0)" }, parts: parts.count + unknown,
@@ -27,8 +27,11 @@ extension StorageReport {
         guard part.id != job.id, let origin = part.origin else {
             return isOnlyPart ? "all files" : job.termState.sheets == nil ? "the metadata" : "the overview"
         }
-        if origin.isPartition { return "partition \(origin.number)" }
-        return part.sheetPosition.map { "sheet \($0.column)-\($0.row)" } ?? "sheet \(origin.number)"
+        switch origin.kind {
+        case .partition: return "partition \(origin.number)"
+        case .sheet:
+            return part.sheetPosition.map { "sheet \($0.column)-\($0.row)" } ?? "sheet \(origin.number)"
+        }
     }
 }
 

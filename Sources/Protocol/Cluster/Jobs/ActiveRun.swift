@@ -5,16 +5,16 @@ struct ActiveRun: Sendable {
     static let reviewEvery = Span.seconds(1)
 
     enum Stage: Equatable, Sendable {
-        /// The plan is being replicated before the first task starts. → sheets, granting
+        /// The plan is being replicated before the first task starts. → children, granting
         case sharing
-        /// After a takeover, nodes report their results and claims before any task is granted. → sheets,
+        /// After a takeover, nodes report their results and claims before any task is granted. → children,
         /// granting
         case gathering(until: Instant)
-        /// The sheets (sub-jobs of a tiled mosaic) are running, or finished partitions are looked up. →
+        /// The child jobs are looked up in the job table, and those that precede the tasks are awaited. →
         /// granting, over
-        case sheets
+        case children
         /// The main stage: tasks are granted to nodes, results come in, and outputs are assembled. → over, or
-        /// sheets if one is lost
+        /// children if a sheet is lost
         case granting
         /// The run has ended.
         case over
@@ -26,12 +26,9 @@ struct ActiveRun: Sendable {
     var publication = Publication()
     /// The inputs of the assembly that is in progress.
     var assembly: Assembly?
-    var sheetAssigner = SheetAssigner()
-    /// The outcome of the sheets, once all have ended.
-    var sheets: SheetAssigner.Verdict?
-    /// Assigns groups of output files to other nodes. It is nil if this node assembles all files.
-    var partitions: PartitionAssigner?
-    /// When the sheets or partitions are next looked up in the job table; nil without any.
+    /// Places the child jobs. It is nil if the run has none, and until they are first looked up.
+    var children: ChildAssigner?
+    /// When the child jobs are next looked up in the job table; nil without any.
     var nextReview: Instant?
     /// Whether an earlier coordinator or run had the job, so that nodes may already be working on it.
     private let isInherited: Bool
@@ -45,6 +42,12 @@ struct ActiveRun: Sendable {
 
     var plan: JobPlan { results.plan }
 
+    /// Whether other nodes assemble the job's files in partitions.
+    var isPartitioned: Bool { children?.kind == .partition }
+
+    /// The tasks whose results nobody needs any more, because their partitions are finished.
+    var assembledTasks: TaskSet { children?.assembledTasks ?? TaskSet() }
+
     /// Whether no task is left to compute.
     var isRendered: Bool { scheduler.claims.open.isEmpty && scheduler.failures.waiting.isEmpty }
 
@@ -53,7 +56,7 @@ struct ActiveRun: Sendable {
         switch stage {
         case .sharing: scheduler.claims.nextDeadline
         case .gathering(let until): min(until, scheduler.claims.nextDeadline ?? until)
-        case .sheets: nextReview
+        case .children: nextReview
         case .granting:
             [scheduler.nextDeadline, publication.nextDeadline, nextReview].compactMap { $0 }.min()
         case .over: nil
@@ -64,8 +67,7 @@ struct ActiveRun: Sendable {
     mutating func stalled(_ length: Span) {
         scheduler.stalled(length)
         results.stalled(length)
-
-        partitions?.stalled(length)
+        children?.stalled(length)
         if case .gathering(let until) = stage { stage = .gathering(until: until + length) }
     }
 
@@ -81,7 +83,7 @@ struct ActiveRun: Sendable {
             let isOver = until <= now || results.hasHeard(record.nodesWithEngine(view))
             return isOver ? begin(&record, view, now: now) : []
         case .granting: return advanceGrants(&record, view, now: now)
-        case .sheets, .over: return []
+        case .children, .over: return []
         }
     }
 
@@ -101,7 +103,8 @@ struct ActiveRun: Sendable {
         -> [JobAction]
     {
         guard !plan.sheets.isEmpty || !plan.partitions.isEmpty else { return start(&record, view, now: now) }
-        (stage, nextReview) = (.sheets, now)
+        stage = .children
+        nextReview = now
         return []
     }
 
@@ -112,7 +115,7 @@ struct ActiveRun: Sendable {
         stage = .granting
         scheduler.begin(done: results.done.done, fault: record.fault)
         if !record.fault.isInjected.lostBlobsIgnored { scheduler.claims.reopen(results.lost) }
-        scheduler.claims.close(partitions?.assembledTasks ?? TaskSet())
+        scheduler.claims.close(assembledTasks)
         var actions = record.enter(.running)
         if isFresh, view.localPeer.hasRoom { actions += scheduler.offer(record, view, now: now) }
         return actions + advanceGrants(&record, view, now: now)
@@ -132,7 +135,7 @@ struct ActiveRun: Sendable {
     mutating func updatePhase(_ record: inout ReplicatedRecord) -> [JobAction] {
         let managedPhases: [JobPhase] = [.running, .waitingForInput, .assembling]
         guard managedPhases.contains(record.header.termState.phase), !publication.isAtWork else { return [] }
-        if partitions != nil, isRendered { return record.enter(.assembling) }
+        if isPartitioned, isRendered { return record.enter(.assembling) }
         let (phase, wait) = (scheduler.lacksInputs ? JobPhase.waitingForInput : .running, scheduler.wait)
         guard phase != record.header.termState.phase || wait != record.header.termState.reason else {
             return []
@@ -315,7 +318,7 @@ struct ActiveRun: Sendable {
         results.forgetDeadNodes(view)
         let orphans = results.lost.subtracting(scheduler.claims.open)
             .subtracting(scheduler.failures.poison).subtracting(scheduler.failures.waiting).subtracting(
-                partitions?.assembledTasks ?? TaskSet())
+                assembledTasks)
         if !orphans.isEmpty, !record.fault.isInjected.lostBlobsIgnored {
             publication.interrupt()
             scheduler.claims.reopen(orphans)

@@ -1,49 +1,120 @@
-// A large mosaic is tiled into sheets. Users see one job, but the protocol runs a sub-job for each sheet,
-// whose header refers to the parent job (Jobs.md, Sheets).
+// A job may leave parts of its work to child jobs. Each child has a header of its own, which names the
+// parent, so its files are replicated, drained, repaired and deleted like those of any job (Jobs.md, Child
+// jobs).
 
-/// Names the job that a sheet or a partition belongs to.
+/// What a child job does for its parent. The raw value is the word that users read.
+public enum ChildKind: String, Sendable {
+    /// It plans, renders and assembles one window of a tiled mosaic, under a coordinator of its own.
+    case sheet
+    /// It is a group of files that one node assembles from the parent's task results, and has no coordinator.
+    case partition
+}
+
+/// Identifies the files of a child job. Children with equal keys can replace each other.
+public enum ChildKey: Hashable, Sendable {
+    /// A hash of everything that determines the sheet's files; nil for a sheet that release 0.3.0 stored.
+    case sheet(Digest?)
+    case partition(PartitionKey)
+
+    /// The kind of the child that has this key.
+    public var kind: ChildKind {
+        switch self {
+        case .sheet: .sheet
+        case .partition: .partition
+        }
+    }
+
+    /// The two words that enter job ids and the digests of job tables. All releases must agree on them.
+    fileprivate var hashes: (first: UInt64, second: UInt64) {
+        switch self {
+        case .sheet(let digest): (digest?.words.0 ?? 0, digest?.words.1 ?? 0)
+        case .partition(let key): (key.planHash, key.gapsHash)
+        }
+    }
+}
+
+/// Identifies the files of a partition.
+public struct PartitionKey: Hashable, Sendable {
+    /// A hash of the digest of the parent's plan.
+    public let planHash: UInt64
+    /// A hash of the tasks that the files lack, which is zero if they lack none.
+    public let gapsHash: UInt64
+    /// The partition's number, from 1.
+    public let number: Int
+    /// The number of partitions of the plan.
+    public let count: Int
+
+    public init(planHash: UInt64, gapsHash: UInt64, number: Int, count: Int) {
+        self.planHash = planHash
+        self.gapsHash = gapsHash
+        self.number = number
+        self.count = count
+    }
+
+    init(plan: Digest, number: Int, count: Int, missing: TaskSet) {
+        let words = [plan.words.0, plan.words.1, plan.words.2, plan.words.3]
+        self.init(
+            planHash: words.reduce(0) { scrambled($0 ^ $1) },
+            gapsHash: missing.ranges.reduce(0) { scrambled($0 ^ UInt64($1.lower << 32 | $1.upper)) },
+            number: number, count: count)
+    }
+
+    /// Whether the files lack tasks that were given up.
+    var hasGaps: Bool { gapsHash != 0 }
+}
+
+/// Names the job that a child job belongs to, and the part of that job which the child makes.
 public struct ChildOrigin: Hashable, Sendable {
-    /// The maximum number of sheets of one mosaic.
+    /// The maximum number of children of one plan.
     public static let maxCount = 65_535
 
-    /// The job of the whole mosaic.
     public let parent: JobID
-    /// The sheet's number in that mosaic, counted row by row from 1.
+    /// The child's number in the parent's plan, from 1. Sheets are counted row by row.
     public let number: Int
-    /// A hash of everything that determines the sheet's files; nil for a sheet of release 0.3.0.
-    public let key: Digest?
-    /// The run of the parent job that requested the sheet.
+    public let key: ChildKey
+    /// The run of the parent job that requested the child.
     public let run: RunID
 
-    public init(parent: JobID, number: Int, key: Digest?, run: RunID) {
-        (self.parent, self.number, self.key, self.run) = (parent, number, key, run)
+    public init(parent: JobID, number: Int, key: ChildKey, run: RunID) {
+        self.parent = parent
+        self.number = number
+        self.key = key
+        self.run = run
     }
+
+    /// What the child does for its parent.
+    public var kind: ChildKind { key.kind }
 
     /// A hash that is the same on every node.
     var comparisonHash: UInt64 {
         let name = scrambled(parent.high ^ scrambled(parent.low ^ scrambled(UInt64(number))))
-        return scrambled(name ^ scrambled(key?.words.0 ?? 0) ^ UInt64(run.number))
+        return scrambled(name ^ scrambled(key.hashes.first) ^ UInt64(run.number))
     }
 
-    /// Returns the more complete value, since older releases drop it when they forward a header.
+    /// Returns the more complete value, since a header that release 0.3.0 stored lacks all or some of it.
     static func moreComplete(_ a: ChildOrigin?, _ b: ChildOrigin?) -> ChildOrigin? {
         [a, b].compactMap(\.self).max {
-            ($0.key == nil ? 0 : 1, $0.comparisonHash) < ($1.key == nil ? 0 : 1, $1.comparisonHash)
+            ($0.isLegacySheet ? 0 : 1, $0.comparisonHash) < ($1.isLegacySheet ? 0 : 1, $1.comparisonHash)
         }
     }
 
-    /// Returns a job id for the sheet, which differs for each `attempt`.
+    /// Returns a job id for the child, which differs for each `attempt`.
     func id(attempt: Int) -> JobID {
         let high = scrambled(comparisonHash &+ UInt64(attempt))
-        return JobID(high: high, low: scrambled(high ^ parent.low ^ (key?.words.1 ?? 0)))
+        return JobID(high: high, low: scrambled(high ^ parent.low ^ key.hashes.second))
+    }
+
+    /// Returns the id of the header of a partition with these files. Nodes that write equal files share it.
+    public func partitionID(outputs: Digest) -> JobID {
+        id(attempt: Int(scrambled(outputs.words.0 ^ scrambled(outputs.words.1)) >> 1))
     }
 }
 
 extension ChildOrigin {
-    /// Release 0.3.0 identifies a sheet by the parent's id, with the sheet's number in these bits.
+    /// Release 0.3.0 identified a sheet by the parent's id, with the sheet's number in these bits.
     private static let legacyBits: UInt64 = 0xFFFF
 
-    /// Recognises a sheet of release 0.3.0 by its id and a title that ends like `, sheet 3, 0`.
+    /// Recognises a sheet that release 0.3.0 stored, by its id and a title that ends like `, sheet 3, 0`.
     public init?(legacy id: JobID, title: String) {
         let titleParts = title.split(separator: ",").suffix(2)
         guard id.low & Self.legacyBits != 0, titleParts.count == 2, let column = titleParts.first,
@@ -52,64 +123,14 @@ extension ChildOrigin {
         else { return nil }
         self.init(
             parent: JobID(high: id.high, low: id.low & ~Self.legacyBits),
-            number: Int(id.low & Self.legacyBits), key: nil, run: .first)
+            number: Int(id.low & Self.legacyBits), key: .sheet(nil), run: .first)
     }
+
+    /// Whether the child is a sheet that release 0.3.0 stored.
+    public var isLegacySheet: Bool { key == .sheet(nil) }
 
     /// The id under which release 0.3.0 finds the sheet, or nil if the parent's id does not allow one.
     var legacyID: JobID? {
         parent.low & Self.legacyBits == 0 ? JobID(high: parent.high, low: parent.low | UInt64(number)) : nil
-    }
-}
-
-/// The progress of a mosaic's sheets.
-public struct SheetTally: Hashable, Sendable {
-    /// The number of sheets that have ended, successfully or not.
-    public let ended: Int
-    public let count: Int
-
-    public init(ended: Int, count: Int) { (self.ended, self.count) = (ended, count) }
-}
-
-/// One sheet of a plan.
-public struct PlannedSheet: Hashable, Sendable {
-    /// The sheet's number in the mosaic, counted row by row from 1.
-    public let number: Int
-    /// A hash of all that decides its files. A later plan keeps the sheets whose keys stay.
-    public let key: Digest
-
-    /// The nodes that have most of its inputs on their own disks.
-    public let readers: Set<NodeID>
-
-    public init(number: Int, key: Digest, readers: Set<NodeID> = []) {
-        (self.number, self.key, self.readers) = (number, key, readers)
-    }
-}
-
-extension JobHeader {
-    /// The job's own tasks wait until its sheets have ended.
-    public var waitsForSheets: Bool { isLive && termState.sheets.map { $0.ended < $0.count } == true }
-
-    /// The job is running, and its assembly has not begun.
-    var isRendering: Bool { isLive && termState.phase != .assembling }
-
-    /// The run is complete.
-    public var isComplete: Bool { if case .complete = state.outcome { true } else { false } }
-
-    /// Returns whether the run is complete and a live or suspect node has its outputs on a sound disk.
-    func isServed(in view: PeerView) -> Bool {
-        isComplete && outputReplicas.contains(where: view.hasSoundReplicas)
-    }
-}
-
-extension [JobHeader] {
-    /// Returns the job whose outputs count, among several jobs for the same sheet.
-    public func bestSheet(in view: PeerView) -> JobHeader? {
-        func rank(_ header: JobHeader) -> (Int, RunID, JobID) {
-            let kind =
-                header.isServed(in: view)
-                ? 4 : header.isLive ? 3 : header.isComplete ? 2 : header.state.outcome.outputs == nil ? 0 : 1
-            return (kind, header.origin?.run ?? .first, header.id)
-        }
-        return self.max { rank($0) < rank($1) }
     }
 }

@@ -60,7 +60,7 @@ extension Coordinator {
         case .storing, .ended: return false
         case .accepted: return hasTurn
         case .planning: return !header.termState.reason.blocksWork
-        case .working(let work): return work.stage != .sheets
+        case .working(let work): return work.stage != .children
         }
     }
 

@@ -21,7 +21,7 @@ public struct JobCounts: Equatable, Sendable {
             return
         }
         switch header.state.outcome {
-        case .complete: complete += header.origin?.isPartition == true ? 0 : change
+        case .complete: complete += header.origin?.kind == .partition ? 0 : change
         case .partial(_, .some): partial += change
         case .partial: failed += change
         case .cancelled, .running: cancelled += change

@@ -69,7 +69,7 @@ public struct JobHeader: Hashable, Sendable {
     public internal(set) var outputReplicas: [NodeID]
     /// Counts removals from the list of replica nodes. In a merge, the list with the higher count wins.
     public internal(set) var replicaRemovals: UInt32
-    /// The parent of a sheet or partition, or nil for a job that a user submitted.
+    /// The parent and the kind of a child job, or nil for a job that a user submitted.
     public internal(set) var origin: ChildOrigin?
     /// When the job ran, if known. Job tables do not compare this, because older releases drop it.
     public var dates: JobDates?
@@ -112,6 +112,17 @@ public struct JobHeader: Hashable, Sendable {
         case .partial: termState.phase != .ended && state.author < termState.term
         case .cancelled, .complete: false
         }
+    }
+
+    /// The job is running, and its assembly has not begun.
+    var isRendering: Bool { isLive && termState.phase != .assembling }
+
+    /// The run is complete.
+    public var isComplete: Bool { if case .complete = state.outcome { true } else { false } }
+
+    /// Returns whether the run is complete and a live or suspect node has its outputs on a sound disk.
+    func isServed(in view: PeerView) -> Bool {
+        isComplete && outputReplicas.contains(where: view.hasSoundReplicas)
     }
 
     /// The title truncated to `shortTitleLimit` for older releases, or nil if it already fits.

@@ -45,7 +45,7 @@ extension Coordinator {
 
     /// The tasks whose results nobody needs any more, because their partitions are finished.
     public var assembledTasks: TaskSet {
-        if case .working(let work) = phase { work.partitions?.assembledTasks ?? TaskSet() } else { TaskSet() }
+        if case .working(let work) = phase { work.assembledTasks } else { TaskSet() }
     }
 
     /// The outputs that are assembled here and not yet published.
@@ -62,7 +62,8 @@ extension Coordinator {
     func unpublishedReplicas(_ view: PeerView) -> ReplicaSet? {
         guard let made = madeOutputs else { return nil }
         let others = view.others.map(\.id)
-        let first = header.origin == nil ? header.termState.recordReplicas : others.filter { $0 > view.me }
+        let first =
+            header.origin?.kind == .sheet ? others.filter { $0 > view.me } : header.termState.recordReplicas
         return ReplicaSet(
             job: job, name: made.outputs, kind: .unpublished(bytes: made.bytes),
             nodes: made.nodes(with: view.me),

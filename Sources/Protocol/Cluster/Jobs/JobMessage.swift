@@ -45,7 +45,7 @@ public struct JobMessage: Equatable, Sendable {
         /// Any node: I have stored a replica of these outputs.
         case outputsKept(Digest)
         /// Home node: I am assembling the partition with this key, or have failed.
-        case partition(key: Digest, PartitionFailure?)
+        case partition(key: PartitionKey, PartitionFailure?)
     }
 
     /// A command. The comment of each case begins with the receiver, and names the sender if that is not the

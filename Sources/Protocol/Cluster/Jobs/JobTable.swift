@@ -56,10 +56,12 @@ public struct JobTable: Sendable {
 
     private struct Slot: Hashable {
         let parent: JobID
+        let kind: ChildKind
         let number: Int
 
         init(_ origin: ChildOrigin) {
             parent = origin.parent
+            kind = origin.kind
             number = origin.number
         }
     }
@@ -70,10 +72,10 @@ public struct JobTable: Sendable {
     private var indexByID: [JobID: Int] = [:]
     /// The number of jobs in each state.
     public private(set) var counts = JobCounts()
-    /// The jobs of sheets, by their parent job.
+    /// The child jobs, by their parent.
     private var childIDs: [JobID: Set<JobID>] = [:]
     private var childCount = 0
-    /// The sheets and partitions by their parent and number, and the numbers that have several of them.
+    /// The child jobs by their parent, kind and number, and the slots that have several of them.
     private var variantIDs: [Slot: [JobID]] = [:]
     private var contestedSlots: Set<Slot> = []
     private var pendingRequests: [JobID: Asked] = [:]
@@ -101,19 +103,23 @@ public struct JobTable: Sendable {
     /// All headers, by id.
     public var all: [JobHeader] { indexByID.keys.sorted().compactMap { self[$0] } }
 
-    /// Returns the sub-jobs for the sheets of a mosaic, including those of earlier runs, sorted by id.
+    /// Returns a job's children of all kinds, including those of earlier runs, sorted by id.
     public func children(of parent: JobID, includingDeleted: Bool = false) -> [JobHeader] {
         childIDs[parent]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
             ?? []
     }
 
-    /// Returns all sheets or partitions that have the parent and the number of this one, including itself.
+    /// Returns a job's children of one kind, including those of earlier runs, sorted by id.
+    public func children(_ kind: ChildKind, of parent: JobID, includingDeleted: Bool = false) -> [JobHeader] {
+        children(of: parent, includingDeleted: includingDeleted).filter { $0.origin?.kind == kind }
+    }
+
+    /// Returns all child jobs that have the parent, the kind and the number of this one, including itself.
     public func variants(of child: JobHeader) -> [JobHeader] {
         child.origin.flatMap { variantIDs[Slot($0)] }?.compactMap { self[$0] }.filter { !$0.isDeleted } ?? []
     }
 
-    /// The sheets and partitions that may not be in use. The many of jobs that completed at once are left
-    /// out.
+    /// The child jobs that may not be in use. The many of jobs that completed at once are left out.
     var doubtfulChildren: [JobHeader] {
         var ids = Set(contestedSlots.flatMap { variantIDs[$0] ?? [] })
         for (parent, children) in childIDs
@@ -123,10 +129,10 @@ public struct JobTable: Sendable {
         return ids.compactMap { self[$0] }
     }
 
-    /// Whether any job is a sheet of another.
+    /// Whether any job is a child of another.
     var hasChildren: Bool { childCount > 0 }
 
-    /// Returns the parent of a sheet's job. It is nil for other jobs, and while the parent is unknown.
+    /// Returns the parent of a child job. It is nil for other jobs, and while the parent is unknown.
     public func parent(of header: JobHeader) -> JobHeader? {
         header.origin.flatMap { self[$0.parent] }.flatMap { $0.origin == nil ? $0 : nil }
     }
@@ -216,8 +222,8 @@ public struct JobTable: Sendable {
         return update(header.deleted, now: now)
     }
 
-    /// Announces a changed header. Each node deletes the sheets of a deleted parent itself, which covers
-    /// sheets that the deleting node never heard of.
+    /// Announces a changed header. Each node deletes the children of a deleted parent itself, which covers
+    /// children that the deleting node never heard of.
     private mutating func announce(_ header: JobHeader, _ now: Instant) -> [Action] {
         let news: [Action] = [.changed(header), .rumour(header.rumour)]
         guard !fault.isInjected.sheetsOutliveDeletion else { return news }
@@ -227,7 +233,7 @@ public struct JobTable: Sendable {
         return parent(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
     }
 
-    /// Returns whether a job is a sheet, which expires with its parent regardless of its own age.
+    /// Returns whether a job is a child, which expires with its parent regardless of its own age.
     func expiresWithParent(_ id: JobID) -> Bool {
         self[id].map { !$0.isDeleted && parent(of: $0) != nil } ?? false
     }
@@ -290,7 +296,7 @@ public struct JobTable: Sendable {
         return merged
     }
 
-    /// Adds a header to the job table, its digests and its lists of sheets.
+    /// Adds a header to the job table, its digests and its lists of children.
     private mutating func list(_ header: JobHeader) {
         if let place = indexByID[header.id] {
             headers[place] = header
@@ -309,7 +315,7 @@ public struct JobTable: Sendable {
         childCount += 1
     }
 
-    /// Removes a header from the digests and the lists of sheets.
+    /// Removes a header from the digests and the lists of children.
     private mutating func unlist(_ header: JobHeader) {
         bucketSums[Self.bucket(header.id)] &-= header.comparisonHash
         formerBucketSums[Self.bucket(header.id)] &-= header.formerComparisonHash

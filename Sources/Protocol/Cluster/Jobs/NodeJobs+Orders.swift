@@ -52,7 +52,8 @@ extension NodeJobs {
             return peer != me && (isFromCoordinator || matchesHeader)
                 ? storeReplica(name, header, from: peer, now: now) : []
         case .takeSheet(let job, let sheet, let plan):
-            let origin = ChildOrigin(parent: id, number: sheet.number, key: sheet.key, run: message.run)
+            let origin = ChildOrigin(
+                parent: id, number: sheet.number, key: .sheet(sheet.key), run: message.run)
             return take(origin, as: job, plan: plan, from: peer)
         }
     }

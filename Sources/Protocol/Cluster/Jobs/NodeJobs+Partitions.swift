@@ -6,14 +6,14 @@ extension NodeJobs {
     /// job table.
     mutating func assemble(_ order: PartitionOrder, of parent: JobHeader, now: Instant) -> [JobAction] {
         guard parent.isLive, parent.termState.plan == order.plan else { return [] }
-        let child = jobTable.partitions(of: parent.id).first {
-            $0.origin?.key == order.key && records[$0.id]?.outputs.isEmpty == false
+        let child = jobTable.children(of: parent.id).first {
+            $0.origin?.key == .partition(order.key) && records[$0.id]?.outputs.isEmpty == false
         }
         if let child, view.hasSoundReplicas(me) {
             return announce(partition: child) + listAsReplicaNode(child, now)
         }
         let origin = ChildOrigin(
-            parent: parent.id, number: order.number, key: order.key, run: parent.state.run)
+            parent: parent.id, number: order.number, key: .partition(order.key), run: parent.state.run)
         guard assemblies[origin] == nil else { return [report(order, nil, parent)] }
         guard view.localPeer.canCoordinateAndStore, view.localPeer.fingerprint == parent.termState.fingerprint
         else {
@@ -92,7 +92,7 @@ extension NodeJobs {
 
     /// Sends the header of a partition to the coordinator that waits for it, ahead of the gossip.
     func announce(partition header: JobHeader) -> [JobAction] {
-        guard let origin = header.origin, origin.isPartition, let parent = jobTable[origin.parent],
+        guard let origin = header.origin, origin.kind == .partition, let parent = jobTable[origin.parent],
             parent.isLive, parent.term.node != me
         else { return [] }
         return [.send(message(header, .peer(.header(header))), to: parent.term.node)]

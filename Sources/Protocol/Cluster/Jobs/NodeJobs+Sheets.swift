@@ -1,4 +1,4 @@
-// A large mosaic is tiled into sheets, each of which is a sub-job of the job for the whole mosaic. This
+// A large mosaic is tiled into sheets, each of which is a child of the job for the whole mosaic. This
 // extension assigns and accepts sheets, and cancels the ones that the parent no longer needs (Jobs.md,
 // Sheets).
 
@@ -30,6 +30,7 @@ extension NodeJobs {
     /// Derives a sheet's request again from the parent's plan, since all nodes that stored it may be gone.
     func remakeRequest(ofSheet id: JobID) -> [JobAction] {
         guard let header = coordinators[id]?.header, header.term.counter > 1, let sheet = header.origin,
+            sheet.kind == .sheet,
             let parent = jobTable[sheet.parent], parent.state.run == sheet.run,
             let plan = parent.termState.plan
         else { return [] }
@@ -53,7 +54,7 @@ extension NodeJobs {
                 actions += coordinate(id, now) { [table = jobTable] coordinator, view in
                     coordinator.work { $0.review(table, &$1, view, replaced: &replaced, now: now) }
                 }
-                for sheet in replaced { actions += applyTableActions(jobTable.delete(sheet, now: now), now) }
+                for child in replaced { actions += applyTableActions(jobTable.delete(child, now: now), now) }
             } else if let header = coordinators[id].flatMap({ $0.isStored ? $0.header : nil }),
                 isAbandoned(header)
             {
@@ -66,7 +67,7 @@ extension NodeJobs {
     /// Returns whether the parent run that requested a sheet is over. A sheet that was resumed separately
     /// continues.
     private func isAbandoned(_ header: JobHeader) -> Bool {
-        guard header.isLive, header.state.run == .first, let sheet = header.origin, sheet.key != nil,
+        guard header.isLive, header.state.run == .first, let sheet = header.origin, !sheet.isLegacySheet,
             let parent = jobTable[sheet.parent]
         else { return false }
         return parent.state.run > sheet.run || parent.state.run == sheet.run && !parent.isLive
@@ -75,19 +76,18 @@ extension NodeJobs {
     /// Whether a sheet or a partition of a job has no outputs that a node could serve.
     func lacksChildren(_ parent: JobHeader) -> Bool {
         if jobTable.lacksPartitions(of: parent, view) { return true }
-        let all = jobTable.children(of: parent.id, includingDeleted: true).filter {
-            $0.origin?.isPartition == false
-        }
+        let all = jobTable.children(.sheet, of: parent.id, includingDeleted: true)
         let served = Set(
             all.filter { $0.isServed(in: view) && !jobTable.isOfAnotherPlan($0, parent) }.compactMap(
                 \.origin?.number))
         return served.count < parent.termState.sheets?.count ?? Set(all.compactMap(\.origin?.number)).count
     }
 
-    /// Returns the refusal for a user who cancels or deletes a single sheet, or nil for other jobs.
+    /// Returns the refusal for a user who cancels or deletes a single child job, or nil for other jobs.
     func refusal(toTouch header: JobHeader, verb: String) -> UserAnswer? {
-        guard let parent = header.origin?.parent, jobTable[parent] != nil else { return nil }
+        guard let origin = header.origin, jobTable[origin.parent] != nil else { return nil }
         return .refused(
-            reason: "job \(header.id) computes one part (a sheet) of job \(parent); \(verb) that job instead")
+            reason: "job \(header.id) computes one part (a \(origin.kind)) of job \(origin.parent); "
+                + "\(verb) that job instead")
     }
 }

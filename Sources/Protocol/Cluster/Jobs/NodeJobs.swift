@@ -266,7 +266,7 @@ public struct NodeJobs: Sendable {
                 jobTable[job] == nil ? "this node does not know job \(job)" : "job \(job) was deleted"
             return [.answered(job, number: number, .refused(reason: reason))]
         }
-        if kind == .cancel || header.origin?.isPartition == true,
+        if kind == .cancel || header.origin?.kind == .partition,
             let refusal = refusal(toTouch: header, verb: "\(kind)")
         {
             return [.answered(job, number: number, refusal)]

@@ -42,7 +42,7 @@ public struct FailureRisk: Sendable {
                 readable: live.filter { $0.state(of: .mosaics) != .missing })
         }
         let ids = Set(running.map(\.id))
-        for job in running where job.origin?.isPartition != true {
+        for job in running where job.origin?.kind != .partition {
             // The requirements of a job in sheets include those of its sheets.
             let isCovered = job.origin.map { ids.contains($0.parent) } ?? false
             add(job, withRequirements: !isCovered && !fault.isInjected.requirementsIgnored)

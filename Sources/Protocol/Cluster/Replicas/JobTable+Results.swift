@@ -30,7 +30,7 @@ extension JobTable {
     private func isResult(_ header: JobHeader, _ view: PeerView) -> Bool {
         guard header.files?.outputs != nil else { return false }
         guard let parent = parent(of: header) else { return true }
-        if header.origin?.isPartition == true, parent.files?.outputs == nil { return false }
+        if header.origin?.kind == .partition, parent.files?.outputs == nil { return false }
         return !isOfAnotherPlan(header, parent) && !hasBetterVariant(header, view)
     }
 
@@ -39,12 +39,16 @@ extension JobTable {
         guard let origin = child.origin, parent.files?.outputs != nil, let plan = parent.termState.plan else {
             return false
         }
-        if origin.isPartition { return child.termState.plan != plan || parent.isComplete && origin.hasGaps }
-        // The sheet is of a run that failed, after which the outputs of an earlier run were published again.
-        return origin.run > parent.outputsRun
-            && !variants(of: child).contains {
-                $0.origin?.key == origin.key && $0.origin?.run ?? .first <= parent.outputsRun
-            }
+        switch origin.key {
+        case .partition(let key): return child.termState.plan != plan || parent.isComplete && key.hasGaps
+        case .sheet:
+            // The sheet is of a run that failed, after which the outputs of an earlier run were published
+            // again.
+            return origin.run > parent.outputsRun
+                && !variants(of: child).contains {
+                    $0.origin?.key == origin.key && $0.origin?.run ?? .first <= parent.outputsRun
+                }
+        }
     }
 
     /// Variants with equal keys have equal pixels, so the one with the most replicas serves for all.

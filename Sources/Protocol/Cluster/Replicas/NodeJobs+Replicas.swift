@@ -42,7 +42,7 @@ extension NodeJobs {
         records[id]?.awaitsContents = false
         // With these headers, a job's replica nodes notice after a restart that all replica nodes of a
         // partition are gone.
-        let partitions = jobTable.partitions(of: id).filter { records[$0.id]?.stored == nil }
+        let partitions = jobTable.children(.partition, of: id).filter { records[$0.id]?.stored == nil }
         return partitions.map { .persist($0, contentFrom: nil) }
             + (isAwaited ? listAsReplicaNode(header, now) : [])
             + reviewLocalReplica(jobTable[id] ?? header, now)
@@ -153,7 +153,7 @@ extension NodeJobs {
                 guard let header = jobTable[id] else { continue }
                 // The header of a new partition has not reached the other node by gossip yet.
                 let first: [JobMessage.Body] =
-                    header.origin?.isPartition == true ? [.peer(.header(header))] : []
+                    header.origin?.kind == .partition ? [.peer(.header(header))] : []
                 actions += (first + [.order(.keepOutputs(name))]).map { .send(message(header, $0), to: node) }
             case .uncopyable(let id):
                 actions += coordinate(id, now) { coordinator, _ in coordinator.work { $0.reassemble(&$1) } }

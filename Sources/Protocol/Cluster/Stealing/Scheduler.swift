@@ -162,7 +162,8 @@ struct Scheduler: Sendable {
         // The home node of a sheet starts with all tasks, because the other nodes have sheets of their own.
         // That does not pay if it would receive more inputs than results.
         let received = WorkCost(of: claims.free, on: record.me, in: plan).received
-        if record.header.origin != nil, nodes.contains(where: { $0.id == record.me }), !claims.free.isEmpty,
+        if record.header.origin?.kind == .sheet, nodes.contains(where: { $0.id == record.me }),
+            !claims.free.isEmpty,
             received <= plan.resultBytes(claims.free)
         {
             return [grant(claims.free, to: record.me, record, now: now)]

@@ -107,7 +107,7 @@ struct JobObserver {
     var cancels: Set<Cancel> = []
     /// Jobs that a user deleted.
     var deletions: Set<JobID> = []
-    /// The jobs that make sheets, in the order in which they appeared.
+    /// The child jobs, in the order in which they appeared.
     var children: [JobID] = []
     /// The keys of the sheets that were complete at some time.
     var completeSheets: Set<Digest> = []

@@ -52,7 +52,7 @@ extension Checks {
 
     private func leftovers(of header: JobHeader, on machine: Machine, _ jobTable: JobTable) -> String? {
         guard header.isDeleted else { return nil }
-        if !jobTable.children(of: header.id).isEmpty { return "sheets" }
+        if !jobTable.children(of: header.id).isEmpty { return "children" }
         return machine.work.outputsByJob[header.id] == nil ? nil : "outputs"
     }
 
@@ -70,11 +70,11 @@ extension Checks {
         guard header.isComplete, header.origin == nil, let plan = files.plan.flatMap({ world.plans[$0] }),
             let jobTable = machine.node.jobs?.jobTable, header.state.author == header.term
         else { return nil }
-        let sheets = jobTable.children(of: header.id)
+        let sheets = jobTable.children(.sheet, of: header.id)
         for sheet in plan.sheets
-        where !sheets.contains(where: { $0.isComplete && $0.origin?.key == sheet.key }) {
+        where !sheets.contains(where: { $0.isComplete && $0.origin?.key == .sheet(sheet.key) }) {
             // The sheet's header may be on disks that are or were down.
-            let isKnown = sheets.contains { $0.origin?.key == sheet.key }
+            let isKnown = sheets.contains { $0.origin?.key == .sheet(sheet.key) }
             if isKnown && !observed.completeSheets.contains(sheet.key)
                 || observed.lostJobs.isEmpty && !isKnown
             {

@@ -10,7 +10,7 @@ extension Checks {
     /// S17: when a job completes, each file is on two regular nodes, unless the coordinator knows of no
     /// second node with free space. The check is skipped after a recent disk loss, which it may not know of.
     func checkReplicas(of header: JobHeader, by machine: Machine, _ world: World) {
-        guard header.origin?.isPartition != true, let jobOutputs = header.state.outcome.outputs,
+        guard header.origin?.kind != .partition, let jobOutputs = header.state.outcome.outputs,
             let view = machine.node.jobs?.view,
             disturbedIdentities.isEmpty,
             observed.lastDiskLoss.map({ world.time - $0 > Self.replicationTimeout }) ?? true

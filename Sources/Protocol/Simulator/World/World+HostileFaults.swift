@@ -79,6 +79,7 @@ extension World {
         let plan = known?.termState.plan ?? Digest(chance.next(), 0, 0, 0)
         let unknownTasks = TaskSet(1 << 20, 1 << 40)
         let unknownTask = TaskID(1 << 40)
+        let unknownPartition = PartitionKey(planHash: plan.words.0, gapsHash: 0, number: 0, count: 0)
         let wrong = TaskResult(task: unknownTask, digest: plan)
         let body: JobMessage.Body =
             switch chance.below(16) {
@@ -107,7 +108,9 @@ extension World {
                         .error(reason: JobReason(String(repeating: "no ", count: 10_000)))))
             case 11: .report(.holdings(plan: plan, unknownTasks, start: chance.next(), sequence: .max))
             case 12:
-                .report(.partition(key: plan, PartitionFailure(reason: "", lost: TaskSet([unknownTask]))))
+                .report(
+                    .partition(
+                        key: unknownPartition, PartitionFailure(reason: "", lost: TaskSet([unknownTask]))))
             case 13: .order(.damaged(plan: plan, unknownTask))
             case 14:
                 .order(

@@ -1,0 +1,92 @@
+// These are the rules for sheets: which job counts for a sheet, and which node makes the next one. Nodes get
+// the sheets of a mosaic a few at a time (Jobs.md, Sheets).
+
+extension ChildAssigner {
+    /// A node gets its next sheet while it assembles the last one, but has at most this many at a time.
+    static let maxSheetsPerNode = 3
+    /// A node that has not begun a sheet after so long is passed over.
+    static let sheetTimeout = Span.seconds(5)
+    /// The maximum number of attempts at a sheet that fails after its coordinator died.
+    static let maxSheetAttempts = 3
+
+    /// Returns the sheet with the job that counts for it, or nil if it has to be handed out.
+    func findSheet(_ index: Int, among variants: [JobHeader], _ run: RunID, _ view: PeerView) -> Child? {
+        let usable = variants.filter { Self.provides($0, plan.sheets[index], run, view) }
+        let isLost = usable.count < Self.maxSheetAttempts && usable.allSatisfy(Self.diedWithItsCoordinator)
+        return isLost ? nil : Child(job: usable.bestSheet(in: view))
+    }
+
+    /// Returns why the order for a sheet is withdrawn, or nil if its node may still begin it.
+    static func withdrawal(ofSheet assignment: Assignment, _ now: Instant) -> Withdrawal? {
+        now - (assignment.sent ?? now) < sheetTimeout ? nil : .homeFailed
+    }
+
+    /// Gives a sheet to each suitable node that renders none. Nodes that store the scenes come first.
+    mutating func placeSheets(
+        _ ready: [Int], of parent: JobHeader, _ jobTable: JobTable, _ view: PeerView, _ now: Instant
+    ) {
+        let homes = view.assemblers(with: plan.fingerprint, plan.sheetNeed).map(\.id)
+        var free = vacancies(on: homes)
+        // A node gets a sheet with remote scenes only when none with its own scenes is left.
+        for needsLocalScenes in [true, false] {
+            for index in ready where !free.isEmpty && children[index].assignments.isEmpty {
+                let sheet = plan.sheets[index]
+                var failures = children[index].failures
+                if homes.allSatisfy({ failures[$0] != nil }) { failures = [:] }
+                let position = free.firstIndex {
+                    failures[$0] == nil && (!needsLocalScenes || sheet.readers.contains($0))
+                }
+                guard let home = position.map({ free.remove(at: $0) }) else { continue }
+                let order = Order.sheet(Self.id(of: sheet, parent, jobTable, view), sheet)
+                children[index].failures = failures
+                children[index].assignments = [Assignment(order, to: home, view, now: now)]
+            }
+        }
+    }
+
+    /// Returns each node as many times as it can take further sheets.
+    private func vacancies(on homes: [NodeID]) -> [NodeID] {
+        let live = Dictionary(grouping: children.compactMap(\.job).filter(\.isLive), by: \.term.node)
+        let pending = children.flatMap(\.assignments)
+        return Offers.preference(homes, holdingInputs: plan.inputProviders).flatMap { node in
+            let active = live[node] ?? []
+            // A single node has nobody to steal from while its next sheet is prepared.
+            let wanted = min(
+                (homes.count == 1 ? 2 : 1) - active.count(where: \.isRendering),
+                Self.maxSheetsPerNode - active.count)
+            return repeatElement(node, count: max(0, wanted - pending.count { $0.home == node }))
+        }
+    }
+
+    /// Returns whether a job provides a sheet for this run. A job of an earlier run counts if it is complete.
+    private static func provides(
+        _ job: JobHeader, _ sheet: PlannedSheet, _ run: RunID, _ view: PeerView
+    ) -> Bool {
+        guard let origin = job.origin, origin.key == .sheet(sheet.key) else { return false }
+        if job.isLive { return origin.run >= run || job.state.run > .first }
+        switch job.state.outcome {
+        case .complete: return job.isServed(in: view)
+        case .partial: return origin.run >= run
+        case .running, .cancelled: return false
+        }
+    }
+
+    /// Returns whether a job failed after a takeover, perhaps because only the dead node had its plan.
+    private static func diedWithItsCoordinator(_ job: JobHeader) -> Bool {
+        guard case .partial(_, nil) = job.state.outcome else { return false }
+        return job.term.counter > 1
+    }
+
+    /// Returns the first unused job id for a sheet. Every coordinator of the run computes the same one.
+    private static func id(
+        of sheet: PlannedSheet, _ parent: JobHeader, _ jobTable: JobTable, _ view: PeerView
+    ) -> JobID {
+        let origin = ChildOrigin(
+            parent: parent.id, number: sheet.number, key: .sheet(sheet.key), run: parent.state.run)
+        let hasLegacyNodes = view.peers.contains { $0.isLegacy && $0.status != .left }
+        if hasLegacyNodes, let id = origin.legacyID, jobTable[id] == nil { return id }
+        var attempt = 0
+        while jobTable[origin.id(attempt: attempt)] != nil { attempt += 1 }
+        return origin.id(attempt: attempt)
+    }
+}
