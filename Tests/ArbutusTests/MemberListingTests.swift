@@ -10,8 +10,8 @@ import Testing
     @Test func membersAreSortedByNameAndDeadOnesShowNoCapacity() throws {
         let json = """
             {"node": "b1", "resilience": {"canLoseNode": true, "text": "Yes."}, "members": [
-              {"node": "a1", "name": "vm10", "state": "dead", "address": "c:1", "epoch": 1, "slots": 8,
-               "hasRoom": true, "why": "shut down"},
+              {"node": "a1", "name": "vm10", "state": "dead", "address": "c:1", "epoch": 1,
+               "why": "shut down"},
               {"node": "b1", "name": "vm2", "state": "alive", "address": "b:1", "epoch": 3, "slots": 4,
                "hasRoom": true, "why": "this node", "disks": {"cache": "ok", "mosaics": "hung"}},
               {"node": "c1", "state": "alive", "address": "a:1", "epoch": 2, "slots": 2, "hasRoom": false,

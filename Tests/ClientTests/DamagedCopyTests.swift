@@ -20,7 +20,7 @@ import Testing
         let corrupt = bytes.dropLast(1) + [~bytes[bytes.count - 1]]
 
         try corrupt.write(to: file)
-        #expect(try await api.checkCopies(of: id)?.map(\.files) == [["ndvi.tif"]])
+        #expect(try await api.checkCopies(of: id).map(\.files) == [["ndvi.tif"]])
         #expect(try Data(contentsOf: file) == bytes)
 
         try corrupt.write(to: file)

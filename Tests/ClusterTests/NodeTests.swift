@@ -221,7 +221,7 @@ import Testing
         #expect(node.membership.table[b]?.status == .alive)
     }
 
-    /// An older node forwards a shutdown notice without its flag, which may arrive later by another route.
+    /// Another node may declare a member dead before its shutdown notice arrives.
     @Test func aShutdownIsDistinguishedFromACrash() throws {
         var node = running()
         let (c, d) = (NodeID(short: 3), NodeID(short: 4))
@@ -236,8 +236,7 @@ import Testing
         #expect(node.membership.table[c]?.hasShutDown == true)
         let slot = try #require(node.membership.table.slot(of: c))
         #expect(node.membership.rumour(about: slot) == .dead(c, first, hasShutDown: true))
-        // A node that reports its own death has shut down, even without the flag of newer releases.
-        _ = node.step(gossip([.dead(b, first)]), at: at(5))
+        _ = node.step(gossip([.dead(b, first, hasShutDown: true)]), at: at(5))
         #expect(node.membership.table[b]?.hasShutDown == true)
         _ = node.step(gossip([.alive(record(b, 2, 0))]), at: at(6))
         #expect(node.membership.table[b]?.hasShutDown == false)

@@ -37,7 +37,7 @@ import Wire
 
     /// Creates one node's transfer endpoint, which can serve the test file.
     private func endpoint(
-        _ name: String, isOld: Bool = false, limits: LinkLimits = LinkLimits()
+        _ name: String, limits: LinkLimits = LinkLimits()
     ) async throws -> BulkEndpoint {
         let nodeFolder = "\(folder)/\(name)"
         try FileManager.default.createDirectory(atPath: nodeFolder, withIntermediateDirectories: true)
@@ -47,7 +47,7 @@ import Wire
             journal: try Journal(path: nodeFolder + "/journal.sqlite"),
             store: try BlobStore(folder: nodeFolder + "/store", limit: 1 << 30), outputs: outputs,
             roots: SceneRoots([]), answer: { _ in nil })
-        return try await BulkEndpoint(key: nodeFolder + "/node.key", items, isOld: isOld, limits: limits)
+        return try await BulkEndpoint(key: nodeFolder + "/node.key", items, limits: limits)
     }
 
     private struct Copied: Sendable {
@@ -106,16 +106,6 @@ import Wire
         #expect(relays[0].forwardedBytes + relays[1].forwardedBytes < Self.size + Self.slack)
         await BulkEndpoint.shutDown([first, second, reader])
     }
-
-    /// An older node ignores offsets and sends everything, so the reader skips the bytes that it has.
-    @Test(.timeLimit(.minutes(1))) func anOldNodeSendsAllAgain() async throws {
-        let (provider, reader) = (try await endpoint("owner", isOld: true), try await endpoint("reader"))
-        let relay = try LinkRelay(to: provider.port, [.cut(after: 5 << 20)])
-        reader.knows(provider.id, at: relay.port)
-        #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
-        #expect(relay.forwardedBytes > Self.size + (4 << 20))
-        await BulkEndpoint.shutDown([provider, reader])
-    }
 }
 
 /// A transport with a node's client and server for bulk transfers.
@@ -158,7 +148,7 @@ private final class BulkEndpoint: @unchecked Sendable {
         }
     }
 
-    init(key: String, _ items: LocalItems, isOld: Bool, limits: LinkLimits) async throws {
+    init(key: String, _ items: LocalItems, limits: LinkLimits) async throws {
         let (identity, _) = try NodeKeyFile(path: key, machine: "m").load()
         let secret = [UInt8](repeating: 7, count: 32)
         var options = Transport.Options(
@@ -166,7 +156,6 @@ private final class BulkEndpoint: @unchecked Sendable {
             keys: SealingKeys(KeyTable(first: SealingKeys.name(of: secret), secret: secret)),
             listen: Address("127.0.0.1:0"))
         options.limits = limits
-        if isOld { options.terms = LinkTerms(versions: 1...1, features: 0) }
         let (dialer, logger, threads) = (Dialer(), Logger(label: "test"), serving)
         let client = BulkClient(tally: NodeCounters(), meter: LinkMeter { _ in }) { dialer.dial($0) }
         let uplink = UplinkWatch(logger: logger) { _ in }
@@ -174,7 +163,6 @@ private final class BulkEndpoint: @unchecked Sendable {
             options,
             bulk: { link in
                 if link.dial != nil { return client.linkEstablished(link) }
-                if isOld { return OldServer(link, items) }
                 return BulkServer(
                     link, items: items, instructions: PeerInstructions(), tally: NodeCounters(),
                     threads: threads,
@@ -200,33 +188,4 @@ private final class BulkEndpoint: @unchecked Sendable {
             endpoint.dialer.state.withLock { ($0.transport, $0.client) = (nil, nil) }
         }
     }
-}
-
-/// Answers like an older node, which ignores the field `offset`.
-private final class OldServer: BulkReceiver {
-    private let link: BulkLink
-    private let items: LocalItems
-
-    init(_ link: BulkLink, _ items: LocalItems) { (self.link, self.items) = (link, items) }
-
-    func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {
-        let message = [UInt8](payload)
-        Task { [link, items] in
-            do {
-                guard let source = try items.open(try WireBulk.request(message)) else { return link.close() }
-                let item = BulkItemReader(source)
-                try await link.send(
-                    .control, stream: stream, WireBulk.encode(.follows(length: item.length)))
-                while let piece = item.next(BulkServer.pieceBytes) {
-                    try await link.send(.data, stream: stream, piece)
-                }
-            } catch {
-                print("the old node's answer ended: \(error)")
-            }
-        }
-    }
-
-    func writabilityChanged(_ isWritable: Bool) {}
-
-    func ended(_ loss: LinkLoss) {}
 }

@@ -122,21 +122,15 @@ import Wire
     @Test func nodesThatCannotListTheirScenesAreNamed() throws {
         let folder = NSTemporaryDirectory() + "arbutus-lists-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let (localID, old) = (NodeID(short: 1), NodeID(short: 2))
+        let (localID, other) = (NodeID(short: 1), NodeID(short: 2))
         func all(_ answer: @escaping @Sendable (BulkRequest) throws -> [UInt8]) throws -> NodesScenes {
             ClusterScenes(localID: localID, disk: try disk(folder), peers: Peer(answer: answer)) {
-                [localID, old]
+                [localID, other]
             }.all()
         }
-        // An older node does not know this query, and returns its status instead.
-        let facts = Array(#"{"node": "2", "name": "vm2", "version": "0.1", "load": 0, "cores": 2}"#.utf8)
-        #expect(
-            try all { _ in facts }.notes == [
-                "node own is still reading its folders; more scenes may follow",
-                "node \(old) runs an older release, which cannot list its scenes; upgrade it",
-            ])
-        let silent = try all { _ in throw BulkFailure.unreachable(old) }
-        #expect(silent.notes.last?.hasPrefix("the scenes of node \(old) are missing: ") == true)
+        let silent = try all { _ in throw BulkFailure.unreachable(other) }
+        #expect(silent.notes.first == "node own is still reading its folders; more scenes may follow")
+        #expect(silent.notes.last?.hasPrefix("the scenes of node \(other) are missing: ") == true)
     }
 
     /// A list that did not change does not go over the network again.

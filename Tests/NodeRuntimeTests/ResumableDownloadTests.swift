@@ -8,47 +8,36 @@ import Wire
 struct ResumableDownloadTests {
     private let a = NodeID(short: 1)
     private let b = NodeID(short: 2)
-    private let blob = BulkRequest.blob(key: Digest(1, 2, 3, 4))
-
-    private func deliver(_ bytes: [UInt8], by node: NodeID, to copy: inout ResumableDownload) throws
-        -> [UInt8]
-    {
-        try bytes.withUnsafeBytes { Array(try copy.received($0, from: node)) }
-    }
+    private let blob = BulkRequest.result(key: Digest(1, 2, 3, 4))
 
     @Test func aTransferResumesFromAnyNode() throws {
         var copy = ResumableDownload(blob, limit: 100)
         #expect(copy.next == blob)
         try copy.answered(5, from: 0, by: a)
-        #expect(try deliver([1, 2, 3], by: a, to: &copy) == [1, 2, 3])
+        try copy.received(3, from: a)
         #expect(copy.next == .rest(of: blob, from: 3))
         try copy.answered(2, from: 3, by: b)
-        #expect(try deliver([4, 5], by: b, to: &copy) == [4, 5])
+        try copy.received(2, from: b)
         #expect(copy.isComplete)
         #expect(copy.senders == [a, b])
     }
 
-    @Test func bytesThatAnOldNodeRepeatsAreSkipped() throws {
+    @Test func aCopyThatEndsBeforeTheOffsetIsRefused() {
         var copy = ResumableDownload(.rest(of: blob, from: 3), limit: 100)
-        try copy.answered(6, from: 0, by: a)
-        #expect(try deliver([1, 2], by: a, to: &copy) == [])
-        #expect(copy.senders == [], "it sent nothing new")
-        #expect(try deliver([3, 4, 5], by: a, to: &copy) == [4, 5])
-        #expect(copy.next == .rest(of: blob, from: 5))
-        try copy.answered(6, from: 0, by: a)
-        #expect(try deliver([1, 2, 3, 4, 5, 6], by: a, to: &copy) == [6])
-        #expect(copy.isComplete)
+        #expect(throws: BulkFailure.refused(a, "its copy has fewer than 3 bytes")) {
+            try copy.answered(2, from: 0, by: a)
+        }
     }
 
     @Test func aPartEndsWhereItWasAskedToEnd() throws {
         var copy = ResumableDownload(.part(of: blob, from: 2, count: 3), limit: 5)
         #expect(copy.next == .part(of: blob, from: 2, count: 3))
         try copy.answered(3, from: 2, by: a)
-        #expect(try deliver([3], by: a, to: &copy) == [3])
+        try copy.received(1, from: a)
         #expect(copy.next == .part(of: blob, from: 3, count: 2))
-        // An older version sends all that it has.
-        try copy.answered(100, from: 0, by: b)
-        #expect(try deliver([1, 2, 3, 4, 5, 6, 7], by: b, to: &copy) == [4, 5])
+        #expect(throws: BulkFailure.tooLarge(b)) { try copy.answered(3, from: 3, by: b) }
+        try copy.answered(2, from: 3, by: b)
+        try copy.received(2, from: b)
         #expect(copy.isComplete)
     }
 
@@ -57,10 +46,10 @@ struct ResumableDownloadTests {
         var copy = ResumableDownload(range, limit: 50)
         // The file ends there.
         try copy.answered(4, from: 0, by: a)
-        #expect(try deliver([1, 2, 3], by: a, to: &copy) == [1, 2, 3])
+        try copy.received(3, from: a)
         #expect(copy.next == .sceneRange(path: "/a", version: 7, offset: 103, count: 1))
         try copy.answered(1, from: 0, by: a)
-        #expect(try deliver([4], by: a, to: &copy) == [4])
+        try copy.received(1, from: a)
         #expect(copy.isComplete)
     }
 
@@ -68,10 +57,10 @@ struct ResumableDownloadTests {
         var copy = ResumableDownload(blob, limit: 10)
         #expect(throws: BulkFailure.tooLarge(a)) { try copy.answered(11, from: 0, by: a) }
         try copy.answered(5, from: 0, by: a)
-        _ = try deliver([1, 2, 3], by: a, to: &copy)
+        try copy.received(3, from: a)
         #expect(throws: BulkFailure.self) { try copy.answered(3, from: 3, by: b) }
         #expect(throws: BulkFailure.tooLarge(b)) { try copy.answered(1, from: 4, by: b) }
-        #expect(throws: BulkFailure.tooLarge(a)) { try deliver([4, 5, 6], by: a, to: &copy) }
+        #expect(throws: BulkFailure.tooLarge(a)) { try copy.received(3, from: a) }
     }
 
     @Test func anInstructionIsNotRetried() {

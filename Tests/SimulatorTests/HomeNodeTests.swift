@@ -107,12 +107,11 @@ import Testing
         job.world.inject(.farewell(5, .left))
         try job.run { job.children.count >= 6 }
         for index in 0..<5 {
-            job.install(on: index, engine: 2, supportsPartitions: true)
+            job.install(on: index, engine: 2)
             job.simulation.run(for: .seconds(1))
         }
         try job.runToCompletion()
         #expect(job.isReplicated && job.header?.termState.fingerprint == Workload.engine(2))
-        job.world.machines[5].supportsPartitions = false
         job.world.inject(.replace(5))
         try job.run {
             let known =
@@ -123,13 +122,24 @@ import Testing
         try job.run { job.world.machines.allSatisfy(\.work.outputsByJob.isEmpty) }
     }
 
-    @Test func aSeriesStaysInOnePieceWhileAnOldMemberIsAbsent() throws {
-        let job = Scenario(.series, seed: 1)
-        job.install(on: 5, engine: 0, supportsPartitions: false)
-        job.simulation.run(for: .seconds(3))
-        job.world.inject(.kill(5))
+    @Test(arguments: [OutputShape.series, .sheets]) func aNodeOfTooOldAReleaseGetsNothing(shape: OutputShape)
+        throws
+    {
+        let job = Scenario(shape, seed: 1)
+        let old = job.world.machines[5]
+        old.supportsPartitions = false
+        job.install(on: 5, engine: 0)
         try job.runToCompletion()
-        #expect(job.files.count == 1 && job.isReplicated)
+        #expect(job.files.count == 13 && job.isReplicated)
+        #expect(old.work.outputsByJob.isEmpty && old.node.jobs?.jobTable[job.id] == nil)
+        for machine in job.world.machines.prefix(5) {
+            #expect(machine.node.membership.outdatedNodes.map(\.id) == [old.identity.id])
+            #expect(machine.node.membership.table[old.identity.id]?.status.isPresent != true)
+        }
+        old.supportsPartitions = true
+        job.install(on: 5, engine: 1)
+        try job.run { job.world.machines.allSatisfy { $0.node.membership.table.count(.alive) == 5 } }
+        #expect(job.world.machines.allSatisfy { $0.node.membership.outdatedNodes.isEmpty })
     }
 
     @Test(arguments: [OutputShape.oneFile, .series, .sheets], [false, true])
@@ -150,7 +160,7 @@ import Testing
     ) throws {
         let job = Scenario(shape, seed: 1)
         job.world.machines[0].freeBytes = 1 << 20
-        job.install(on: 0, engine: 1, supportsPartitions: true)
+        job.install(on: 0, engine: 1)
         try job.runToCompletion()
         let large = job.files.dropFirst(shape == .onePiece ? 0 : 1)
         #expect(job.isReplicated && !large.contains(where: job.world.machines[0].work.hasOutputs))

@@ -44,7 +44,7 @@ import Testing
         let job = Scenario(shape, seed: 3) { $0.jobs[0].memory = 500 }
         for index in 0..<6 {
             job.world.machines[index].memory = index >= 4 ? largest : 100
-            job.install(on: index, engine: 1, supportsPartitions: true)
+            job.install(on: index, engine: 1)
         }
         return job
     }

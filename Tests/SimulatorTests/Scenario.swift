@@ -62,9 +62,8 @@ final class Scenario {
         !files.isEmpty && files.allSatisfy { replicaNodes(of: $0).count { !$0.isGuest } >= 2 }
     }
 
-    /// Restarts a machine with another release.
-    func install(on index: Int, engine: Int, supportsPartitions: Bool) {
-        world.machines[index].supportsPartitions = supportsPartitions
+    /// Restarts a machine with another engine.
+    func install(on index: Int, engine: Int) {
         world.inject(.engine(index, engine))
     }
 }

@@ -45,12 +45,6 @@ import Testing
         #expect(offered(at: "127.0.0.1:7481", host: "0.0.0.0", to: .elsewhere) == nil)
     }
 
-    @Test func anOlderNodeTellsWhatItListensAt() {
-        let facts = offered(Self.facts("0.0.0.0:8480"), at: "vm2:7480", to: .elsewhere)
-        #expect(facts.web == "vm2:8480")
-        #expect(facts.pages == "http://vm2:8480")
-    }
-
     @Test func whatTheOperatorSaysIsOfferedToEverybody() {
         let url = "https://vm2.example.org"
         #expect(offered(at: "10.0.0.2:7480", host: "127.0.0.1", advertised: url, to: .elsewhere) == url)

@@ -190,7 +190,7 @@ extension Samples {
     mutating func bulkRequests() -> [BulkRequest] {
         let path = "a" + text(areExtreme ? 4000 : 80)
         return [
-            .content(digest()), .blob(key: digest()), .result(key: digest()), .manifest(digest()),
+            .content(digest()), .result(key: digest()), .manifest(digest()),
             .output(digest()),
             .sceneStatus(path: path),
             .sceneRange(
@@ -214,7 +214,7 @@ extension Samples {
             .question(.scenes(after: 2 + UInt64(number(.max - 2)))), .question(.entries([103, 101, 116])),
             .question(.copy(job())), .question(.stored([1, 2])), .question(.history(job(), given: [])),
             .question(.history(job(), given: [123, 125])),
-            .rest(of: .blob(key: digest()), from: 1 + number(.max - 1)),
+            .rest(of: .result(key: digest()), from: 1 + number(.max - 1)),
             .rest(of: .output(digest()), from: 1 + number(1 << 40)),
             .part(of: .output(digest()), from: number(1 << 40), count: 1 + number(1 << 30)),
         ]

@@ -92,17 +92,16 @@ import Wire
         #expect(rumours == [])
     }
 
-    /// Releases without long titles refuse one of more than 256 bytes, and ignore the other field.
-    @Test func longTitlesAreCutForOlderNodes() throws {
+    /// Release 0.6.0 sends and stores a long title in field 9, beside a shortened one.
+    @Test func aLongTitleIsReadFromEitherField() throws {
         let term = Term(counter: 1, node: NodeID(short: 5), start: 6)
-        let title = String(repeating: "山", count: 200)
-        let header = JobHeader(
-            id: JobID(high: 1, low: 2), title: title, request: Digest(1, 2, 3, 4), term: term)
-        let bytes = WireHeader.encode(header)
-        #expect(try WireHeader.decode(bytes).title == title)
-        let short = try #require(header.shortTitle)
-        #expect(short.utf8.count <= 256 && short.hasSuffix("山…"))
-        #expect(bytes.firstRange(of: Array(short.utf8)) != nil)
+        func header(_ title: String) -> JobHeader {
+            JobHeader(id: JobID(high: 1, low: 2), title: title, request: digest, term: term)
+        }
+        let long = header(String(repeating: "山", count: 200))
+        #expect(try WireHeader.decode(WireHeader.encode(long)) == long)
+        let former = WireHeader.encode(header("山…")) + [0x4a, 0xd8, 0x04] + Array(long.title.utf8)
+        #expect(try WireHeader.decode(former) == long)
     }
 
     @Test func aRecordWithUnknownFieldsIsRelayedUnchanged() throws {

@@ -22,7 +22,6 @@ import Wire
         #expect(rumours == [rumour])
     }
 
-    /// Older nodes ignore the last field, and never send it.
     @Test func aShutdownNoticeIsTheseBytes() throws {
         let expected = bytes("28 01  7a 0f  1a 0d  09  01 00 00 00 00 00 00 a0  10 05  20 01")
         let subject = NodeID(short: 0xa000_0000_0000_0001)
@@ -90,11 +89,11 @@ import Wire
         #expect((seal.publicKey, seal.signature, seal.signed) == (key, signature, expected))
     }
 
-    /// Older nodes pass these flags on, and never set them.
-    @Test(arguments: [(true, true, 0xE7), (false, true, 0xC7), (false, false, 0x07)])
-    func guestsAreTwoFlagsOfTheRecord(isGuest: Bool, knowsGuests: Bool, flags: Int) throws {
+    /// The flags 4, 64 and 128 announce capabilities that release 0.6.0 looks for.
+    @Test(arguments: [(true, 0xE7), (false, 0xC7)])
+    func everyRecordHasTheCapabilityFlags(isGuest: Bool, flags: Int) throws {
         var engine = EngineState(fingerprint: Digest(8, 9, 10, 11), slots: 1)
-        (engine.isGuest, engine.knowsGuests, engine.keepsJobs) = (isGuest, knowsGuests, knowsGuests)
+        engine.isGuest = isGuest
         let claim = AliveClaim(
             id: NodeID(short: 1), start: StartID(bits: 3), version: Version(epoch: 4, incarnation: 5),
             address: Address(""), keys: [], engine: engine)
@@ -103,17 +102,16 @@ import Wire
         #expect(try WireRecord.decode(unsigned + claim.signedBytes).claim == claim)
     }
 
-    /// Older nodes ignore the request's offset and send everything, and their replies have no offset.
     @Test func aResumedDownloadIsTheseBytes() throws {
         let digest = (1...32).map { $0 < 16 ? "0\(String($0, radix: 16))" : String($0, radix: 16) }
-        let blob = bytes("12 20 " + digest.joined(separator: " "))
-        guard case .blob(let key) = try WireBulk.request(blob) else {
+        let output = bytes("22 20 " + digest.joined(separator: " "))
+        guard case .output(let file) = try WireBulk.request(output) else {
             Issue.record("it is read as another request")
             return
         }
-        let expected = blob + bytes("c8 01 ac 02")
-        #expect(WireBulk.encode(.rest(of: .blob(key: key), from: 300)) == expected)
-        #expect(try WireBulk.request(expected) == .rest(of: .blob(key: key), from: 300))
+        let expected = output + bytes("c8 01 ac 02")
+        #expect(WireBulk.encode(.rest(of: .output(file), from: 300)) == expected)
+        #expect(try WireBulk.request(expected) == .rest(of: .output(file), from: 300))
         #expect(try WireBulk.reply(bytes("08 05 30 ac 02")) == .restFollows(length: 5, from: 300))
         #expect(try WireBulk.reply(bytes("08 05")) == .follows(length: 5))
     }

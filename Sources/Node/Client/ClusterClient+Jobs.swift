@@ -4,7 +4,7 @@ public import Foundation
 // The client's calls for jobs: submitting, listing, cancelling, resuming and deleting them.
 
 extension ClusterClient {
-    /// Returns a job's warnings. Older nodes have none, and a failure does not stop the caller.
+    /// Returns a job's warnings. A failure does not stop the caller.
     public func warnings(of job: String) async -> [WarningReport] {
         do { return try await value(WarningsReport.self, .anywhere("/jobs/\(job)/warnings")).warnings } catch
         {
@@ -57,14 +57,14 @@ extension ClusterClient {
             + "request uses something new, upgrade the nodes or choose a newer one with --node"
     }
 
-    /// Returns a random job id. It ends in four zeros, or release 0.3.0 would not split the job into sheets.
+    /// Returns a random job id.
     public static func newJobID() -> String {
-        (0..<14).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined() + "0000"
+        (0..<16).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined()
     }
 
     /// Returns the jobs in order of id, and the raw JSON response.
     ///
-    /// - Parameter query: the parameters of `/jobs`. A node of an older version gives all jobs in any case.
+    /// - Parameter query: the parameters of `/jobs`.
     public func jobs(_ query: [String: String] = [:]) async throws -> (jobs: [JobReport], json: Data) {
         let parameters = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(Self.percentEncoded($0.value))" }
         var call = Call(parameters.isEmpty ? "/jobs" : "/jobs?" + parameters.joined(separator: "&"))
@@ -102,16 +102,11 @@ extension ClusterClient {
         return jobs
     }
 
-    /// Returns a mosaic's sheets. The list is empty for a single file, and from nodes of older versions.
+    /// Returns a mosaic's sheets. The list is empty for a single file.
     public func sheets(of id: String) async throws -> SheetsReport {
         var call = Call.anywhere("/jobs/\(id)/sheets")
         call.needsEveryAnswer = true
-        do { return try await value(SheetsReport.self, call) } catch let error
-            as ClientError
-        {
-            guard case .refused(404, _) = error else { throw error }
-            return SheetsReport(sheets: [], bounds: nil)
-        }
+        return try await value(SheetsReport.self, call)
     }
 
     /// Stops a job.

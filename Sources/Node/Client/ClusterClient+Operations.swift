@@ -123,16 +123,12 @@ extension ClusterClient {
     }
 
     /// Tells the replica nodes of a job's outputs to check and repair their replicas.
-    ///
-    /// - Returns: nil when the nodes that were asked are too old for that.
-    public func checkCopies(of job: String) async throws -> [CheckedCopy]? {
+    public func checkCopies(of job: String) async throws -> [CheckedCopy] {
         var copies: [CheckedCopy] = []
-        do {
-            _ = try await postForLines("/jobs/\(Self.percentEncoded(job))/check", triesAllNodes: true) {
-                line, node in
-                copies.append(try Self.read(CheckedCopy.self, line, of: node))
-            }
-        } catch ClientError.refused(let status, _) where [404, 405].contains(status) { return nil }
+        _ = try await postForLines("/jobs/\(Self.percentEncoded(job))/check", triesAllNodes: true) {
+            line, node in
+            copies.append(try Self.read(CheckedCopy.self, line, of: node))
+        }
         return copies
     }
 

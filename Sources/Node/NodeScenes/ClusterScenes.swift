@@ -101,12 +101,7 @@ package final class ClusterScenes: Sendable {
         do {
             let question = BulkRequest.question(.scenes(after: before?.number))
             let bytes = try peers.bytes(question, from: node, limit: Self.listLimit)
-            guard var list = try? JSONDecoder().decode(SceneList.self, from: Data(bytes))
-            else {
-                return CachedList(
-                    note: "node \(node) runs an older release, which cannot list its scenes; upgrade it",
-                    fetched: .now)
-            }
+            var list = try JSONDecoder().decode(SceneList.self, from: Data(bytes))
             if list.scenes == nil { (list.scenes, list.problems) = (before?.scenes, before?.problems) }
             return CachedList(list: list, fetched: .now)
         } catch {

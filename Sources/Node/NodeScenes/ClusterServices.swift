@@ -122,15 +122,12 @@ package final class ClusterServices: FileSigner {
 
     // MARK: Questions between nodes
 
-    /// Queries another node. The answer is nil or empty if the node is unreachable, lacks the credentials, or
-    /// runs an older release, which sends its status instead.
+    /// Queries another node. The answer is nil or empty if the node is unreachable or lacks the credentials.
     func answer(of node: NodeID, to question: ServiceQuestion) throws -> ServiceAnswer? {
         let asked = BulkRequest.question(.service(Array(try JSONEncoder().encode(question))))
         do {
             let bytes = try peers.bytes(asked, from: node, limit: Self.answerLimit)
-            let answer = try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
-            // Releases up to 0.5.0 send this error where later ones send an empty answer. Try the next node.
-            return answer.failure?.hasPrefix("unknown service") == true ? nil : answer
+            return try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
         } catch is BulkFailure {
             return nil
         }

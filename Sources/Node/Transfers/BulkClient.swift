@@ -106,10 +106,8 @@ package final class BulkClient: PeerFiles, Sendable {
             case .reply(.refused(let reason)): throw BulkFailure.refused(node, reason)
             case .reply: throw BulkFailure.refused(node, "its reply does not match the request")
             case .data(let bytes):
-                try bytes.withUnsafeBytes { bytes in
-                    let new = try download.received(bytes, from: node)
-                    if !new.isEmpty { try take(new) }
-                }
+                try download.received(bytes.count, from: node)
+                if !bytes.isEmpty { try bytes.withUnsafeBytes { try take($0) } }
                 tally.moved(in: bytes.count)
                 frames.recycle(bytes)
             }

@@ -70,7 +70,7 @@ package final class BulkServer: BulkReceiver, Sendable {
                 return sendReply(try LocalItems.answer(request, items.roots), stream)
             default: break
             }
-            guard let source = try items.open(request) else { return relay(request, stream) }
+            guard let source = try items.open(request) else { return sendReply(.absent, stream) }
             let reader =
                 switch request {
                 case .rest(_, let offset): BulkItemReader(source, from: offset)
@@ -83,16 +83,6 @@ package final class BulkServer: BulkReceiver, Sendable {
         } catch {
             logger.warning("cannot answer node \(link.peer.id): \(error)")
             link.close()
-        }
-    }
-
-    /// Answers a request for something that this node does not store.
-    private func relay(_ request: BulkRequest, _ stream: UInt32) {
-        guard case .part(.output(let file), let offset, let count) = request, count <= BulkRequest.rangeLimit,
-            offset <= .max - count, let bytes = items.relay(offset..<offset + count, file, link.peer.id)
-        else { return sendReply(.absent, stream) }
-        sendReply(.restFollows(length: bytes.count, from: offset), stream) { [self] in
-            sendNext(of: BulkItemReader(.bytes(bytes)), request, stream)
         }
     }
 

@@ -1,5 +1,5 @@
 package import Blobs
-package import Cluster
+import Cluster
 import Engine
 import Foundation
 package import Journals
@@ -19,18 +19,11 @@ package struct LocalItems: Sendable {
     package let answer: @Sendable (PeerQuestion) throws -> [UInt8]?
     /// Finds a file of the `NodeExtension`. Peers request such files in the same way as outputs.
     package var extensionFile: @Sendable (ContentHash) -> String? = { _ in nil }
-    /// Fetches a range of an output from other nodes, if the asker cannot do that itself.
-    package var relay: @Sendable (Range<Int>, _ output: Digest, _ asker: NodeID) -> [UInt8]? = { _, _, _ in
-        nil
-    }
 
     package init(
         journal: Journal, store: BlobStore, outputs: OutputStore, roots: SceneRoots,
         answer: @escaping @Sendable (PeerQuestion) throws -> [UInt8]?,
-        extensionFile: @escaping @Sendable (ContentHash) -> String? = { _ in nil },
-        relay: @escaping @Sendable (Range<Int>, _ output: Digest, _ asker: NodeID) -> [UInt8]? = { _, _, _ in
-            nil
-        }
+        extensionFile: @escaping @Sendable (ContentHash) -> String? = { _ in nil }
     ) {
         self.journal = journal
         self.store = store
@@ -38,7 +31,6 @@ package struct LocalItems: Sendable {
         self.roots = roots
         self.answer = answer
         self.extensionFile = extensionFile
-        self.relay = relay
     }
 
     /// An item's bytes, in memory or as a part of a file, which `BulkItemReader` closes.
@@ -62,11 +54,6 @@ package struct LocalItems: Sendable {
         case .content(let digest): return try journal.content(digest.bytes).map(Source.bytes)
         case .manifest(let digest):
             return outputs.manifestBytes(digest.hash).map { Source.bytes(Array($0)) }
-        case .blob(let key):
-            guard let entry = store.find(key.hash, verify: false),
-                let file = try? store.open(entry)
-            else { return nil }
-            return .file(descriptor: file, offset: BlobStore.Entry.headBytes, length: entry.length)
         case .result(let key):
             // The store may remove the blob before it is opened.
             guard let entry = store.find(key.hash), let file = try? store.open(entry) else { return nil }

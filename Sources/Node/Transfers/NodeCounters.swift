@@ -104,7 +104,7 @@ extension BulkRequest {
     var kind: String {
         switch self {
         case .content: "content"
-        case .blob, .result: "blob"
+        case .result: "blob"
         case .manifest: "manifest"
         case .output: "output"
         case .sceneStatus, .sceneRange, .sceneFolder: "scene"

@@ -57,6 +57,8 @@ extension PeerFiles {
         throws
     {
         buffer.removeAll(keepingCapacity: true)
+        // On the wire, a length of zero asks for the whole rest.
+        guard !range.isEmpty else { return }
         buffer.reserveCapacity(range.count)
         try copy(
             .part(of: item, from: range.lowerBound, count: range.count), from: nodes, limit: range.upperBound

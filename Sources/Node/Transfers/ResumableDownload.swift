@@ -14,8 +14,6 @@ struct ResumableDownload {
     private(set) var position: Int
     /// The final offset, once a node has announced it.
     private var total: Int?
-    /// The number of duplicate bytes to skip, because an older release always sends from the start.
-    private var bytesToSkip = 0
     /// The nodes that sent bytes. If there are several, a digest mismatch cannot be blamed on one.
     private(set) var senders: [NodeID] = []
 
@@ -57,28 +55,20 @@ struct ResumableDownload {
     /// Handles a response header, which announces `length` bytes from `offset`.
     mutating func answered(_ length: Int, from offset: Int, by node: NodeID) throws(BulkFailure) {
         let begin = if case .sceneRange = request { position } else { offset }
-        // An older release ignores the end of the range, and sends the rest of the item.
-        let last = min(begin + length, end ?? .max)
-        guard begin <= position, last <= limit else { throw .tooLarge(node) }
+        let last = begin + length
+        guard begin <= position, last <= min(limit, end ?? .max) else { throw .tooLarge(node) }
+        // A node answers from the start if the offset is beyond the end of its copy.
+        guard begin == position else { throw .refused(node, "its copy has fewer than \(position) bytes") }
         guard total == nil || total == last else {
             throw .refused(node, "its copy has \(last) bytes, but other copies have \(total ?? 0)")
         }
-        (total, bytesToSkip) = (last, position - begin)
+        total = last
     }
 
-    /// Handles a chunk of the response, and returns the bytes that are new.
-    mutating func received(
-        _ bytes: UnsafeRawBufferPointer, from node: NodeID
-    ) throws(BulkFailure) -> UnsafeRawBufferPointer {
-        guard let total else { throw .tooLarge(node) }
-        let expectedBytes = total - (position - bytesToSkip)
-        guard bytes.count <= expectedBytes || end != nil else { throw .tooLarge(node) }
-        let bytes = UnsafeRawBufferPointer(rebasing: bytes.prefix(expectedBytes))
-        let duplicates = min(bytesToSkip, bytes.count)
-        bytesToSkip -= duplicates
-        guard duplicates < bytes.count else { return UnsafeRawBufferPointer(start: nil, count: 0) }
-        position += bytes.count - duplicates
-        if !senders.contains(node) { senders.append(node) }
-        return UnsafeRawBufferPointer(rebasing: bytes[duplicates...])
+    /// Handles a chunk of the response with `count` bytes.
+    mutating func received(_ count: Int, from node: NodeID) throws(BulkFailure) {
+        guard let total, count <= total - position else { throw .tooLarge(node) }
+        position += count
+        if count > 0, !senders.contains(node) { senders.append(node) }
     }
 }

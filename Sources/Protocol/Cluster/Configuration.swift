@@ -83,6 +83,8 @@ public struct Configuration: Equatable, Sendable {
     public var forgetReplaced = Span.seconds(60)
     /// A guest that died or left is forgotten after this time.
     public var forgetGuest = Span.seconds(60)
+    /// A node that was refused for its release is no longer reported after this much silence.
+    public var forgetOutdated = Span.seconds(300)
     /// The number of most recent tombstones that are kept.
     public var maxTombstones = 1024
     /// The maximum number of members; further ones are refused.

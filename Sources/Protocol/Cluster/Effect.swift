@@ -127,6 +127,9 @@ public enum Effect: Equatable, Sendable {
     case job(JobAction)
     /// Every seed was tried once.
     case ready
+    /// This node may not join, because its release is older than `Release.oldestAllowed`. It is reported once
+    /// for as long as it keeps trying.
+    case refusedOutdated(AliveRecord)
     /// A peer's message was not used.
     case dropped(NodeID, DropReason)
     case exit(ExitReason)

@@ -4,9 +4,8 @@ public import Cluster
 public indirect enum BulkRequest: Hashable, Sendable {
     /// A request or a plan, by its digest.
     case content(Digest)
-    /// A task's blob, by the task's key.
-    case blob(key: Digest)
-    /// A task's blob, preceded by its header. The sender verifies the digest, so ranges can be trusted.
+    /// A task's blob with its header, by the task's key. The sender verifies the digest, so ranges can be
+    /// trusted.
     case result(key: Digest)
     /// A run's manifest, by the digest that names its outputs.
     case manifest(Digest)
@@ -22,16 +21,15 @@ public indirect enum BulkRequest: Hashable, Sendable {
     case instruction(PeerInstruction)
     /// A query that is answered with JSON or an image.
     case question(PeerQuestion)
-    /// Resumes an interrupted transfer of a content, blob, manifest or output at an offset of at least 1. A
-    /// node of an older version sends the whole item.
+    /// Resumes an interrupted transfer of a content, result, manifest or output at an offset of at least 1.
     case rest(of: BulkRequest, from: Int)
-    /// Up to `count` bytes of such an item from an offset. A node of an older version sends the whole item.
+    /// Up to `count` bytes of such an item from an offset.
     case part(of: BulkRequest, from: Int, count: Int)
 
     /// Whether a digest identifies the bytes, so that any node with a replica can resume the transfer.
     public var isItem: Bool {
         switch self {
-        case .content, .blob, .result, .manifest, .output: true
+        case .content, .result, .manifest, .output: true
         case .sceneStatus, .sceneRange, .sceneFolder, .instruction, .question, .rest, .part: false
         }
     }

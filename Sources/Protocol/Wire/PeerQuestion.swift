@@ -8,15 +8,13 @@ import SwiftProtobuf
 #endif
 
 /// A query from one node to another, which lets any node serve the HTTP API for the whole cluster
-/// (HttpApi.md). The answer's bytes follow a `BulkReply.follows`. A node of an older version answers `values`
-/// and the cases below `node` as if they were `node`.
+/// (HttpApi.md). The answer's bytes follow a `BulkReply.follows`.
 public enum PeerQuestion: Hashable, Sendable {
     /// A job's events after the one with this coordinator term and event number.
     case events(JobID, term: UInt64, number: UInt64)
     /// The state of each task of a job.
     case tasks(JobID)
-    /// A web map tile of the job's output at `index` in the plan. Without colours, and on nodes of older
-    /// versions, it has the job's colours.
+    /// A web map tile of the job's output at `index` in the plan. Without colours, it has the job's colours.
     case tile(JobID, index: Int, MapTileName, MapColours? = nil)
     /// The histogram of an output's values within a bounding box.
     case values(JobID, index: Int, MapBox)
@@ -94,7 +92,8 @@ public struct MapBox: Hashable, Sendable {
 }
 
 extension PeerQuestion {
-    /// The query as a Protocol Buffers message. Newer queries also set `node`, which older nodes can answer.
+    /// The query as a Protocol Buffers message. Most queries also set `node`, which a release that does not
+    /// know them answers instead.
     var proto: ProtoPeerQuestion {
         .with { proto in
             switch self {

@@ -23,7 +23,7 @@ public enum WireBulk {
             proto = self.proto(item)
             (proto.offset, proto.length) = (UInt64(clamping: offset), UInt64(clamping: count))
             return proto
-        case .content, .blob, .result, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder,
+        case .content, .result, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder,
             .instruction,
             .question:
             proto.asks = asks(request)
@@ -35,7 +35,6 @@ public enum WireBulk {
     private static func asks(_ request: BulkRequest) -> ProtoBulkRequest.OneOf_Asks? {
         switch request {
         case .content(let digest): .content(Data(digest))
-        case .blob(let key): .blob(Data(key))
         case .result(let key): .result(Data(key))
         case .manifest(let digest): .manifest(Data(digest))
         case .output(let digest): .output(Data(digest))
@@ -68,7 +67,7 @@ public enum WireBulk {
     private static func request(_ proto: ProtoBulkRequest) throws(WireError) -> BulkRequest {
         switch try Field.requiredCase(proto.asks, "bulk request") {
         case .content(let digest): return .content(try Field.digest(digest, "content"))
-        case .blob(let key): return .blob(key: try Field.digest(key, "blob"))
+        case .blob: throw .unknown("request for a blob without its header")
         case .result(let key): return .result(key: try Field.digest(key, "result"))
         case .manifest(let digest): return .manifest(try Field.digest(digest, "manifest"))
         case .output(let digest): return .output(try Field.digest(digest, "output"))

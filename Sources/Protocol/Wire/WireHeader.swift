@@ -46,8 +46,7 @@ extension ProtoJobHeader {
     init(_ header: JobHeader) {
         self.init()
         id = Data(header.id)
-        title = header.shortTitle ?? header.title
-        if header.shortTitle != nil { fullTitle = header.title }
+        title = header.title
         request = Data(header.request)
         reign = ProtoReign(header.termState)
         state = ProtoRunState(header.state)
@@ -81,7 +80,9 @@ extension JobHeader {
         try Field.checkCount(
             proto.outputHolders.count, most: JobHeader.maxOutputReplicas, "header.outputHolders")
         let id = try Field.job(proto.id, "header.id")
+        // Releases up to 0.6.0 write a long title into a field of its own.
         let title = proto.fullTitle.isEmpty ? proto.title : proto.fullTitle
+        // Release 0.3.0 stored no origin, and marked a sheet by its id and its title.
         var origin = proto.isNoSheet ? nil : ChildOrigin(legacy: id, title: title)
         if proto.hasSheet {
             origin = ChildOrigin(

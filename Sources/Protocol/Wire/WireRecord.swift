@@ -14,7 +14,7 @@ public import Cluster
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
 // is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are, 128 it keeps old
-// jobs. Key ids ascend.
+// jobs. Flags 4, 64 and 128 are always written and never read. Key ids ascend.
 
 extension AliveClaim {
     /// The canonical bytes that the node signs. The settings limit the address to 255 bytes, and the key
@@ -33,13 +33,14 @@ extension AliveClaim {
         for key in keys { bytes.append(number: key.bits) }
         guard let engine else { return bytes + [0] + signedName }
         let flags: [(isSet: Bool, bit: UInt8)] = [
-            (engine.takesWork, WireRecord.roomFlag), (!engine.isLegacy, WireRecord.currentFlag),
+            (engine.takesWork, WireRecord.roomFlag),
             (engine.isDraining, WireRecord.drainFlag), (engine.sceneRoots != nil, WireRecord.rootsFlag),
-            (engine.isGuest, WireRecord.guestFlag), (engine.knowsGuests, WireRecord.knowsGuestsFlag),
-            (engine.keepsJobs, WireRecord.keepsJobsFlag),
+            (engine.isGuest, WireRecord.guestFlag),
         ]
         bytes.append(
-            flags.reduce(WireRecord.engineFlag) { bits, flag in flag.isSet ? bits | flag.bit : bits })
+            flags.reduce(WireRecord.engineFlag | WireRecord.capabilityFlags) { bits, flag in
+                flag.isSet ? bits | flag.bit : bits
+            })
         let fingerprint = engine.fingerprint.words
         for word in [fingerprint.0, fingerprint.1, fingerprint.2, fingerprint.3] {
             bytes.append(number: word)
@@ -86,12 +87,11 @@ public enum WireRecord {
     static let format: UInt8 = 1
     static let engineFlag: UInt8 = 1
     static let roomFlag: UInt8 = 2
-    static let currentFlag: UInt8 = 4
     static let drainFlag: UInt8 = 8
     static let rootsFlag: UInt8 = 16
     static let guestFlag: UInt8 = 32
-    static let knowsGuestsFlag: UInt8 = 64
-    static let keepsJobsFlag: UInt8 = 128
+    /// Every member has these capabilities, but release 0.6.0 still reads the flags.
+    static let capabilityFlags: UInt8 = 4 | 64 | 128
     static let partitionsTag = UInt8(ascii: "P")
     /// Precedes the fingerprint of the node's Python environment.
     static let pythonTag = UInt8(ascii: "Y")
@@ -237,11 +237,8 @@ private struct ClaimReader {
             fingerprint: fingerprint, slots: slots,
             memory: try Field.int(number(UInt64.self), "record.memory"),
             hasRoom: flags & WireRecord.roomFlag != 0)
-        engine.isLegacy = flags & WireRecord.currentFlag == 0
         engine.isDraining = flags & WireRecord.drainFlag != 0
         engine.isGuest = flags & WireRecord.guestFlag != 0
-        engine.knowsGuests = flags & WireRecord.knowsGuestsFlag != 0
-        engine.keepsJobs = flags & WireRecord.keepsJobsFlag != 0
         return engine
     }
 }

@@ -177,7 +177,7 @@ class Client:
             sample = self.read("/processes/mosaic/sample", {"inputs": inputs}, timeout=900)
             request["function_probe"] = probed(request, sample)
         # The client chooses the id, so that a request that is repeated is the same job.
-        job = uuid.uuid4().hex[:28] + "0000"  # nodes of 0.3.0 cut only such jobs into sheets
+        job = uuid.uuid4().hex
         self.ask("/processes/mosaic/execution", {"inputs": request, "jobID": job})
         return Job(self, job)
 
@@ -199,10 +199,10 @@ class Client:
         except ArbutusError as error:
             if str(error).startswith("cannot read the file"):
                 raise ArbutusError(str(error).replace("the file", path, 1)) from None
-            return {name: os.path.abspath(path)}  # older nodes read their own disks
+            return {name: os.path.abspath(path)}  # the nodes may find the file on their own disks
         for warning in answer["warnings"]:
             warnings.warn(warning, stacklevel=3)
-        if "notes" in answer:  # an older node has not taken the choices, and refuses the request
+        if "notes" in answer:  # only an answer about fields has notes
             print(*answer["notes"], sep="\n", file=sys.stderr)
             for key in choices:
                 request.pop(key, None)

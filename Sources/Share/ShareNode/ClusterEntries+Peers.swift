@@ -64,7 +64,10 @@ extension ClusterEntries {
         let outcome = FirstSuccess(of: others.count)
         for node in others {
             let isQueued = replicationQueue.add { [self] in
-                do { outcome.ended(try send(lines, to: node)) } catch {
+                do {
+                    try send(lines, to: node)
+                    outcome.ended(true)
+                } catch {
                     logger.debug("node \(node) will receive new entries later: \(error)")
                     outcome.ended(false)
                 }
@@ -74,24 +77,22 @@ extension ClusterEntries {
         return 1 + outcome.wait(atMost: Self.timeout)
     }
 
-    /// - Returns: false if the node runs an older release that stores no entries.
-    private func send(_ lines: [EntryLine], to node: NodeID) throws -> Bool {
+    private func send(_ lines: [EntryLine], to node: NodeID) throws {
         var piece: [UInt8] = []
         var names: [String] = []
         for line in lines {
             if piece.count + line.bytes.count >= EntryPeerRequest.pieceBytes {
-                guard try ask(.keep(piece), node) == EntryPeerRequest.kept else { return false }
+                _ = try ask(.keep(piece), node)
                 piece = []
             }
             piece += line.bytes + [UInt8(ascii: "\n")]
             names.append(line.version.name)
         }
-        guard try ask(.keep(piece), node) == EntryPeerRequest.kept else { return false }
+        _ = try ask(.keep(piece), node)
         state.withLock { state in
             // Before the first comparison, it is unknown which other versions the node lacks.
             state.missingVersionsByPeer[node]?.subtract(names)
         }
-        return true
     }
 
     /// Compares all versions with those of another node; then both have the same.
@@ -101,7 +102,6 @@ extension ClusterEntries {
         // The node counts as unresponsive until the comparison has succeeded.
         reconciliation.withLock { _ = $0.unresponsive.insert(node) }
         let reply = String(decoding: try ask(.state, node), as: UTF8.self).split(separator: " ")
-        // A node of an older release replies with its statistics instead.
         guard reply.count == 2, let sum = UInt64(reply[0]), let count = Int(reply[1]) else { return }
         let isEqual = state.withLock { $0.index.checksum == sum && $0.lines.count == count }
         if !isEqual {
@@ -118,7 +118,7 @@ extension ClusterEntries {
             let missingAtPeer = state.withLock { state in
                 state.lines.filter { !peerNames.contains($0.key) }.map(\.value)
             }
-            guard try missingAtPeer.isEmpty || send(missingAtPeer, to: node) else { return }
+            if !missingAtPeer.isEmpty { try send(missingAtPeer, to: node) }
         }
         state.withLock { $0.missingVersionsByPeer[node] = [] }
         reconciliation.withLock { _ = $0.unresponsive.remove(node) }

@@ -86,7 +86,7 @@ public final class ClusterEntries: NodeExtension {
         var timer: (any DispatchSourceTimer)?
         /// When this node last compared with any other.
         var last = ContinuousClock.now
-        /// The nodes that have not answered since then, or that run an older release.
+        /// The nodes that have not answered since then.
         var unresponsive: Set<NodeID> = []
     }
 

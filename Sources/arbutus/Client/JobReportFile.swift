@@ -24,14 +24,11 @@ struct JobReportFile {
     ///
     /// - Parameter job: the full job id.
     static func page(of job: String, from client: ClusterClient) async throws -> Data {
-        // Look the job up first, so that a later 404 can only mean that the node makes no reports.
+        // The lookup moves the client to a node that knows the job.
         _ = try await client.job(job)
         var call = ClusterClient.Call("/jobs/\(job)/report")
         call.isSlow = true
-        do { return try await client.data(call).0 } catch ClientError.refused(404, _) {
-            throw RequestError(
-                "\(client.node) is too old to create reports; choose another node with --node")
-        }
+        return try await client.data(call).0
     }
 
     /// Writes the report. A regular file is replaced atomically.

@@ -33,10 +33,9 @@ enum MemberListing {
             NodeOrder(name: $0.displayName, id: $0.node) < NodeOrder(name: $1.displayName, id: $1.node)
         }
         for member in members {
-            // Older versions still report the slots and free space of dead nodes.
             let isGone = ["dead", "left"].contains(member.state)
-            let slots = isGone ? nil : member.slots.map { "\($0)" }
-            let hasFreeSpace = isGone ? nil : member.hasRoom.map { $0 ? "yes" : "no" }
+            let slots = member.slots.map { "\($0)" }
+            let hasFreeSpace = member.hasRoom.map { $0 ? "yes" : "no" }
             let node = member.node == report.node ? member.node + " (answers)" : member.node
             table.add(
                 member.displayName ?? "–", node, member.state, member.address, "\(member.epoch)",

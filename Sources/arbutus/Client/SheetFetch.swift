@@ -48,8 +48,8 @@ struct SheetFetch {
         return (vrts + files + (try await fetchItem(report)), wanted.filter { $0.state != "complete" })
     }
 
-    /// Downloads the STAC item of the joined mosaic and the small files that it lists. There is no item on
-    /// older nodes, or if the mosaic's plan was lost.
+    /// Downloads the STAC item of the joined mosaic and the small files that it lists. There is no item if
+    /// the mosaic's plan was lost.
     private func fetchItem(
         _ report: @escaping @Sendable (JobFetch.Progress) -> Void
     ) async throws -> [JobFetch.File] {

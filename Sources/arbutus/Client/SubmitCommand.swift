@@ -63,11 +63,7 @@ struct SubmitCommand: RequestCommand {
         var call = ClusterClient.Call.anywhere("/processes/mosaic/sample")
         (call.method, call.body) = ("POST", Data(try JSONText.of(["inputs": wanted.withoutFunction]).utf8))
         (call.isSlow, call.mayNeedNewerNode, call.limit) = (true, true, MachineSize.memory / 4)
-        let sample = try cluster.run { [call] client in
-            do { return try await client.data(call).0 } catch ClientError.refused(404, _) {
-                throw RequestError("this node is too old for functions; upgrade it, or use another node")
-            }
-        }
+        let sample = try cluster.run { [call] client in try await client.data(call).0 }
         let (probed, warnings) = try host.probed(wanted, on: Array(sample), memory: MachineSize.memory)
         for warning in warnings { Terminal.say("arbutus: warning: " + Terminal.userMessage(warning.text)) }
         return probed

@@ -37,11 +37,7 @@ struct VerifyCommand: ParsableCommand {
             var lacksCopies = false
             let sheetJobs = sheets.filter(\.hasFiles).map(\.jobID)
             for job in [id] + sheetJobs {
-                guard let copies = try await client.checkCopies(of: job) else {
-                    Terminal.say(
-                        "copies: not checked, because the node's version does not support this check")
-                    break
-                }
+                let copies = try await client.checkCopies(of: job)
                 if copies.isEmpty {
                     lacksCopies = true
                     Terminal.say("arbutus: no reachable node has a replica of job \(job)")

@@ -21,10 +21,6 @@ extension ClientOptions {
                 "cannot search the scenes of the nodes, because no node answers: "
                     + "\(reasons.joined(separator: "; ")). Choose another node with --node, or give a "
                     + "folder of scenes instead. To start a node, run: arbutus node --scene-root FOLDER")
-        } catch ClientError.refused(404, _) {
-            throw RequestError(
-                "the connected node is too old to list its scenes; upgrade it, or give a "
-                    + "folder of scenes instead")
         }
     }
 

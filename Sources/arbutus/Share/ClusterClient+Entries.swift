@@ -23,8 +23,8 @@ extension ClusterClient {
     /// The result of importing a file of entries.
     struct EntryImport: Decodable, Sendable {
         let entries: [EntryReport]
-        /// The number of entries that were already on the map. Older nodes omit it and add them again.
-        let standing: Int?
+        /// The number of entries that were already on the map.
+        let standing: Int
         let warnings: [String]
     }
 

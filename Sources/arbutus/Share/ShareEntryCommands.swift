@@ -142,7 +142,7 @@ struct SharePutCommand: ParsableCommand {
             for warning in imported.warnings {
                 Terminal.say("arbutus: \(path): " + Terminal.printable(warning))
             }
-            if imported.standing ?? 0 > 0, imported.entries.isEmpty {
+            if imported.standing > 0, imported.entries.isEmpty {
                 Terminal.say("arbutus: use --again to add them anyway")
             }
             for entry in imported.entries {

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Cluster
 
-/// Tests that deleted jobs stay deleted, also with nodes that were offline or run an older release.
+/// Tests that deleted jobs stay deleted, also with nodes that were offline.
 @Suite struct DeletionTests {
     private let term = Term(counter: 1, node: node(1), start: 1)
 
@@ -44,8 +44,8 @@ import Testing
         #expect(other[job(1)] == deleted)
     }
 
-    /// For a node of an older version the job is cancelled, and its user may resume it there.
-    @Test func aDeletionOverridesAResumeOnAnOlderNode() throws {
+    /// Older releases saw a deleted job as cancelled, so a journal may hold a run that resumed it.
+    @Test func aDeletionOverridesAStoredResume() throws {
         var table = table()
         _ = table.delete(job(1), now: at(1))
         let next = RunID.deleted.next.number
@@ -56,7 +56,6 @@ import Testing
             let actions = receive(resumed, &table)
             let now = try #require(table[job(1)])
             #expect(now.isDeleted && !now.isLive && now.outputReplicas.isEmpty)
-            // The older node takes the higher state, and its run ends.
             #expect(resumed.state < now.state)
             #expect(actions.first == .changed(now))
         }

@@ -165,7 +165,7 @@ import Testing
     private func exchange(_ a: inout JobTable, _ b: inout JobTable, in dialect: JobTable.Dialect = .current)
         -> Int
     {
-        var pending = a.compare(with: node(2), in: dialect, now: at(1)).map { (node(1), $0) }[...]
+        var pending = a.compare(with: node(2), in: dialect).map { (node(1), $0) }[...]
         var count = 0
         while let (from, action) = pending.popFirst() {
             guard case .send(let message, let to) = action else { continue }
@@ -186,7 +186,7 @@ import Testing
         _ = a.update(ended, now: at(0))
         ended.outputReplicas = [node(1), node(3)]
         _ = b.update(ended, now: at(0))
-        // Older releases cannot see the difference, and must not be sent the header in every exchange.
+        // Release 0.6.0 cannot see the difference, and must not be sent the header in every exchange.
         #expect(exchange(&a, &b, in: .formerHash) == 0)
         #expect(exchange(&a, &b) > 0)
         #expect(a[job(1)]?.outputReplicas == [node(1), node(2), node(3)] && a[job(1)] == b[job(1)])
@@ -206,15 +206,6 @@ import Testing
         _ = b.delete(job(5), now: at(1))
         #expect(exchange(&a, &b) < 16)
         #expect(a[job(5)]?.isDeleted == true && b[job(20_000)] != nil && a.counts == b.counts)
-    }
-
-    @Test func aNodeThatForgetsIsNotSentWhatItHasForgotten() {
-        var (a, b) = (JobTable(), JobTable())
-        for n in 0..<200 {
-            _ = a.update(header(UInt64(n), .cancelled), finishedFor: .seconds(n * 86_400), now: at(0))
-        }
-        #expect(exchange(&a, &b, in: .forgetful) == 90)
-        #expect(exchange(&a, &b, in: .forgetful) == 0)
     }
 
     @Test func mergingDatesIsOrderIndependent() {

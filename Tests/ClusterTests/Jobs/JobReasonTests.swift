@@ -4,7 +4,7 @@ import Testing
 
 /// Tests `JobReason`, the message and machine-readable code that say why a job waits or has failed.
 @Suite struct JobReasonTests {
-    /// A node of an older release forwards a header with the messages but without their codes.
+    /// An older release stored a header with the messages but without their codes.
     @Test func codesOutliveANodeThatDropsThem() {
         let term = Term(counter: 1, node: node(1), start: 1)
         var full = JobHeader(id: job(1), title: "", request: Digest(1, 2, 3, 4), term: term)

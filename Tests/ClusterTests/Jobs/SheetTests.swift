@@ -30,7 +30,7 @@ import Testing
         #expect(table.all.filter { !$0.isDeleted }.map(\.id) == [next])
     }
 
-    @Test func mergingRestoresFieldsThatAnOlderNodeDropped() {
+    @Test func mergingRestoresFieldsThatAnOlderReleaseDidNotStore() {
         var full = header(JobID(high: 5, low: 0x10001), origin: origin(1))
         full.termState.sheets = SheetTally(ended: 1, count: 2)
         let guessed = ChildOrigin(legacy: full.id, title: "Graz, July, sheet 0, 0")

@@ -42,8 +42,6 @@ public struct JobContent: Codable, Sendable {
 
     /// The size limit of a plan. A compact plan takes about 600 bytes for a scene of three files.
     public static let byteLimit = 512 << 20
-    /// Releases up to 0.5.0 read no larger plans, and no compact ones.
-    public static let legacyByteLimit = 64 << 20
     /// Decoding a plan or a request takes about this much memory for each of its bytes.
     public static let memoryPerByte = 5
     /// With fewer scenes, decoding all of them takes only milliseconds.

@@ -218,7 +218,7 @@ final class JobHistories: @unchecked Sendable {
         return Self.acknowledgement
     }
 
-    /// The acknowledgement of a received history. Earlier releases answer something else.
+    /// The acknowledgement of a received history.
     private static let acknowledgement = Array("{\"kept\":true}".utf8)
 
     // MARK: Storage

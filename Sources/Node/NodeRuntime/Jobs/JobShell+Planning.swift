@@ -56,11 +56,7 @@ extension JobShell {
                                 !isWanted()
                             }, of: job)
                     if !isolated { TaskHold.wait(in: "planning") }
-                    // Cooperating `arbutus run` processes run one release, so all read compact plans.
-                    let isCompactAllowed =
-                        dependencies.delegate != nil
-                        || dependencies.scenes.cluster()?.readsCompactPlans == true
-                    return try contents.keep(content, of: job, isCompactAllowed: isCompactAllowed)
+                    return try contents.keep(content, of: job, compacts: true)
                 }
             }
             if isWanted() { postEvent(.planned(job, run, loaded.plan)) }
@@ -160,5 +156,4 @@ extension JobShell {
         dependencies.scenes.warnOfUnshared(content.inputLocality, logger: dependencies.logger)
         return content
     }
-
 }

@@ -24,19 +24,15 @@ final class JobStartTimes: Sendable {
 
     init(localID: NodeID, loop: NodeLoop) { (self.localID, self.loop) = (localID, loop) }
 
-    /// Sets the start time of a running job if its header has none.
+    /// Sets the start time of a running job that this node coordinates, if its header has none.
     func headerChanged(_ header: JobHeader) {
-        let (run, coordinator) = (header.state.run, header.term.node)
-        guard header.isLive, header.dates?.run != run, run > .first || header.term.counter == 1 else {
-            return
-        }
+        let run = header.state.run
+        guard header.isLive, header.term.node == localID, header.dates?.run != run,
+            run > .first || header.term.counter == 1
+        else { return }
         let now = UInt32(seconds: Date().timeIntervalSince1970)
-        let event = JobEvent.dated(
-            header.id, JobDates(created: run == .first ? now : nil, run: run, started: now))
-        guard coordinator != localID else { return loop.post(.job(event)) }
-        // A coordinator of an earlier release sets no times.
-        guard [.accepted, .planning].contains(header.termState.phase) else { return }
-        loop.ask { [loop] in if $0.jobs?.view[coordinator]?.keepsJobs == false { loop.post(.job(event)) } }
+        let dates = JobDates(created: run == .first ? now : nil, run: run, started: now)
+        loop.post(.job(.dated(header.id, dates)))
     }
 
     /// Returns a batch of the jobs whose histories are due to be fetched.

@@ -79,7 +79,7 @@ public struct ChangeConfirmations: Sendable {
                 while !isOver.withLock({ $0 }) {
                     let status = change().map { self.status(of: $0, on: node) } ?? .pending
                     statuses.withLock { $0[node] = status }
-                    if status == .stored || status == .unsupported { return }
+                    if status == .stored { return }
                     Thread.sleep(forTimeInterval: pause)
                     pause = min(2 * pause, 0.2)
                 }
@@ -88,8 +88,8 @@ public struct ChangeConfirmations: Sendable {
         while true {
             Thread.sleep(forTimeInterval: 0.005)
             let (latest, elapsed) = (statuses.withLock { $0 }, ContinuousClock.now - start)
-            let hasConfirmed = { (node: NodeID) in [.stored, .known, .unsupported].contains(latest[node]) }
-            if hasConfirmed(local), latest.values.contains(.stored) || latest.values.contains(.unsupported) {
+            let hasConfirmed = { (node: NodeID) in [.stored, .known].contains(latest[node]) }
+            if hasConfirmed(local), latest.values.contains(.stored) {
                 guard asked.allSatisfy(hasConfirmed) || elapsed > Self.peerTimeout else { continue }
                 return members.compactMap { Self.report($0, $1, latest[$0.id]) }.sorted {
                     $0.message < $1.message
@@ -115,7 +115,7 @@ public struct ChangeConfirmations: Sendable {
             let answer = try? shell.dependencies.peers.bytes(
                 .question(.stored(Array(JSONEncoder().encode(change)))), from: node, limit: 1 << 20)
         else { return .pending }
-        return (try? JSONDecoder().decode(StateChange.Status.self, from: Data(answer))) ?? .unsupported
+        return (try? JSONDecoder().decode(StateChange.Status.self, from: Data(answer))) ?? .pending
     }
 
     private static func report(_ member: AliveRecord, _ standing: MemberStatus, _ status: StateChange.Status?)
@@ -125,7 +125,6 @@ public struct ChangeConfirmations: Sendable {
         switch status {
         case .stored, .known: return nil
         case .failed(let reason): problem = "has not stored this change: \(reason)"
-        case .unsupported: problem = "runs an older release, which cannot confirm this change"
         case .pending, nil:
             problem =
                 (standing.isPresent

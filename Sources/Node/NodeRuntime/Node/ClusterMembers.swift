@@ -49,14 +49,14 @@ public struct ClusterMembers: Sendable {
         return await loop.readState { Self.isolationReason(of: $0.membership, missed) }
     }
 
-    /// Returns the warnings about isolation, network partitions and address conflicts.
+    /// Returns the warnings about isolation, network partitions, addresses, disks and releases.
     static func warnings(of membership: Membership, _ missed: MissedDials) -> [ClusterWarning] {
         let alone = isolationReason(of: membership, missed).map {
             ClusterWarning(kind: .alone, text: $0.reason)
         }
         let partition = membership.suspectedPartition.map { ClusterWarning($0) }
         return [alone, partition].compactMap(\.self) + ClusterWarning.addresses(membership)
-            + ClusterWarning.disks(membership)
+            + ClusterWarning.disks(membership) + membership.outdatedNodes.map { ClusterWarning(outdated: $0) }
     }
 
     private static func isolationReason(of membership: Membership, _ missed: MissedDials) -> IsolationReason?
@@ -64,6 +64,7 @@ public struct ClusterMembers: Sendable {
         let others = membership.table.rows
         if others.contains(where: \.status.isPresent) { return nil }
         return missed.isolationReason(seeking: membership.missingPeers)
+            ?? (membership.seeksOutdatedNode ? .outdatedPeers : nil)
             ?? (others.allSatisfy(\.record.isGuest) ? nil : .silence)
     }
 

@@ -209,8 +209,7 @@ public final class ClusterNode: Sendable {
         self.queryHandler = queryHandler
         items = LocalItems(
             journal: storage.journal.journal, store: storage.store, outputs: outputs, roots: roots,
-            answer: { try queryHandler.answer($0) }, extensionFile: { queryHandler.nodeExtension?.path($0) },
-            relay: loop.relay(through: bulk))
+            answer: { try queryHandler.answer($0) }, extensionFile: { queryHandler.nodeExtension?.path($0) })
         let sealing = SealingKeys(storage.persisted.keys, members: members)
         var options = Transport.Options(
             identity: storage.identity, start: startID, keys: sealing, listen: setup.listen)
@@ -382,6 +381,7 @@ public final class ClusterNode: Sendable {
             readiness.withLock { $0 = true }
             loop.ask { [nodeLog] _ in nodeLog.timeline.withLock { $0.hasTriedSeeds = true } }
             logger.info("ready: tried every seed")
+        case .refusedOutdated(let record): logger.warning("\(ClusterWarning(outdated: record).text)")
         case .dropped(let peer, let reason): logger.debug("dropped a message from node \(peer): \(reason)")
         case .exit(let reason): handleExit(reason)
         }

@@ -57,7 +57,6 @@ public struct JobMonitor: Sendable {
             + (fromAll ? liveNodes.sorted() : [])
         where liveNodes.contains(node) && asked.insert(node).inserted {
             let answer = await Result.of {
-                // An earlier release answers with its node status, which fails to decode.
                 try await peerQueries.ask(.history(job.id, given: []), of: [node]).map {
                     try JSONDecoder().decode(JobHistory.self, from: Data($0))
                 }

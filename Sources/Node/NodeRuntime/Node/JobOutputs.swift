@@ -39,7 +39,7 @@ public struct JobOutputs: Sendable {
     /// - Throws: an error when the job has no outputs, or no replica node answers.
     public func summary(of job: JobView) async throws -> JobSummary? {
         if let summary = try await manifest(of: job).decodedSummary() { return summary }
-        // A replica node of release 0.5.0 drops the summary from its replica.
+        // A replica that release 0.5.0 stored lacks the summary.
         guard let digest = job.outputs else { return nil }
         let replicas = Array(job.outputReplicas.filter { $0 != id }.reversed())
         return try await peerQueries.blocking { [shell] in try shell.manifest(digest, from: replicas) }?

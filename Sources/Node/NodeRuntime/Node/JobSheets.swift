@@ -7,7 +7,7 @@ import Wire
 
 /// A sheet (one tile of a large mosaic that is split into files) and the job that produces it.
 public struct SheetView: Sendable {
-    /// The sheet's job, which appears as cancelled if a node of release 0.3.0 has deleted it.
+    /// The sheet's job, which appears as cancelled if it was deleted under release 0.3.0.
     public let job: JobView
     /// The sheet's position in the mosaic, counted from the upper left.
     public let column: Int

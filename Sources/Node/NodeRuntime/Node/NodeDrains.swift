@@ -50,10 +50,6 @@ public struct NodeDrains: Sendable {
         guard member.status.isPresent else {
             throw RuntimeError("node \(node) is \(member.status), so there is nothing to drain")
         }
-        guard order != .cancel || member.record.claim.engine?.isLegacy == false else {
-            throw RuntimeError(
-                "node \(node) runs an older release, which cannot cancel a drain; restart it instead")
-        }
         do {
             _ = try await orders.instruct(node, .drain(order))
         } catch BulkFailure.refused(_, let reason) {
@@ -85,12 +81,8 @@ extension Duties {
         if let first = heldAlone.first, !hasReplicaTarget {
             let jobs = "the outputs of \(heldAlone.count) jobs, such as \(first),"
             found.append(
-                hasSuccessor
-                    ? "\(jobs) would remain only on nodes with an older release, which cannot store job "
-                        + "plans; upgrade a node first"
-                    : "\(jobs) are only on node \(node), or on nodes that are also leaving; start another "
-                        + "node, or cancel a drain"
-            )
+                "\(jobs) are only on node \(node), or on nodes that are also leaving; start another node, "
+                    + "or cancel a drain")
         }
         if coordinated > 0, !hasSuccessor {
             found.append(

@@ -35,9 +35,6 @@ extension NodeLog {
                 change, at: record?.claim.address,
                 hasShutDown: change.status == .dead && member?.hasShutDown == true,
                 isGuest: record?.isGuest == true)
-            if node.membership.record?.isGuest == true, record?.claim.engine?.knowsGuests == false {
-                warnOfNoGuestSupport(change.id)
-            }
             if let theirs = record?.claim.engine?.fingerprint,
                 let ours = node.membership.record?.claim.engine?.fingerprint
             {

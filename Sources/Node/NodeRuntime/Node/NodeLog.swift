@@ -73,14 +73,6 @@ final class NodeLog: Sendable {
         }
     }
 
-    /// Warns that a member's release treats this guest as a regular node.
-    func warnOfNoGuestSupport(_ member: NodeID) {
-        warnThrottled(
-            "an older node treats this guest as a regular node, and may store jobs and mosaics on it",
-            ["guests"],
-            ["member": "\(member)", "remedy": "upgrade the regular nodes"])
-    }
-
     /// Warns once if a member's engine differs from this node's.
     func engine(_ engine: Digest, of member: NodeID, ours: Digest) {
         let isNew = state.withLock { $0.engines.updateValue(engine, forKey: member) != engine }

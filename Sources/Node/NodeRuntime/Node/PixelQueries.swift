@@ -49,9 +49,7 @@ public struct PixelQueries: Sendable {
         guard let bytes = try await node.peerQueries.ask(.values(job.id, index: index, box), of: nodes) else {
             return nil
         }
-        do { return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes)) } catch {
-            throw RuntimeError("the node that stores this result runs an older release; upgrade it")
-        }
+        return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes))
     }
 
     /// Returns a mosaic's values at a longitude and latitude, or nil if no reachable node has the pixels.

@@ -53,9 +53,6 @@ public struct ReplicaChecker: Sendable {
     }
 
     private func check(_ job: JobID, on peer: Peer) async -> CheckedCopy {
-        guard peer.keepsJobs else {
-            return CheckedCopy(node: "\(peer.id)", .unchecked, reason: "its version cannot check replicas")
-        }
         do {
             var pause = Duration.milliseconds(10)
             while true {

@@ -18,8 +18,6 @@ enum StateChange: Codable, Sendable {
         case known
         case stored
         case failed(reason: String)
-        /// The node runs a release that does not answer this question.
-        case unsupported
     }
 
     /// Returns the status on this node. Blocks for the disk.

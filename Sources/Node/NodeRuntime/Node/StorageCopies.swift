@@ -34,7 +34,6 @@ public struct StorageCopies: Sendable {
 
     /// Returns the status of another node's copy, or nil if it makes none or is unreachable.
     func status(of job: JobID, from node: NodeID) async -> StorageCopyStatus? {
-        // An earlier release answers with its node status, which fails to decode.
         guard let answer = try? await peerQueries.ask(.copy(job), of: [node]) else { return nil }
         return try? JSONDecoder().decode(StorageCopyStatus.self, from: Data(answer))
     }

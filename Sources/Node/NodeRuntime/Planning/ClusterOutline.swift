@@ -2,12 +2,10 @@ import Cluster
 
 /// A snapshot of the cluster's members and capacity, for planning a job and writing its summary.
 struct ClusterOutline: Sendable {
-    /// The other live nodes that run this engine and this release or a later one.
+    /// The other live nodes that run this engine.
     let helpers: [NodeID]
     /// The total task slots of the live nodes with this node's engine (program and library versions).
     let slots: Int
-    /// Whether all members, absent ones included, can read compact plans.
-    let readsCompactPlans: Bool
     /// The names of the members that have one.
     let names: [NodeID: String]
 
@@ -16,9 +14,8 @@ struct ClusterOutline: Sendable {
         let compatible = view.peers.filter {
             view.isAlive($0.id) && $0.fingerprint == view.localPeer.fingerprint
         }
-        helpers = compatible.filter { $0.id != view.localPeer.id && $0.supportsPartitions }.map(\.id).sorted()
+        helpers = compatible.filter { $0.id != view.localPeer.id }.map(\.id).sorted()
         slots = compatible.reduce(0) { $0 + $1.slots }
-        readsCompactPlans = view.allowsPartitions
         names = Dictionary(
             node.membership.table.rows.map { ($0.id, $0.record.claim.name) } + [
                 (view.localPeer.id, localName)

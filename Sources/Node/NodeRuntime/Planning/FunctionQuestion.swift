@@ -15,7 +15,7 @@ enum FunctionQuestion: Codable {
     case pixels(sheet: String, output: String, PixelWindow, level: Int)
 }
 
-/// The answer to a `FunctionQuestion`. No field is set if the node has nothing to tell, or is older.
+/// The answer to a `FunctionQuestion`. No field is set if the node has nothing to tell.
 struct FunctionAnswer: Codable {
     var environment: PythonEnvironment?
     var log: String?

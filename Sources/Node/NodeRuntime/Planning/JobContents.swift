@@ -165,25 +165,21 @@ final class JobContents: Sendable {
 
     func plan(inMemory digest: Digest) -> LoadedPlan? { cache.withLock { $0[digest] } }
 
-    /// Keeps a plan that was made here, in the compact form if it is large and all members read that.
+    /// Keeps a plan that was made here.
     ///
+    /// - Parameter compacts: whether a large plan gets the compact form, which has another digest.
     /// - Throws: `RuntimeError` if other nodes would refuse it for its size.
-    func keep(_ content: JobContent, of job: JobID, isCompactAllowed: Bool = false) throws -> LoadedPlan {
+    func keep(_ content: JobContent, of job: JobID, compacts: Bool = false) throws -> LoadedPlan {
         let count = content.plan.scenes.count
         // The factors are the estimated bytes of memory per scene while the plan is encoded.
         try MemoryAccount.reserve(
-            count * (isCompactAllowed ? 4000 : 20000), for: "storing the plan of \(count) scenes")
-        let content = isCompactAllowed && count >= JobContent.minCompactScenes ? content.compacted() : content
-        let (bytes, limit) = (
-            try content.bytes(), isCompactAllowed ? JobContent.byteLimit : JobContent.legacyByteLimit
-        )
-        guard bytes.count <= limit else {
+            count * (compacts ? 4000 : 20000), for: "storing the plan of \(count) scenes")
+        let content = compacts && count >= JobContent.minCompactScenes ? content.compacted() : content
+        let bytes = try content.bytes()
+        guard bytes.count <= JobContent.byteLimit else {
             throw RuntimeError(
                 "the job's plan for \(count) scenes takes \(bytes.count >> 20) MiB, and the limit is "
-                    + "\(limit >> 20) MiB; "
-                    + (isCompactAllowed
-                        ? "" : "upgrade or remove the nodes of release 0.5.0 and earlier, or ")
-                    + "split the job by area or dates")
+                    + "\(JobContent.byteLimit >> 20) MiB; split the job by area or dates")
         }
         return remember(content, try keep(bytes, of: job), size: bytes.count)
     }

@@ -128,19 +128,6 @@ extension NodeLoop {
     /// Returns the live members, or none on a timeout, for callers that only look for a peer to ask.
     func liveMembers() -> [NodeID] { knownLiveMembers() ?? [] }
 
-    /// Returns a function that relays the files of partitions from other nodes to a node of release 0.5.0,
-    /// which expects a job's replica nodes to have all of its files.
-    func relay(through peers: any PeerFiles) -> @Sendable (Range<Int>, Digest, NodeID) -> [UInt8]? {
-        { [self] range, file, asker in
-            guard let view = readStateBlocking({ $0.jobs?.view }) ?? nil,
-                view[asker]?.supportsPartitions == false
-            else { return nil }
-            let others = view.others.map(\.id)
-            // The asker is told that the file is absent, and tries the other replica node.
-            return others.isEmpty ? nil : try? peers.bytes(range, of: .output(file), from: others)
-        }
-    }
-
     /// Returns the offline members that may come back, or nil on a timeout.
     func missingMembers() -> OfflineProviders? { readStateBlocking { OfflineProviders($0) } }
 

@@ -19,7 +19,7 @@ enum PlanningQuestion: Codable {
     case reads([SourceFile])
 }
 
-/// The peer's response. No field is set if the peer declines, or runs a release up to 0.5.0.
+/// The peer's response. No field is set if the peer declines.
 struct PlanningAnswer: Codable {
     var batch: PlanningBatch.Answer?
     var isRunning: Bool?

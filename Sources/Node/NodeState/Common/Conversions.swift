@@ -103,9 +103,9 @@ extension JobID {
         (UInt32(truncatingIfNeeded: Digest(of: bytes).words.0) &+ run.number) % TaskCounters.maxRunTag + 1
     }
 
-    /// Returns a random job id. It ends in four zeros, or release 0.3.0 would not split the job into sheets.
+    /// Returns a random job id.
     package static func new() -> JobID {
-        JobID(high: RandomBytes.number(), low: RandomBytes.number() & ~0xFFFF)
+        JobID(high: RandomBytes.number(), low: RandomBytes.number())
     }
 
     /// Reads 32 hexadecimal digits; nil for anything else.

@@ -15,6 +15,8 @@ public struct ClusterWarning: Equatable, Sendable {
         case certificate
         /// A folder of a node is not ok.
         case disk
+        /// A node is refused because its release is too old.
+        case release
     }
 
     public let kind: Kind
@@ -37,6 +39,16 @@ extension ClusterWarning {
                 + "their machines do not answer. They may still be working. Look at another node's page "
                 + "before you restart anything."
         )
+    }
+
+    /// Creates a warning about a node that is refused because of its release.
+    package init(outdated record: AliveRecord) {
+        let name = record.claim.name.isEmpty ? "\(record.id)" : "\(record.claim.name) (\(record.id))"
+        let address = record.address.text.isEmpty ? "" : " at \(record.address)"
+        self.init(
+            kind: .release,
+            text: "Node \(name)\(address) may not join, because it runs a release older than "
+                + "\(Release.oldestAllowed.name). Upgrade Arbutus on that machine, or stop the node.")
     }
 
     /// Warns of a certificate that expires within 30 days, or has expired.

@@ -6,13 +6,18 @@ package import Transport
 public struct IsolationReason: Equatable, Sendable {
     /// A message for the operator that describes the problem and its remedy.
     public let reason: String
-    /// Whether other nodes persistently reject this node's cluster key. The cluster then runs without this
-    /// node, and users should be sent to the others.
+    /// Whether other nodes persistently reject this node's cluster key, or are too old to work with it. The
+    /// cluster then runs without this node, and users should be sent to the others.
     public let isShutOut: Bool
 
     /// The reason to give when all former peers have stopped responding.
     package static let silence = IsolationReason(
         reason: "This node is alone: no other node answers. Start them again.", isShutOut: false)
+
+    /// The reason to give when all peers that answer are refused because of their release.
+    package static let outdatedPeers = IsolationReason(
+        reason: "This node is not in the cluster: the other nodes run a release older than "
+            + "\(Release.oldestAllowed.name). Upgrade Arbutus on their machines.", isShutOut: true)
 }
 
 /// Records failed connection attempts by address, to explain why a node is isolated.

@@ -3,7 +3,7 @@ public import Cluster
 /// A read-only view of a cluster member, as known to the queried node.
 public struct MemberView: Sendable {
     public let id: NodeID
-    /// The display name, which is empty for a node of an older release.
+    /// The display name, which may be empty.
     public let name: String
     public let status: MemberStatus
     public let version: Version

@@ -301,9 +301,8 @@ class NewMosaic {
     const text = JSON.stringify(inputs);
     if (memory.attempt?.text !== text) {
       const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
-      // Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.
       const digits = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('');
-      memory.attempt = { text, id: `${digits.slice(0, 28)}0000` };
+      memory.attempt = { text, id: digits };
     }
     try {
       const { jobID } = await this.#submit({ inputs, jobID: memory.attempt.id });

@@ -44,7 +44,6 @@ extension MemberReport {
                     + (engine.disks?.faultText.map { "; \($0)" } ?? "")
             }
             return "\(reachability); takes no new work: \(engine.disks?.faultText ?? "its disk is full")"
-                + (engine.isLegacy ? ", or it is being drained" : "")
         case .suspect: return silence
         case .dead where view.hasShutDown: return "shut down"
         case .dead:
@@ -53,7 +52,6 @@ extension MemberReport {
         case .left: return view.isDenied ? "banned from the cluster" : "removed from the cluster"
         }
     }
-
 }
 
 extension MembersReport {

@@ -51,13 +51,10 @@ extension NodeFacts {
     ) -> String? {
         guard let web = Authority(text) else { return nil }
         let cluster = Authority(address.text)
-        // Older releases report their listening address, which may be a wildcard address.
-        let isWildcard = ["0.0.0.0", "::"].compactMap { HostName($0) }.contains(web.host)
-        guard let endpoint = isWildcard ? cluster : web else { return nil }
         let localHost = localAddress.flatMap { Authority($0.text)?.host }
         let isSameMachine =
             cluster.map { $0.host.isLoopback || $0.host == localHost } ?? (address == localAddress)
-        guard !endpoint.host.isLoopback || (client == .here && isSameMachine) else { return nil }
-        return isWildcard ? "\(endpoint.name):\(web.port ?? 80)" : text
+        guard !web.host.isLoopback || (client == .here && isSameMachine) else { return nil }
+        return text
     }
 }

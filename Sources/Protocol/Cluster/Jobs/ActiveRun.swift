@@ -325,5 +325,4 @@ struct ActiveRun: Sendable {
         }
         return results.copy(record, view, now: now)
     }
-
 }

@@ -13,7 +13,7 @@ extension ChildAssigner {
     {
         let homes = view.assemblers(with: plan.fingerprint, AssemblyNeed(memory: plan.assemblyMemory))
         let hasBegun = jobTable.children(.partition, of: job).contains { $0.termState.plan == plan.digest }
-        return !plan.partitions.isEmpty && (hasBegun || view.allowsPartitions && homes.count > 1)
+        return !plan.partitions.isEmpty && (hasBegun || view.localPeer.supportsPartitions && homes.count > 1)
     }
 
     /// Returns the partition with its files, or nil if it has to be assembled. Files with gaps count only if

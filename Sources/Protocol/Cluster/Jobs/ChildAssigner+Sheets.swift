@@ -37,7 +37,7 @@ extension ChildAssigner {
                     failures[$0] == nil && (!needsLocalScenes || sheet.readers.contains($0))
                 }
                 guard let home = position.map({ free.remove(at: $0) }) else { continue }
-                let order = Order.sheet(Self.id(of: sheet, parent, jobTable, view), sheet)
+                let order = Order.sheet(Self.id(of: sheet, parent, jobTable), sheet)
                 children[index].failures = failures
                 children[index].assignments = [Assignment(order, to: home, view, now: now)]
             }
@@ -79,12 +79,10 @@ extension ChildAssigner {
 
     /// Returns the first unused job id for a sheet. Every coordinator of the run computes the same one.
     private static func id(
-        of sheet: PlannedSheet, _ parent: JobHeader, _ jobTable: JobTable, _ view: PeerView
+        of sheet: PlannedSheet, _ parent: JobHeader, _ jobTable: JobTable
     ) -> JobID {
         let origin = ChildOrigin(
             parent: parent.id, number: sheet.number, key: .sheet(sheet.key), run: parent.state.run)
-        let hasLegacyNodes = view.peers.contains { $0.isLegacy && $0.status != .left }
-        if hasLegacyNodes, let id = origin.legacyID, jobTable[id] == nil { return id }
         var attempt = 0
         while jobTable[origin.id(attempt: attempt)] != nil { attempt += 1 }
         return origin.id(attempt: attempt)

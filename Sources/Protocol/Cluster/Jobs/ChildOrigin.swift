@@ -128,9 +128,4 @@ extension ChildOrigin {
 
     /// Whether the child is a sheet that release 0.3.0 stored.
     public var isLegacySheet: Bool { key == .sheet(nil) }
-
-    /// The id under which release 0.3.0 finds the sheet, or nil if the parent's id does not allow one.
-    var legacyID: JobID? {
-        parent.low & Self.legacyBits == 0 ? JobID(high: parent.high, low: parent.low | UInt64(number)) : nil
-    }
 }

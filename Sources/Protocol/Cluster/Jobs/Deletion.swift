@@ -2,13 +2,12 @@
 // was offline learns it like any other change, and cannot bring the job back (Jobs.md, Deleting).
 
 extension RunID {
-    /// The run number that marks a job as deleted. No resume reaches it, so it wins every merge, even on
-    /// older releases, which see the job as cancelled.
+    /// The run number that marks a job as deleted. No resume reaches it, so it wins every merge.
     static let deleted = RunID(1 << 31)
 }
 
 extension JobHeader {
-    /// The reason that older releases display for a deleted job.
+    /// The note of a tombstone, which must be equal on every node.
     static let deletionNote = JobReason("the job was deleted")
 
     /// Whether a user deleted the job or its retention period expired.
@@ -19,8 +18,8 @@ extension JobHeader {
         isDeleted ? normalized : with(RunState(run: .deleted, outcome: .cancelled, author: term))
     }
 
-    /// The header, reduced to a plain tombstone if the job is deleted. If an older release has resumed the
-    /// job, that run is cancelled, or outranked if it has ended.
+    /// The header, reduced to a plain tombstone if the job is deleted. A journal may hold a run in which an
+    /// older release resumed the deleted job. That run is cancelled, or outranked if it has ended.
     var normalized: JobHeader {
         guard isDeleted else { return self }
         let hasEnded = state.outcome != .running && state.outcome != .cancelled
@@ -72,8 +71,7 @@ extension NodeJobs {
             + (awaited.map { [.refused(id, request: $0, .deleted(id))] } ?? [])
     }
 
-    /// Handles a message about a deleted job. Its sender does not know of the deletion, or runs an older
-    /// release and has resumed the job.
+    /// Handles a message about a deleted job. Its sender does not know of the deletion.
     mutating func refuse(
         _ message: JobMessage, _ header: JobHeader, from peer: NodeID, now: Instant
     ) -> [JobAction] {

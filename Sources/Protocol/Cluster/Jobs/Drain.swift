@@ -76,7 +76,7 @@ public struct Drain: Sendable {
 extension Peer {
     /// Whether the node can promise to keep files.
     var canPromiseReplicas: Bool {
-        status == .alive && !isDraining && !isLegacy && !isGuest && state(of: .mosaics).keepsData
+        status == .alive && !isDraining && !isGuest && state(of: .mosaics).keepsData
     }
 }
 

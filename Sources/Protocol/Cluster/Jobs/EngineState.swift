@@ -11,18 +11,11 @@ public struct EngineState: Hashable, Sendable {
     public var hasRoom: Bool
     /// Whether the node is being decommissioned. The protocol sets this, not the runtime.
     public var isDraining = false
-    /// Whether the node runs release 0.3.0 or earlier, which replicates outputs without their plan, does not
-    /// confirm replicas to draining nodes, and recognises the parts of a tiled mosaic by their job ids.
-    public var isLegacy = false
     /// Whether the node is a guest: it may vanish, so it only renders while a regular node is present
     /// (Members.md, Guests).
     public var isGuest = false
-    /// This is false for releases that treat guests as regular nodes.
-    public var knowsGuests = true
-    /// This is false for releases up to 0.4.0, which forget old jobs and do not verify replicas.
-    public var keepsJobs = true
-    /// This is false for releases up to 0.5.0, which expect all files of a job on one node, and cannot read
-    /// compact plans.
+    /// Whether the node assembles files in partitions. Every node has announced this since release 0.6.0,
+    /// except the processes of `run --together`, which write one output folder.
     public var supportsPartitions = true
     /// The approximate free space for outputs, or `.max` if it is unknown.
     public var freeBytes = Int.max
@@ -31,7 +24,7 @@ public struct EngineState: Hashable, Sendable {
     public var sceneRoots: [UInt32]?
     /// The fingerprint of the Python environment in which it runs users' functions, or nil if it runs none.
     public var python: UInt64?
-    /// The health of the node's folders, or nil for releases up to 0.6.0.
+    /// The health of the node's folders, or nil for release 0.6.0.
     public var disks: DiskStates?
 
     /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.

@@ -47,5 +47,4 @@ public struct JobCounts: Equatable, Sendable {
         case .running, .assembling, .ended: nil
         }
     }
-
 }

@@ -47,8 +47,6 @@ public struct JobHeader: Hashable, Sendable {
     public static let sizeLimit = 4096
     /// The maximum size of a title in bytes: 200 characters of four bytes each.
     static let titleLimit = 800
-    /// The maximum number of bytes of a title that releases without long titles accept.
-    static let shortTitleLimit = 256
     /// The maximum size in bytes of `note`, and of the phase's `reason`.
     static let noteLimit = 1024
     /// The maximum number of replica nodes that a header names.
@@ -71,7 +69,7 @@ public struct JobHeader: Hashable, Sendable {
     public internal(set) var replicaRemovals: UInt32
     /// The parent and the kind of a child job, or nil for a job that a user submitted.
     public internal(set) var origin: ChildOrigin?
-    /// When the job ran, if known. Job tables do not compare this, because older releases drop it.
+    /// When the job ran, if known. Job tables do not compare this, because nodes of release 0.6.0 do not.
     public var dates: JobDates?
     /// The name of the API token that submitted the job. Jobs without one are scheduled as one user's.
     public var owner = ""
@@ -125,11 +123,6 @@ public struct JobHeader: Hashable, Sendable {
         isComplete && outputReplicas.contains(where: view.hasSoundReplicas)
     }
 
-    /// The title truncated to `shortTitleLimit` for older releases, or nil if it already fits.
-    public var shortTitle: String? {
-        title.utf8.count > Self.shortTitleLimit ? title.cut(toBytes: Self.shortTitleLimit) : nil
-    }
-
     /// Truncates a title to 200 characters and `titleLimit` bytes.
     public static func title(_ text: String) -> String {
         (text.count > 200 ? String(text.prefix(199)) + "…" : text).cut(toBytes: titleLimit)
@@ -137,9 +130,8 @@ public struct JobHeader: Hashable, Sendable {
 
     /// An upper estimate of the encoded size in bytes: fixed fields, texts and lists with their lengths.
     public var encodedSize: Int {
-        let shortTitleBytes = title.utf8.count > Self.shortTitleLimit ? 4 + Self.shortTitleLimit : 0
         let texts =
-            3 * 4 + shortTitleBytes + title.utf8.count + note.encodedSize + termState.reason.encodedSize
+            3 * 4 + title.utf8.count + note.encodedSize + termState.reason.encodedSize
         let nodes = 2 * 2 + 8 * (termState.recordReplicas.count + outputReplicas.count)
         let sheets = (origin == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
@@ -217,14 +209,14 @@ public struct JobHeader: Hashable, Sendable {
         Array(Set(a + b).sorted().prefix(maxOutputReplicas))
     }
 
-    /// The hash that job tables sum up for comparison. It covers the fields that older releases drop, so that
+    /// The hash that job tables sum up for comparison. It covers the fields that release 0.6.0 drops, so that
     /// the next comparison repairs them, and the replica nodes, since two lists may have the same length.
     var comparisonHash: UInt64 {
         let dropped: UInt64 = (note.code == .republished ? 1 : 0) + (termState.requirements == nil ? 0 : 2)
         return outputReplicas.reduce(formerComparisonHash &+ dropped) { $0 &+ scrambled($1.short) }
     }
 
-    /// The hash as releases up to 0.6.0 compute it.
+    /// The hash as release 0.6.0 computes it.
     var formerComparisonHash: UInt64 {
         let fullReplicaList = outputReplicas.count < Self.maxOutputReplicas ? [] : outputReplicas
         let extra = fullReplicaList.reduce(origin?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }

@@ -112,7 +112,7 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         return short
     }
 
-    /// Chooses between two reasons commutatively. The bare text that older releases forward loses.
+    /// Chooses between two reasons commutatively. The bare text that older releases stored loses.
     static func moreComplete(_ one: JobReason, _ other: JobReason) -> JobReason {
         guard one.text == other.text else { return one.text > other.text ? one : other }
         func rank(_ reason: JobReason) -> [UInt64] {

@@ -10,27 +10,22 @@ extension JobTable {
     static let smallBucket = 8
     /// The number of large buckets per exchange. A new node gets a large table in several exchanges.
     static let bucketsAtOnce = 16
-    /// Release 0.4.0 forgets ended jobs after this time, and beyond this number.
-    static let formerLifetime = Span.seconds(90 * 24 * 3600)
-    static let formerLimit = 10_000
 
     /// How a peer's release compares tables.
     public enum Dialect: Sendable {
         case current
-        /// Releases 0.5.0 and 0.6.0 use `JobHeader.formerComparisonHash`.
+        /// Release 0.6.0 uses `JobHeader.formerComparisonHash`.
         case formerHash
-        /// Release 0.4.0 does so too, and forgets old jobs.
-        case forgetful
 
         init(of peer: Peer?) {
-            self = peer?.keepsJobs == false ? .forgetful : peer?.disks == nil ? .formerHash : .current
+            self = peer?.disks == nil ? .formerHash : .current
         }
     }
 
     /// Starts an exchange with `peer`. A node does this every 10 s with a random member.
-    public func compare(with peer: NodeID, in dialect: Dialect = .current, now: Instant = .zero) -> [Action] {
+    public func compare(with peer: NodeID, in dialect: Dialect = .current) -> [Action] {
         guard !fault.isInjected.booksNeverCompared else { return [] }
-        return [.send(Self.root(of: sums(in: dialect, now)), to: peer)]
+        return [.send(Self.root(of: sums(in: dialect)), to: peer)]
     }
 
     /// Handles a message of the exchange.
@@ -39,15 +34,13 @@ extension JobTable {
     ) -> [Action] {
         switch message {
         case .root:
-            let sums = sums(in: dialect, now)
+            let sums = sums(in: dialect)
             return Self.root(of: sums) == message ? [] : [.send(.buckets(sums, answer: true), to: peer)]
         case .buckets(let theirs, let answer):
             guard theirs.count == Self.bucketCount else {
                 return [.drop(peer, reason: "\(theirs.count) buckets instead of 256")]
             }
-            return dialect == .forgetful
-                ? compareRecent(theirs, answer: answer, peer, now)
-                : compare(theirs, answer: answer, peer, dialect, now)
+            return compare(theirs, answer: answer, peer, dialect, now)
         case .slices(let bucket, let theirs, let answer):
             guard theirs.count == Self.sliceCount else {
                 return [.drop(peer, reason: "\(theirs.count) slices instead of \(Self.sliceCount)")]
@@ -78,7 +71,7 @@ extension JobTable {
     )
         -> [Action]
     {
-        let ours = sums(in: dialect, now)
+        let ours = sums(in: dialect)
         var (sentSums, differing, slices) = (ours, [JobID](), [Action]())
         let first = nextBucket
         for step in 0..<Self.bucketCount {
@@ -98,26 +91,6 @@ extension JobTable {
         return reply + slices + send(differing.sorted(), to: peer, now)
     }
 
-    /// Compares only recent jobs, since a peer that forgets old ones would be sent them in every exchange.
-    private func compareRecent(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant) -> [Action] {
-        let jobs = recent(now)
-        let ours = formerSums(of: jobs)
-        let differing = jobs.filter { ours[Self.bucket($0)] != theirs[Self.bucket($0)] }
-        let reply: [Action] = answer ? [.send(.buckets(ours, answer: false), to: peer)] : []
-        return reply + send(differing.sorted(), to: peer, now)
-    }
-
-    /// The jobs that release 0.4.0 keeps.
-    private func recent(_ now: Instant) -> [JobID] {
-        var young = finishedAt.filter { now - $0.value < Self.formerLifetime && !expiresWithParent($0.key) }
-            .map { (end: $0.value, id: $0.key) }
-        if young.count > Self.formerLimit {
-            young = Array(young.sorted { ($0.end, $0.id) > ($1.end, $1.id) }.prefix(Self.formerLimit))
-        }
-        let jobs = young.map(\.id) + buckets.joined().filter { finishedAt[$0] == nil }
-        return jobs + jobs.flatMap { children(of: $0).filter { !$0.isLive }.map(\.id) }
-    }
-
     // MARK: Digests
 
     private static func hash(_ id: JobID) -> UInt64 { scrambled(id.high ^ scrambled(id.low)) }
@@ -135,18 +108,11 @@ extension JobTable {
         return .root(high, low)
     }
 
-    private func sums(in dialect: Dialect, _ now: Instant) -> [UInt64] {
+    private func sums(in dialect: Dialect) -> [UInt64] {
         switch dialect {
         case .current: bucketSums
         case .formerHash: formerBucketSums
-        case .forgetful: formerSums(of: recent(now))
         }
-    }
-
-    private func formerSums(of jobs: [JobID]) -> [UInt64] {
-        var sums = [UInt64](repeating: 0, count: Self.bucketCount)
-        for id in jobs { sums[Self.bucket(id)] &+= self[id]?.formerComparisonHash ?? 0 }
-        return sums
     }
 
     private func sliceSums(_ bucket: Int, _ dialect: Dialect) -> [UInt64] {

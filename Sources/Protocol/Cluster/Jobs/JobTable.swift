@@ -20,7 +20,7 @@ public enum JobTableMessage: Equatable, Sendable {
     case root(UInt64, UInt64)
     /// The digests of the 256 buckets, after the roots differed; `answer` asks for the receiver's.
     case buckets([UInt64], answer: Bool)
-    /// The digests of the slices of one large bucket, after its digests differed. Release 0.4.0 gets none.
+    /// The digests of the slices of one large bucket, after its digests differed.
     case slices(UInt8, [UInt64], answer: Bool)
     /// Headers, at most `JobTable.chunk` in one message; the receiver merges them.
     case headers([AgedHeader])
@@ -233,14 +233,10 @@ public struct JobTable: Sendable {
         return parent(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
     }
 
-    /// Returns whether a job is a child, which expires with its parent regardless of its own age.
-    func expiresWithParent(_ id: JobID) -> Bool {
-        self[id].map { !$0.isDeleted && parent(of: $0) != nil } ?? false
-    }
-
     /// Sets the retention period. The first node that finds a job expired deletes it in the whole cluster.
     public mutating func keepEnded(for span: Span, now: Instant) { lifetime = JobLifetime(span, now: now) }
 
+    /// A child job expires with its parent, regardless of its own age.
     private mutating func deleteExpired(_ now: Instant, _ view: PeerView?) -> [Action] {
         let ends = finishedAt.filter { id, _ in
             indexByID[id].map { !headers[$0].isDeleted && parent(of: headers[$0]) == nil } ?? false

@@ -57,7 +57,7 @@ extension NodeJobs {
     /// Starts the comparison of job tables, which happens every 10 s with a random member.
     public mutating func compareJobTables(with peer: NodeID, now: Instant) -> [JobAction] {
         applyTableActions(
-            jobTable.compare(with: peer, in: JobTable.Dialect(of: view[peer]), now: now), now)
+            jobTable.compare(with: peer, in: JobTable.Dialect(of: view[peer])), now)
     }
 
     // MARK: To the coordinator

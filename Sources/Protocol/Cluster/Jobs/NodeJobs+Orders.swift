@@ -22,12 +22,8 @@ extension NodeJobs {
             let report = view.localPeer.isRenderOnlyGuest ? .notKept(reason: "a guest") : replicaReport(id)
             return [.send(self.message(header, .report(report)), to: peer)]
         case .handOver(let new):
-            // An older release would keep asking a guest (compute-only) node, so the guest accepts and passes
-            // the job on.
-            let canCoordinate =
-                view[peer]?.knowsGuests == false
-                ? view.localPeer.hasRoom : view.localPeer.canCoordinateAndStore
-            let canTakeOver = new.term == header.term && coordinators[id] == nil && canCoordinate
+            let canTakeOver =
+                new.term == header.term && coordinators[id] == nil && view.localPeer.canCoordinateAndStore
             return peer != me && canTakeOver ? takeOver(header, contentFrom: peer, now) : []
         case .wantResults(let plan, let tasks): return sendResults(tasks, of: plan, header, to: peer)
         case .reply(let reply):
@@ -137,7 +133,6 @@ extension NodeJobs {
                 held: held, now: now),
             now)
     }
-
 }
 
 extension JobRecord.Stored {

@@ -97,5 +97,4 @@ extension NodeJobs {
         else { return [] }
         return [.send(message(header, .peer(.header(header))), to: parent.term.node)]
     }
-
 }

@@ -288,7 +288,7 @@ public struct NodeJobs: Sendable {
         finishedFor: Span, now: Instant
     ) -> [JobAction] {
         if let known = jobTable[header.id], known.isDeleted { return [.erase(known)] }
-        if fault.isInjected.oldJobsForgotten, finishedFor >= JobTable.formerLifetime { return [] }
+        if fault.isInjected.oldJobsForgotten, finishedFor >= .seconds(90 * 86_400) { return [] }
         var record = JobRecord()
         if hasOutputs, let outputs = header.state.outcome.outputs { record.addOutputs(outputs) }
         let isListedWithoutOutputs =

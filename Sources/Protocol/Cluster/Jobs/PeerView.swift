@@ -20,14 +20,8 @@ public struct Peer: Hashable, Sendable {
     public var memory: Int
     /// Whether the node is being decommissioned, so that its replicas do not count.
     public var isDraining = false
-    /// Whether the node runs release 0.3.0 or earlier (`EngineState.isLegacy`).
-    public var isLegacy = false
     /// Whether the node is a guest, which computes but may vanish at any time (`EngineState.isGuest`).
     public var isGuest = false
-    /// This is false if the node treats guests as regular nodes, so that they cannot leave their roles to it.
-    public var knowsGuests = true
-    /// This is false if the node forgets old jobs (`EngineState.keepsJobs`).
-    public var keepsJobs = true
     /// See `EngineState.supportsPartitions`.
     public var supportsPartitions = true
     /// See `EngineState.freeBytes`.
@@ -67,10 +61,11 @@ public struct Peer: Hashable, Sendable {
         self.init(
             id: id, start: start.bits, status: status, fingerprint: engine?.fingerprint,
             slots: engine?.slots ?? 1, hasRoom: engine?.takesWork ?? true, memory: engine?.memory ?? .max)
-        (isDraining, isLegacy) = (engine?.isDraining ?? false, engine?.isLegacy ?? false)
-        (isGuest, knowsGuests) = (engine?.isGuest ?? false, engine?.knowsGuests ?? true)
-        (keepsJobs, python) = (engine?.keepsJobs ?? true, engine?.python)
-        (supportsPartitions, freeBytes) = (engine?.supportsPartitions ?? true, engine?.freeBytes ?? .max)
+        isDraining = engine?.isDraining ?? false
+        isGuest = engine?.isGuest ?? false
+        python = engine?.python
+        supportsPartitions = engine?.supportsPartitions ?? true
+        freeBytes = engine?.freeBytes ?? .max
         disks = engine?.disks
     }
 }
@@ -88,7 +83,7 @@ public struct PeerView: Equatable, Sendable {
     public init(me: NodeID, peers: [Peer]) {
         self.me = me
         var sorted = peers.sorted { $0.id < $1.id }
-        let hasRegularNode = sorted.contains { !$0.isGuest && $0.knowsGuests && $0.status.isPresent }
+        let hasRegularNode = sorted.contains { !$0.isGuest && $0.status.isPresent }
         for at in sorted.indices { sorted[at].isRenderOnlyGuest = hasRegularNode && sorted[at].isGuest }
         self.peers = sorted
         precondition(

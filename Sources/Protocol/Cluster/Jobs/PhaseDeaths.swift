@@ -35,7 +35,7 @@ public struct PhaseDeaths: Hashable, Sendable {
         self = PhaseDeaths(zip(Self.phases, counts).map { $0 == phase ? $1 + 1 : $1 })
     }
 
-    /// Releases up to 0.5.0 drop the counts when they pass a header on.
+    /// Takes the higher counts, since a header that a release up to 0.5.0 stored has none.
     func merged(with other: PhaseDeaths) -> PhaseDeaths {
         self == other ? self : PhaseDeaths(zip(counts, other.counts).map { max($0, $1) })
     }

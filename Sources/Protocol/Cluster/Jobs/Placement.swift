@@ -24,10 +24,6 @@ extension PeerView {
         }
     }
 
-    /// Whether the files of a job may be spread over several nodes. Absent members count, since they may
-    /// return.
-    public var allowsPartitions: Bool { peers.allSatisfy { $0.supportsPartitions || $0.status == .left } }
-
     /// Returns the nodes that could store a replica of so many bytes. Suspects are included: a job waits
     /// until it is known whether they are alive.
     func replicaNodes(besides existing: [NodeID], bytes: Int) -> [Peer] {

@@ -28,7 +28,6 @@ public struct PlannedSheet: Hashable, Sendable {
 extension JobHeader {
     /// The job's own tasks wait until its sheets have ended.
     public var waitsForSheets: Bool { isLive && termState.sheets.map { $0.ended < $0.count } == true }
-
 }
 
 extension [JobHeader] {

@@ -19,8 +19,7 @@ public struct CredentialHosts: Equatable, Sendable {
             && changes.allSatisfy { $0.utf8.count <= Self.maxBytes && $1 < 1 << 30 }
     }
 
-    /// A hash that is zero without hosts, so that such a key table has the digest that release 0.5.0
-    /// computes.
+    /// A hash of all changes, which is zero without hosts.
     var digest: UInt64 {
         changes.reduce(0) { sum, entry in
             sum

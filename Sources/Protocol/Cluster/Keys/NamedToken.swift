@@ -39,7 +39,7 @@ extension KeyTable {
     mutating func unite(tokens others: [NamedToken]) {
         guard !others.isEmpty else { return }
         let all = Dictionary((tokens + others).map { ($0.hash, $0) }) { known, other in
-            // Older releases pass a token on without its permission for functions.
+            // Releases up to 0.5.0 stored a token without its permission for functions.
             var token = other.isRevoked ? other : known
             token.runsFunctions = known.runsFunctions || other.runsFunctions
             return token

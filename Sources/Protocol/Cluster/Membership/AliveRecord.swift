@@ -26,7 +26,7 @@ public struct AliveClaim: Hashable, Sendable {
     public let keys: [KeyID]
     /// The node's rendering engine and capacity.
     public let engine: EngineState?
-    /// The node's display name, which older releases leave empty.
+    /// The node's display name, which may be empty.
     public let name: String
 
     public init(

@@ -21,8 +21,7 @@ extension Membership {
         case .suspect(let id, let version, let by, let age, let refused):
             hearSuspicion(id, version, by: by, age: age, refused: refused)
         case .dead(let id, let version, let hasShutDown):
-            // Older releases announce their shutdown without the flag.
-            hearEnd(id, version, .dead, hasShutDown: hasShutDown || sender == id)
+            hearEnd(id, version, .dead, hasShutDown: hasShutDown)
         case .left(let id, let version): hearEnd(id, version, .left)
         }
     }
@@ -30,6 +29,7 @@ extension Membership {
     /// Applies a signed alive record if it is newer than ours, whatever the member's status.
     mutating func hearAlive(_ record: AliveRecord, from sender: NodeID) {
         guard admits(record, from: sender) else { return }
+        guard !isOutdated(record) else { return refuse(record) }
         guard let slot = table.slot(of: record.id) else {
             if let lastRumour = tombstone(of: record.id), lastRumour.version >= record.version { return }
             tombstones.removeAll { $0.subject == record.id }
@@ -50,7 +50,8 @@ extension Membership {
     }
 
     mutating func hearSuspicion(_ id: NodeID, _ version: Version, by: Suspecters, age: Span, refused: Bool) {
-        guard let slot = table.slot(of: id) else { return }
+        // A suspicion would make a member that was downgraded present again.
+        guard let slot = table.slot(of: id), outdated[id] == nil else { return }
         let row = table.rows[slot]
         guard (version, MemberStatus.suspect) >= (row.version, row.status) else { return }
         let isFirst = row.status != .suspect || version > row.version
@@ -97,6 +98,10 @@ extension Membership {
             if entry.status != .alive, entry.record.start == start {
                 heardOfOurselves(.dead(me, entry.version), from: sender)
             }
+            return false
+        }
+        if isOutdated(entry.record) {
+            if entry.status.isPresent { hearAlive(entry.record, from: sender) }
             return false
         }
         guard let slot = table.slot(of: entry.record.id) else {
@@ -222,7 +227,10 @@ extension Membership {
     private mutating func propagateChange(_ slot: Int, was: MemberStatus?) {
         let row = table.rows[slot]
         if row.status != .suspect { suspicions.clear(row.id) }
-        if row.status == .alive { checkDuplicateAddress(slot) }
+        if row.status == .alive {
+            outdated[row.id] = nil
+            checkDuplicateAddress(slot)
+        }
         if row.status == .dead, was != .dead {
             reconnector.want(.member(row.id, row.record.address), urgently: false, at: now, &generator)
         } else if row.status != .dead, was == .dead {
@@ -261,6 +269,7 @@ extension Membership {
     /// Forgets members that have been gone long enough. It runs every minute (Members.md, Leaving).
     mutating func sweep() {
         nextSweep = now + .seconds(60)
+        forgetSilentOutdatedNodes()
         guard table.count(.dead) + table.count(.left) > 0 else { return }
         let now = now
         let (afterDead, afterLeft) = (configuration.forgetDead, configuration.forgetLeft)

@@ -161,10 +161,14 @@ extension Membership {
             // A guest without an address would refuse the record of a node that listens on loopback.
             if engine?.isGuest == true { adoptAddress(seen) }
             hear(.alive(record), from: peer)
+            if isOutdated(record) {
+                if let slot = table.slot(of: peer) { close(slot) } else { outbox.append(.closeLink(peer)) }
+                return
+            }
             // If two nodes have forgotten each other, one must first refute its tombstone.
             if table.slot(of: peer) == nil, let ofUs, ofUs.subject == me { hear(ofUs, from: peer) }
         }
-        guard let slot = table.slot(of: peer) else { return }
+        guard !noteIfOutdated(peer, peerStart), let slot = table.slot(of: peer) else { return }
         let now = now
         table.updateUnhashed(slot) { $0.linkUsed = now }
         // The frame is handled first, so that an ack is recognised as having come over the link.

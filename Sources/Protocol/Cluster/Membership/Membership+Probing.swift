@@ -112,6 +112,7 @@ extension Membership {
             reply(.notMe(datagram.target), to: datagram, at: address)
             return
         }
+        if noteIfOutdated(datagram.sender, datagram.start) { return answerOutdated(datagram, at: address) }
         noticeSender(datagram, at: address)
         for rumour in datagram.rumours { hear(rumour, from: datagram.sender) }
         switch datagram.message {

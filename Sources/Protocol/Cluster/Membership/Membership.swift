@@ -73,6 +73,8 @@ public struct Membership: Sendable {
     var tombstones: [Rumour] = []
     /// Peers from before our start that we have not met again: they still count when a key is to be retired.
     var remembered: [AliveRecord]
+    /// The nodes that are no members because their release is too old.
+    var outdated: [NodeID: OutdatedNode] = [:]
     var queue = RumourQueue()
     /// Whether a large table is being merged. Its sender has gossiped it, so we need not.
     var isMergingLargeTable = false

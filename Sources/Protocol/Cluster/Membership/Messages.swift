@@ -22,8 +22,7 @@ public struct Datagram: Equatable, Sendable {
         case notMe(NodeID)
         /// Asks whether another process with the sender's key runs at this address.
         case echo(UInt64)
-        /// Answers an echo with the uptime in seconds, which decides which clone exits. Release 0.2.0 and
-        /// older send their initial epoch instead.
+        /// Answers an echo with the uptime in seconds, which decides which clone exits.
         case echoReply(UInt64, seniority: UInt32)
         /// Try to connect to `target`, and say whether its host refuses.
         case dialRequest(NodeID, UInt64)

@@ -57,7 +57,6 @@ struct ReplicaReconciler: Sendable {
         let present = view.peers.filter { view.isAliveOrSuspect($0.id) }.map { peer in
             var plain = Peer(id: peer.id, start: 0, status: peer.status)
             plain.isDraining = peer.isDraining
-            plain.isLegacy = peer.isLegacy
             plain.isRenderOnlyGuest = peer.isRenderOnlyGuest
             plain.disks = peer.disks
             return plain

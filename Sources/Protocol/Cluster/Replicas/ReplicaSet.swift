@@ -44,7 +44,7 @@ struct ReplicaSet: Equatable, Sendable {
     func verdict(_ view: PeerView) -> Verdict {
         // A draining node hands superseded files over too, because its view of what replaces them may be old.
         if kind == .superseded, !view.localPeer.isDraining { return .forget }
-        let lasting = lastingReplicas(view)
+        let lasting = view.lastingReplicas(among: nodes)
         guard Set(lasting.map(folder)).count >= Self.wanted else {
             return copyRequester(view) == view.me ? .copy : .keep
         }
@@ -61,24 +61,21 @@ struct ReplicaSet: Equatable, Sendable {
 
     /// Returns the nodes that could store a further replica, the best first.
     func candidates(_ view: PeerView) -> [NodeID] {
-        let lasting = lastingReplicas(view)
+        let lasting = view.lastingReplicas(among: nodes)
         let usedFolders = Set(lasting.map(folder))
-        // Older releases replicate only outputs, and do not support draining.
-        let excludesLegacy = view.localPeer.isDraining || kind == .contents
-        // Releases up to 0.6.0 copy only from the node that asks, and do not report a failure.
+        // Release 0.6.0 copies only from the node that asks, and does not report a failure.
         let source = kind == .contents ? .ok : view.localPeer.state(of: .mosaics)
-        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int, Int) {
+        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int) {
             (
                 peer.disks == nil && !source.keepsData ? 1 : 0,
                 usedFolders.contains(folder(peer)) ? 1 : 0, peer.freeBytes < bytes ?? 0 ? 1 : 0,
                 preferred.firstIndex(of: peer.id) ?? .max,
-                peer.isLegacy ? 2 : peer.supportsPartitions ? 0 : 1,
                 peer.freeBytes < Self.lowSpace ? 1 : 0
             )
         }
         // A second node of a shared folder adds no replica, but can serve the files while the first is away.
         return view.ranked(for: job).filter {
-            $0.canCoordinateAndStore && !nodes.contains($0.id) && !($0.isLegacy && excludesLegacy)
+            $0.canCoordinateAndStore && !nodes.contains($0.id)
                 && ($0.disks != nil || source != .missing && source != .hung)
                 && (lasting.count < Self.wanted || !usedFolders.contains(folder($0)))
         }.sorted { order($0) < order($1) }.map(\.id)
@@ -87,12 +84,8 @@ struct ReplicaSet: Equatable, Sendable {
     /// A node with fewer free bytes is asked after the others.
     private static let lowSpace = 1 << 30
 
-    private func lastingReplicas(_ view: PeerView) -> [Peer] {
-        view.lastingReplicas(among: nodes).filter { !($0.isLegacy && view.localPeer.isDraining) }
-    }
-
-    /// Returns the one node that asks for a new replica, or nil if no node can supply the files. Older
-    /// releases count replicas on leaving nodes and on bad disks, so the nodes with such a replica come
+    /// Returns the one node that asks for a new replica, or nil if no node can supply the files. Release
+    /// 0.6.0 counts replicas on leaving nodes and on bad disks, so the nodes with such a replica come
     /// first.
     private func copyRequester(_ view: PeerView) -> NodeID? {
         if isUrgent { return view.me }

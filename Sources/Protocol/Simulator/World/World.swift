@@ -266,7 +266,7 @@ final class World {
             machine.keys = keys
             checks.recordBans(keys.denied, self)
         case .job(let action): perform(action, of: machine)
-        case .lookUp, .keysRefused, .ready, .dropped: break
+        case .lookUp, .keysRefused, .ready, .refusedOutdated, .dropped: break
         case .exit(let reason): exited(machine, reason)
         }
     }

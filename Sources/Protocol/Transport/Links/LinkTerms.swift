@@ -14,7 +14,8 @@ public struct LinkTerms: Equatable, Sendable {
     /// A bit set of optional features. A link uses those that both sides have.
     public var features: UInt32
 
-    /// The feature bit for resuming an interrupted bulk transfer on a new link.
+    /// The feature bit for resuming an interrupted bulk transfer on a new link. Every member can do that,
+    /// but release 0.6.0 still reads the bit.
     public static let resumableTransfers: UInt32 = 1
 
     /// The versions and features of this release.

@@ -127,7 +127,7 @@ final class OpenLink {
     /// Returns the reason to close the link if a timeout has expired.
     func timeoutReason() -> String? {
         let now = NIODeadline.now()
-        let canResume = session.purpose == .bulk && session.features & LinkTerms.resumableTransfers != 0
+        let canResume = session.purpose == .bulk
         let silence = canResume ? limits.bulkSilence : limits.silence
         let lastSignOfLife = canResume ? max(lastReceived, acknowledged.at) : lastReceived
         if isReading, now - lastSignOfLife > .nanoseconds(seconds: silence) {

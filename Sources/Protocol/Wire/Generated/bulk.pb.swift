@@ -44,7 +44,7 @@ nonisolated struct ProtoBulkRequest: Sendable {
     set {asks = .content(newValue)}
   }
 
-  /// A task's blob, by the task's key. Only releases up to 0.5.0 ask for it.
+  /// No longer answered. Releases up to 0.5.0 asked for a task's blob with it.
   var blob: Data {
     get {
       if case .blob(let v)? = asks {return v}
@@ -124,10 +124,10 @@ nonisolated struct ProtoBulkRequest: Sendable {
     set {asks = .question(newValue)}
   }
 
-  /// Content, blob, manifest and output: only the bytes from here on, after a link that broke. Older nodes send all.
+  /// Content, result, manifest and output: only the bytes from here on, after a link that broke.
   var offset: UInt64 = 0
 
-  /// The same: at most so many bytes; 0: all from the offset on. Older nodes send all.
+  /// The same: at most so many bytes; 0: all from the offset on.
   var length: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -135,7 +135,7 @@ nonisolated struct ProtoBulkRequest: Sendable {
   nonisolated enum OneOf_Asks: Equatable, Sendable {
     /// A request or a plan, by its digest (32 bytes, as all below).
     case content(Data)
-    /// A task's blob, by the task's key. Only releases up to 0.5.0 ask for it.
+    /// No longer answered. Releases up to 0.5.0 asked for a task's blob with it.
     case blob(Data)
     /// A task's blob behind its head of 64 bytes, which has the digest and the counters. The sender checks the digest.
     case result(Data)

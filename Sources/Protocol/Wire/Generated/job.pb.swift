@@ -268,7 +268,7 @@ nonisolated struct ProtoJobHeader: @unchecked Sendable {
     set {_uniqueStorage()._id = newValue}
   }
 
-  /// For people; at most 256 bytes. A longer title is cut here, and whole in `full_title`.
+  /// For people; at most 800 bytes.
   var title: String {
     get {_storage._title}
     set {_uniqueStorage()._title = newValue}
@@ -316,13 +316,13 @@ nonisolated struct ProtoJobHeader: @unchecked Sendable {
     set {_uniqueStorage()._holderChanges = newValue}
   }
 
-  /// The title when it is longer than 256 bytes; at most 800. Older releases ignore it.
+  /// Releases up to 0.6.0 put a title of over 256 bytes here, and a shortened one into `title`.
   var fullTitle: String {
     get {_storage._fullTitle}
     set {_uniqueStorage()._fullTitle = newValue}
   }
 
-  /// Of which mosaic the job makes a sheet. Release 0.3.0 drops it, and says the same by the id and the title.
+  /// The origin of a sheet or a partition. Release 0.3.0 stored none, and said the same by the id and the title.
   var sheet: ProtoSheetOrigin {
     get {_storage._sheet ?? ProtoSheetOrigin()}
     set {_uniqueStorage()._sheet = newValue}
