@@ -49,6 +49,7 @@ let package = Package(
         .target(name: "Threads"),
         .target(name: "Cluster", swiftSettings: simulated),
         .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
+        .target(name: "Figures", dependencies: ["Cluster", "Simulator"], swiftSettings: simulated),
         .target(
             name: "Files",
             dependencies: [
@@ -153,8 +154,8 @@ let package = Package(
         .target(
             name: "Transfers",
             dependencies: [
-                "Basics", "Blobs", "Cipher", "Cluster", "Engine", "Files", "Journals", "NodeDisk",
-                "NodeState", "Platform", "Sodium", "Threads", "Transport", "Wire",
+                "Basics", "Blobs", "Cluster", "Engine", "Files", "Journals", "NodeDisk", "NodeState",
+                "Platform", "Threads", "Transport", "Wire",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
@@ -222,12 +223,18 @@ let package = Package(
                 "Formats", "Functions", "HTTP", "MapTiles", "NodeDisk", "NodeRuntime", "NodeScenes",
                 "NodeState",
                 "ObjectStorage", "Plans", "Platform", "Products", "Projection", "Render", "Requests",
-                "Sample", "Scenes", "Services", "Simulator", "Threads", "Transfers", "Vectors", "Web",
+                "Sample", "Scenes", "Services", "Simulator", "Threads", "Vectors", "Web",
                 "Writers", "Yams",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
             exclude: [hasShare ? "Shareless" : "Share"]),
+        .executableTarget(
+            name: "measure",
+            dependencies: [
+                "Basics", "Cipher", "Cluster", "Figures", "NodeState", "Sodium", "Transfers", "Transport",
+                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            ]),
         .target(name: "Fuzzing", path: "Tests/Fuzzing"),
         .target(name: "TestSupport", path: "Tests/TestSupport"),
         .target(name: "CDiskFaults", path: "Tests/CDiskFaults"),
@@ -238,7 +245,8 @@ let package = Package(
             dependencies: ["Basics", "CKernels", "Fuzzing", "Models", "Plans", "Requests"]),
         .testTarget(name: "ClusterTests", dependencies: ["Cluster"]),
         .testTarget(
-            name: "SimulatorTests", dependencies: ["Cluster", "Simulator"], exclude: ["kept-runs.txt"]),
+            name: "SimulatorTests", dependencies: ["Cluster", "Figures", "Simulator"],
+            exclude: ["kept-runs.txt"]),
         .testTarget(name: "StyleTests", swiftSettings: optimized),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP"]),
         .testTarget(
@@ -348,6 +356,7 @@ let groups = [
         "API", "Client", "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "Transfers", "Web",
     ],
     "Share": ["DataShare", "Entries", "ShareNode", "ShareWeb"],
+    "Benchmarks": ["Figures", "measure"],
     "Support": [
         "Basics", "CCurl", "CExpat", "CGDAL", "CISAL", "COpenSSL", "CPNG", "CPostgres", "CSodium", "Cipher",
         "EmbedFiles", "HTTP", "Platform", "Sodium", "Threads",
@@ -388,7 +397,7 @@ package.targets.removeAll { target in
 
 if isSimulatorBuild {
     package.targets.removeAll {
-        !["Cluster", "Simulator", "SimulatorTests", "TestSupport"].contains($0.name)
+        !["Cluster", "Figures", "Simulator", "SimulatorTests", "TestSupport"].contains($0.name)
     }
     (package.products, package.dependencies) = ([], [])
 }

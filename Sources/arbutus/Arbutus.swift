@@ -19,8 +19,7 @@ struct Arbutus: ParsableCommand {
             """,
         version: "arbutus \(ArbutusVersion.string)",
         subcommands: [
-            RenderTaskCommand.self, MeasureTransferCommand.self, ThumbnailCommand.self,
-            EvaluateModelCommand.self,
+            RenderTaskCommand.self, ThumbnailCommand.self, EvaluateModelCommand.self,
         ],
         groupedSubcommands: [
             CommandGroup(

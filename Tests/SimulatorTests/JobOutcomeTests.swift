@@ -1,4 +1,5 @@
 import Cluster
+import Figures
 import Simulator
 import Testing
 

@@ -1,7 +1,5 @@
-import Cluster
+import Figures
 import Testing
-
-@testable import Simulator
 
 /// Tests that a simulated cluster recovers after its nodes were starved of CPU time.
 @Suite struct OverloadTests {

@@ -1,6 +1,7 @@
 import Cluster
 import Testing
 
+@testable import Figures
 @testable import Simulator
 
 /// Tests jobs whose scenes are on one node with a slow link, as in the workload `deep` of the benchmarks.

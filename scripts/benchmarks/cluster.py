@@ -72,7 +72,7 @@ class ClusterBench:
     def transfer(self):
         rates, cipher = [], []
         for _ in range(self.options.runs):
-            told = subprocess.run([self.program, "measure-transfer"], check=True, capture_output=True, text=True)
+            told = subprocess.run([self.options.measure, "transfer"], check=True, capture_output=True, text=True)
             figures = json.loads(told.stdout)
             rates.append(figures["bytes"] / figures["cpuSeconds"] / 1e6)
             cipher.append(figures["cipherCPUSeconds"] / figures["cpuSeconds"])

@@ -132,7 +132,7 @@ def protocol(options):
         if options.only and name not in options.only:
             continue
         if name not in found:
-            command = [options.arbutus, "simulate", "--figure", name, "--seed", "1", "--seeds", str(options.seeds)]
+            command = [options.measure, "protocol", name, "--seeds", str(options.seeds)]
             before = resource.getrusage(resource.RUSAGE_CHILDREN)
             done = subprocess.run([str(w) for w in command], stdout=subprocess.PIPE, check=True)
             after = resource.getrusage(resource.RUSAGE_CHILDREN)

@@ -21,7 +21,7 @@ package final class BulkServer: BulkReceiver, Sendable {
     private let ended = StopSignal()
 
     /// The payload size of a data frame. The maximum size needs the fewest encryption calls.
-    static let pieceBytes = 256 << 10
+    package static let pieceBytes = 256 << 10
     private static let frames = FrameBufferPool()
 
     package init(

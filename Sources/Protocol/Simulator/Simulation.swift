@@ -64,7 +64,7 @@ public struct Simulation {
     }
 
     /// Starts the nodes and injects the faults. `stopWhenKnown` stops once all detect the first failure.
-    func runFaults(stopWhenKnown: Bool = false) {
+    package func runFaults(stopWhenKnown: Bool = false) {
         var chance = SeededGenerator(seed: options.seed ^ 0x6A6F_696E)
         var schedule: [ScheduledFault] = []
         for index in 0..<options.nodes {
@@ -97,10 +97,10 @@ public struct Simulation {
     }
 
     /// Continues the simulation without injecting faults.
-    func run(for span: Span) { world.run(until: world.time + span.nanoseconds) }
+    package func run(for span: Span) { world.run(until: world.time + span.nanoseconds) }
 
     /// Ends all faults, and restarts three in four of the machines that are down.
-    func heal() {
+    package func heal() {
         guard world.checks.violation == nil else { return }
         // Faults that are still queued cannot be removed, so they become harmless resets of the network.
         world.schedule = world.schedule.map { ScheduledFault(at: $0.at, .network(NetworkConditions())) }
@@ -124,7 +124,7 @@ public struct Simulation {
 
     /// Waits for convergence and returns how long it took. On a timeout it records a violation and returns
     /// nil.
-    func awaitConvergence(watching interval: Span = .seconds(1)) -> Span? {
+    package func awaitConvergence(watching interval: Span = .seconds(1)) -> Span? {
         let start = world.time
         while world.checks.violation == nil {
             world.run(until: world.time + interval.nanoseconds)
@@ -145,7 +145,7 @@ public struct Simulation {
         return nil
     }
 
-    func report() -> Report {
+    package func report() -> Report {
         var report = Report()
         report.options = options
         report.violation = world.checks.violation

@@ -80,11 +80,6 @@ struct ForecastOptions: ParsableArguments {
             "Relative error of the predicted task costs, such as 0.4 for 40 %.", valueName: "share"))
     var error = 0.4
 
-    @Option(
-        help: ArgumentHelp(
-            "Run one of the protocol benchmarks (see scripts/bench).", visibility: .hidden))
-    var figure: String?
-
     /// Whether a forecast is asked for, not a run with faults.
     var isRequested: Bool { taskSeconds != nil || speeds != nil || link != nil }
 
@@ -198,15 +193,6 @@ struct ForecastOptions: ParsableArguments {
 }
 
 extension SimulateCommand {
-    /// Runs one protocol benchmark and prints its measurements as JSON.
-    func measure(_ name: String) throws {
-        guard let row = FigureRow(rawValue: name) else {
-            let known = FigureRow.allCases.map(\.rawValue).joined(separator: ", ")
-            throw RequestError("unknown benchmark \(name); use one of \(known)")
-        }
-        try Terminal.print(JSONText.of(BenchmarkReport(row, seed: seed, seeds: seeds)))
-    }
-
     /// Simulates the job and prints the forecast. Faults are injected only on request.
     func runForecast(_ seed: UInt64) throws {
         var options = Simulation.Options()
@@ -339,26 +325,5 @@ struct JobForecast: Codable {
         table.add("lost", lostTasks == 0 && makespanSeconds != nil ? "nothing" : "\(lostTasks) tasks")
         if let violation { table.add("violated", violation) }
         return table.text
-    }
-}
-
-/// The measurements of one protocol benchmark over a range of seeds.
-struct BenchmarkReport: Codable {
-    var row: String
-    var firstSeed: UInt64
-    var seeds: Int
-    /// The values of all seeds, keyed by metric. Infinity is written as 1e300.
-    var numbers: [String: [Double]]
-    /// Each violated invariant, with its seed and a description.
-    var violated: [String] = []
-
-    init(_ row: FigureRow, seed: UInt64, seeds: Int) {
-        (self.row, firstSeed, self.seeds) = (row.rawValue, seed, seeds)
-        numbers = [:]
-        for number in seed..<seed + UInt64(seeds) {
-            for (name, values) in row.measure(seed: number, violated: { violated.append($0) }) {
-                numbers[name, default: []] += values.map { $0.isFinite ? $0 : 1e300 }
-            }
-        }
     }
 }

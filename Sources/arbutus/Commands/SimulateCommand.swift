@@ -99,7 +99,6 @@ struct SimulateCommand: ParsableCommand {
         guard seed <= .max - UInt64(seeds) else {
             throw RequestError("--seed \(seed) is too large for \(seeds) seeds; use a smaller one")
         }
-        if let name = forecast.figure { return try measure(name) }
         if forecast.isRequested {
             for number in seed..<seed + UInt64(seeds) { try runForecast(number) }
             return

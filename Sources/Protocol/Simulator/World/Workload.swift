@@ -112,7 +112,7 @@ public struct Workload: Equatable, Sendable {
         return Digest(0x6F_75_74, hash, 0, 0)
     }
 
-    static func id(_ number: Int) -> JobID { JobID(high: 0x6A_6F_62, low: UInt64(number)) }
+    package static func id(_ number: Int) -> JobID { JobID(high: 0x6A_6F_62, low: UInt64(number)) }
     static func request(_ number: Int) -> Digest { Digest(0x72_65_71, UInt64(number), 0, 0) }
 
     /// Returns the request of the sub-job `id`, which renders a sheet of job `number`.

@@ -1,4 +1,5 @@
 public import Cluster
+import Simulator
 
 /// Benchmarks of the cluster protocol, measured by simulation over many seeds. This file covers membership:
 /// failure detection, gossip traffic and recovery from network partitions.

@@ -1,4 +1,5 @@
 import Cluster
+import Simulator
 
 // Measures for `scripts/bench protocol` how quickly a simulated job recovers from the loss of a node.
 
@@ -41,29 +42,21 @@ extension Figures {
         let simulation = makeSimulation(nodes, costs.tasks(nodes * 40, seed: seed), at: .seconds(3), seed)
         simulation.runFaults()
         simulation.run(for: chance.span(from: .seconds(8), to: .seconds(20)))
-        let world = simulation.world
-        let id = Workload.id(0)
-        guard let old = world.machines.first(where: { $0.node.jobs?.coordinators[id] != nil }) else {
+        func coordinator(on machine: Int) -> Coordinator? {
+            simulation.jobs(on: machine)?.coordinators[Workload.id(0)]
+        }
+        guard let old = (0..<nodes).first(where: { coordinator(on: $0) != nil }) else {
             return FailoverMeasurement()
         }
+        let durable = simulation.durableTasks.map { (task: $0, runs: simulation.runs(of: $0)) }
+        simulation.inject(loss.fault(old))
         var result = FailoverMeasurement()
-        let durable = world.durable(id)
-        let runs = world.meter.runs
-        let since = world.time
-        world.inject(loss.fault(old.index))
-        while world.time < since + 60_000_000_000 {
-            world.run(until: world.time + 10_000_000)
-            let successor = world.machines.first { machine in
-                machine !== old && machine.isRunning
-                    && machine.node.jobs?.coordinators[id]?.isGranting == true
-            }
-            guard successor != nil else { continue }
-            result.failoverSeconds = Double(world.time - since) / 1e9
-            break
+        result.failoverSeconds = seconds(simulation) {
+            (0..<nodes).contains { $0 != old && coordinator(on: $0)?.isGranting == true }
         }
         simulation.run(for: .seconds(30))
         result.durable = durable.count
-        result.recomputed = durable.count { (world.meter.runs[$0] ?? 0) > (runs[$0] ?? 0) }
+        result.recomputed = durable.count { simulation.runs(of: $0.task) > $0.runs }
         return result
     }
 
@@ -75,16 +68,16 @@ extension Figures {
         let simulation = makeSimulation(8, tasks, at: .seconds(3), seed, slots: 1)
         simulation.runFaults()
         simulation.run(for: chance.span(from: .seconds(6), to: .seconds(12)))
-        let world = simulation.world
-        let workers = world.machines.filter {
-            $0.executor.executions.count == 1 && $0.node.jobs?.coordinators.isEmpty == true
+        let workers = (0..<8).filter {
+            simulation.runningTasks(on: $0).count == 1
+                && simulation.jobs(on: $0)?.coordinators.isEmpty == true
         }
         guard !workers.isEmpty else { return .infinity }
         let victim = workers[chance.below(workers.count)]
-        guard let key = victim.executor.executions.keys.first else { return .infinity }
-        let (runs, since) = (world.meter.runs[key] ?? 0, world.time)
-        world.inject(loss.fault(victim.index))
-        return seconds(simulation, since: since) { (world.meter.runs[key] ?? 0) > runs }
+        let task = simulation.runningTasks(on: victim)[0]
+        let runs = simulation.runs(of: task)
+        simulation.inject(loss.fault(victim))
+        return seconds(simulation) { simulation.runs(of: task) > runs }
     }
 
     /// Measures the seconds from the start of a hanging task until a copy starts on an idle node, minus the
@@ -93,27 +86,13 @@ extension Figures {
         var chance = SeededGenerator(seed: seed ^ 0x7374_7563)
         let tasks = (0..<4).map { _ in VirtualTask(seconds: predicted) }
         let simulation = makeSimulation(8, tasks, at: .seconds(3), seed, slots: 1)
-        let world = simulation.world
-        let hanging = chance.below(4)
-        world.inject(.taskFault(job: 0, task: hanging, .hangs(1)))
+        let hanging = TaskID(chance.below(4))
+        simulation.inject(.taskFault(job: 0, task: hanging.index, .hangs(1)))
         simulation.runFaults()
-        let key = VirtualExecutor.Key(plan: plan(of: 0), task: TaskID(hanging))
-        var begun: Int64?
-        let end = world.time + 600_000_000_000
-        while world.time < end {
-            world.run(until: world.time + 10_000_000)
-            let runs = world.meter.runs[key] ?? 0
-            if runs > 0, begun == nil { begun = world.time }
-            guard runs > 1, let begun else { continue }
-            return Double(world.time - begun) / 1e9 - max(3, 3 * predicted)
+        guard seconds(simulation, until: { simulation.runs(of: hanging) > 0 }).isFinite else {
+            return .infinity
         }
-        return .infinity
-    }
-
-    /// The digest of the plan that the first engine makes of a job.
-    static func plan(of job: Int) -> Digest {
-        Workload(at: .zero, machine: 0, tasks: []).plan(of: Workload.request(job), engine: Workload.engine(1))
-            .digest
+        return seconds(simulation) { simulation.runs(of: hanging) > 1 } - max(3, 3 * predicted)
     }
 
     private static func makeSimulation(
@@ -127,25 +106,14 @@ extension Figures {
         return Simulation(options)
     }
 
-    private static func seconds(
-        _ simulation: Simulation, since: Int64, until isTrue: () -> Bool
-    ) -> Double {
-        let world = simulation.world
-        while world.time < since + 60_000_000_000 {
-            world.run(until: world.time + 10_000_000)
-            if isTrue() { return Double(world.time - since) / 1e9 }
+    /// Continues the simulation until a condition holds, and returns the seconds that this took. After a
+    /// minute it gives up and returns infinity.
+    private static func seconds(_ simulation: Simulation, until isTrue: () -> Bool) -> Double {
+        let start = simulation.elapsed
+        while simulation.elapsed < start + .seconds(60) {
+            simulation.run(for: .milliseconds(10))
+            if isTrue() { return (simulation.elapsed - start).seconds }
         }
         return .infinity
-    }
-}
-
-extension World {
-    /// Returns the tasks of a job whose blobs are stored on two running machines.
-    func durable(_ id: JobID) -> [VirtualExecutor.Key] {
-        let digest = Figures.plan(of: Int(id.low))
-        guard let plan = plans[digest] else { return [] }
-        return plan.all.tasks.filter { task in
-            machines.count { $0.isRunning && $0.work.blobs[digest]?[task] != nil } >= 2
-        }.map { VirtualExecutor.Key(plan: digest, task: $0) }
     }
 }

@@ -1,4 +1,5 @@
 public import Cluster
+public import Simulator
 
 // Measures for `scripts/bench protocol` how well work stealing keeps simulated machines busy.
 

@@ -1,4 +1,5 @@
 public import Cluster
+public import Simulator
 
 // Measures how a simulated cluster recovers from CPU starvation. Overloaded nodes must not create work for
 // each other that sustains the overload.
@@ -64,21 +65,20 @@ extension Figures.OverloadCase {
         options.faultSpan = starvationEnd
         let simulation = Simulation(options)
         simulation.runFaults()
-        let world = simulation.world
-        while world.checks.completedAt.count < jobs {
-            guard world.time < (starvationEnd + limit).nanoseconds else {
-                return (.infinity, takeOvers(world))
+        while simulation.completedJobs < jobs {
+            guard simulation.elapsed < starvationEnd + limit else {
+                return (.infinity, takeOvers(simulation))
             }
             simulation.run(for: .seconds(1))
         }
-        return (Double(world.time) / 1e9 - starvationEnd.seconds, takeOvers(world))
+        return ((simulation.elapsed - starvationEnd).seconds, takeOvers(simulation))
     }
 
     /// Counts the changes of coordinator. A job starts in term 1, and each takeover adds one.
-    private func takeOvers(_ world: World) -> Int {
+    private func takeOvers(_ simulation: Simulation) -> Int {
         (0..<jobs).reduce(0) { sum, number in
-            let known = world.machines.compactMap {
-                $0.node.jobs?.jobTable[Workload.id(number)]?.term.counter
+            let known = (0..<nodes).compactMap {
+                simulation.jobs(on: $0)?.jobTable[Workload.id(number)]?.term.counter
             }
             return sum + Int(known.max() ?? 1) - 1
         }

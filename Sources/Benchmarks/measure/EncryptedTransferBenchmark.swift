@@ -5,26 +5,27 @@ import Foundation
 import NodeState
 import Sodium
 import Synchronization
+import Transfers
 import Transport
 
 /// A benchmark of the CPU cost of encrypted transfers, counting both sender and receiver. It connects two
 /// transports of this process over loopback, and sends frames of the size used for task results.
-public enum EncryptedTransferBenchmark {
+enum EncryptedTransferBenchmark {
     /// The results of the benchmark.
-    public struct Figures: Codable, Sendable {
+    struct Report: Codable, Sendable {
         /// The number of bytes transferred.
-        public let bytes: Int
+        let bytes: Int
         /// The CPU time of all threads of the process during the transfer.
-        public let cpuSeconds: Double
+        let cpuSeconds: Double
         /// The elapsed wall-clock time.
-        public let seconds: Double
+        let seconds: Double
         /// The CPU time of encrypting and decrypting the bytes without a network, which is the lower bound.
-        public let cipherCPUSeconds: Double
+        let cipherCPUSeconds: Double
     }
 
     /// - Parameter bytes: how much to send, rounded up to whole frames.
     /// - Throws: `RuntimeError`, `LinkEnded` or `ListenFailure` if loopback is unavailable.
-    public static func run(bytes: Int) async throws -> Figures {
+    static func run(bytes: Int) async throws -> Report {
         let (links, linkContinuation) = AsyncStream.makeStream(of: BulkLink.self)
         let sink = Sink()
         let sender = makeTransport(1) { link in
@@ -32,7 +33,7 @@ public enum EncryptedTransferBenchmark {
             return Sink()
         }
         let receiver = makeTransport(2) { _ in sink }
-        let figures: Result<Figures, any Error>
+        let report: Result<Report, any Error>
         do {
             _ = try await sender.open()
             sender.dial(1, Address("127.0.0.1:\(try await receiver.open())"), purpose: .bulk)
@@ -43,13 +44,13 @@ public enum EncryptedTransferBenchmark {
             guard let link = await links.first(where: { _ in true }) else {
                 throw RuntimeError("no connection over 127.0.0.1 within 5 s; check the firewall")
             }
-            figures = .success(try await send(bytes, over: link, to: sink))
+            report = .success(try await send(bytes, over: link, to: sink))
         } catch {
-            figures = .failure(error)
+            report = .failure(error)
         }
         await sender.shutDown()
         await receiver.shutDown()
-        return try figures.get()
+        return try report.get()
     }
 
     private static func makeTransport(
@@ -64,7 +65,7 @@ public enum EncryptedTransferBenchmark {
         return Transport(options, bulk: bulk, report: { _ in })
     }
 
-    private static func send(_ bytes: Int, over link: BulkLink, to sink: Sink) async throws -> Figures {
+    private static func send(_ bytes: Int, over link: BulkLink, to sink: Sink) async throws -> Report {
         let piece = [UInt8](repeating: 0x5a, count: BulkServer.pieceBytes)
         let count = max(1, (bytes + piece.count - 1) / piece.count)
         let (cpu, begin) = (clock(), ContinuousClock.now)
@@ -72,7 +73,7 @@ public enum EncryptedTransferBenchmark {
         while sink.bytes < count * piece.count, !sink.hasEnded { try await Task.sleep(for: .milliseconds(1)) }
         guard !sink.hasEnded else { throw LinkEnded() }
         let (used, took) = (clock() - cpu, ContinuousClock.now - begin)
-        return Figures(
+        return Report(
             bytes: count * piece.count, cpuSeconds: Double(used) / Double(CLOCKS_PER_SEC),
             seconds: took.inSeconds, cipherCPUSeconds: try cipher(piece, count))
     }

@@ -1,4 +1,5 @@
 import Cluster
+import Simulator
 
 /// The simulated protocol benchmarks that `scripts/bench protocol` prints. A number in a name is the cluster
 /// size, or after "loss" the packet loss in percent.
