@@ -77,7 +77,7 @@ public struct JobSheets: Sendable {
         }
     }
 
-    /// Returns the jobs of the sheets of each parent job, without the superseded ones.
+    /// Returns the sheets and the partitions of each parent job, without the superseded ones.
     func jobs(of parents: Set<JobID>) async -> [JobID: [JobView]] {
         await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }

@@ -2,13 +2,6 @@
 // never enter the member table, so they get no work, replicas or keys. Nothing is gossiped about them either,
 // because members of the previous release may still work with them (Members.md, Outdated nodes).
 
-/// A node that was refused because of its release.
-struct OutdatedNode: Sendable {
-    let record: AliveRecord
-    /// When the node last sent a message, or a member last reported it alive.
-    var lastHeard: Instant
-}
-
 extension Membership {
     /// The records of the nodes that were recently refused because of their release, sorted by id.
     public var outdatedNodes: [AliveRecord] { outdated.values.map(\.record).sorted { $0.id < $1.id } }
