@@ -32,7 +32,7 @@ final class Scenario {
     }
     var coordinator: Machine? { world.machineInRole(.coordinator, of: id) }
     /// The finished sheets or partitions that the coordinator knows.
-    var children: [JobHeader] { coordinator?.node.jobs?.jobTable.sheets(of: id).filter(\.isComplete) ?? [] }
+    var children: [JobHeader] { coordinator?.node.jobs?.jobTable.children(of: id).filter(\.isComplete) ?? [] }
 
     /// The digests of the job's outputs, including those of its sheets or partitions.
     var files: [Digest] {
@@ -62,9 +62,8 @@ final class Scenario {
         !files.isEmpty && files.allSatisfy { replicaNodes(of: $0).count { !$0.isGuest } >= 2 }
     }
 
-    /// Restarts a machine with another release.
-    func install(on index: Int, engine: Int, supportsPartitions: Bool) {
-        world.machines[index].supportsPartitions = supportsPartitions
+    /// Restarts a machine with another engine.
+    func install(on index: Int, engine: Int) {
         world.inject(.engine(index, engine))
     }
 }

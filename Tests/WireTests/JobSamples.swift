@@ -9,6 +9,14 @@ extension Samples {
         Term(counter: UInt64(number(areExtreme ? (1 << 48) + 1 : 100)), node: node(), start: word())
     }
 
+    mutating func partitionKey() -> PartitionKey {
+        PartitionKey(planHash: word(), gapsHash: word(), number: 1 + number(65_534), count: 65_535)
+    }
+
+    mutating func childKey() -> ChildKey {
+        flag() ? .partition(partitionKey()) : .sheet(maybe { $0.digest() })
+    }
+
     mutating func header() -> JobHeader {
         let phases: [JobPhase] = [
             .accepted, .planning, .running, .waitingForRoom, .waitingForInput, .waitingForEngine, .assembling,
@@ -30,10 +38,10 @@ extension Samples {
                     $0.some(JobRequirements.maxReaders) { $0.node() }
                 })
         }
-        let sheet = maybe {
-            SheetOrigin(
-                whole: JobID(high: 77, low: 78), number: 1 + $0.number(65_534), key: $0.maybe { $0.digest() },
-                run: $0.run())
+        let origin = maybe {
+            ChildOrigin(
+                parent: JobID(high: 77, low: 78), number: 1 + $0.number(65_534),
+                key: $0.childKey(), run: $0.run())
         }
         let manifests: [RunOutcome] = [
             .running, .cancelled, .partial(done: task().index, outputs: maybe { $0.digest() }),
@@ -43,7 +51,7 @@ extension Samples {
             id: job(), title: text(areExtreme ? 800 : 40), request: digest(), termState: reign,
             state: RunState(run: run(), outcome: manifests[number(4)], author: term()),
             note: reason(), outputReplicas: some(JobHeader.maxOutputReplicas) { $0.node() },
-            sheet: sheet)
+            origin: origin)
         header.dates = maybe {
             JobDates(created: $0.maybe { _ in 1 << 31 }, run: $0.run(), started: 5, finished: 7)
         }
@@ -157,10 +165,10 @@ extension Samples {
                     PartitionOrder(
                         plan: digest(), number: 2, count: 12, missing: tasks(),
                         sources: [NodeID(short: word()): tasks()], replica: NodeID(short: word())))),
-            .report(.partition(key: digest(), nil)),
+            .report(.partition(key: partitionKey(), nil)),
             .report(
                 .partition(
-                    key: digest(),
+                    key: partitionKey(),
                     PartitionFailure(reason: "the disk is full", lost: tasks(), unreachable: tasks()))),
             .order(.damaged(plan: digest(), task())),
             .order(.keepOutputs(digest())),
@@ -182,7 +190,7 @@ extension Samples {
     mutating func bulkRequests() -> [BulkRequest] {
         let path = "a" + text(areExtreme ? 4000 : 80)
         return [
-            .content(digest()), .blob(key: digest()), .result(key: digest()), .manifest(digest()),
+            .content(digest()), .result(key: digest()), .manifest(digest()),
             .output(digest()),
             .sceneStatus(path: path),
             .sceneRange(
@@ -206,7 +214,7 @@ extension Samples {
             .question(.scenes(after: 2 + UInt64(number(.max - 2)))), .question(.entries([103, 101, 116])),
             .question(.copy(job())), .question(.stored([1, 2])), .question(.history(job(), given: [])),
             .question(.history(job(), given: [123, 125])),
-            .rest(of: .blob(key: digest()), from: 1 + number(.max - 1)),
+            .rest(of: .result(key: digest()), from: 1 + number(.max - 1)),
             .rest(of: .output(digest()), from: 1 + number(1 << 40)),
             .part(of: .output(digest()), from: number(1 << 40), count: 1 + number(1 << 30)),
         ]

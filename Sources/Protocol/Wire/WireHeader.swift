@@ -11,7 +11,8 @@ import SwiftProtobuf
 /// between nodes embed the same encoding.
 ///
 /// The wire format keeps older names: a reign is a `TermState`, keepers are the replicas of the job's record,
-/// holders are the replicas of its outputs, and a book is a job table.
+/// holders are the replicas of its outputs, a book is a job table, and the sheet of a header is its
+/// `ChildOrigin`, of whichever kind.
 public enum WireHeader {
     /// Encodes a header.
     public static func encode(_ header: JobHeader) -> [UInt8] { Field.write(ProtoJobHeader(header)) }
@@ -45,8 +46,7 @@ extension ProtoJobHeader {
     init(_ header: JobHeader) {
         self.init()
         id = Data(header.id)
-        title = header.shortTitle ?? header.title
-        if header.shortTitle != nil { fullTitle = header.title }
+        title = header.title
         request = Data(header.request)
         reign = ProtoReign(header.termState)
         state = ProtoRunState(header.state)
@@ -61,14 +61,14 @@ extension ProtoJobHeader {
                 ($0.started, $0.finished) = (known.started ?? 0, known.finished ?? 0)
             }
         }
-        if let origin = header.sheet {
+        if let origin = header.origin {
             sheet = .with {
-                ($0.whole, $0.number) = (Data(origin.whole), UInt32(clamping: origin.number))
+                ($0.whole, $0.number) = (Data(origin.parent), UInt32(clamping: origin.number))
                 $0.run = origin.run.number
-                if let key = origin.key { $0.key = Data(key) }
+                if let key = origin.key.encoded { $0.key = Data(key) }
             }
         } else {
-            isNoSheet = SheetOrigin(legacy: header.id, title: header.title) != nil
+            isNoSheet = ChildOrigin(legacy: header.id, title: header.title) != nil
         }
     }
 }
@@ -80,12 +80,14 @@ extension JobHeader {
         try Field.checkCount(
             proto.outputHolders.count, most: JobHeader.maxOutputReplicas, "header.outputHolders")
         let id = try Field.job(proto.id, "header.id")
+        // Releases up to 0.6.0 write a long title into a field of its own.
         let title = proto.fullTitle.isEmpty ? proto.title : proto.fullTitle
-        var sheet = proto.isNoSheet ? nil : SheetOrigin(legacy: id, title: title)
+        // Release 0.3.0 stored no origin, and marked a sheet by its id and its title.
+        var origin = proto.isNoSheet ? nil : ChildOrigin(legacy: id, title: title)
         if proto.hasSheet {
-            sheet = SheetOrigin(
-                whole: try Field.job(proto.sheet.whole, "sheet.whole"), number: Int(proto.sheet.number),
-                key: try Field.digest(proto.sheet.hasKey, proto.sheet.key, "sheet.key"),
+            origin = ChildOrigin(
+                parent: try Field.job(proto.sheet.whole, "sheet.whole"), number: Int(proto.sheet.number),
+                key: ChildKey(encoded: try Field.digest(proto.sheet.hasKey, proto.sheet.key, "sheet.key")),
                 run: RunID(proto.sheet.run))
         }
         self.init(
@@ -94,7 +96,7 @@ extension JobHeader {
             state: try RunState(proto.state), note: try JobReason(proto.note, proto.cause, "header.cause"),
             outputReplicas: proto.outputHolders.map(NodeID.init(short:)),
             replicaRemovals: proto.holderChanges,
-            sheet: sheet)
+            origin: origin)
         owner = proto.owner
         if proto.hasDates {
             func known(_ seconds: UInt32) -> UInt32? { seconds == 0 ? nil : seconds }
@@ -132,7 +134,7 @@ extension TermState {
         recordReplicas = proto.keepers.map(NodeID.init(short:))
         phase = try proto.phase.decoded()
         reason = try JobReason(proto.reason, proto.cause, "reign.cause")
-        try Field.checkCount(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
+        try Field.checkCount(Int(proto.sheetCount), most: ChildOrigin.maxCount, "reign.sheetCount")
         deaths = PhaseDeaths(proto.deaths)
         if proto.hasRequirements { requirements = try JobRequirements(proto.requirements) }
         if proto.sheetCount > 0 {

@@ -84,10 +84,13 @@ extension JobMessage.Body {
     }
 
     private static func takeSheet(_ proto: ProtoTakeSheet) throws(WireError) -> Self {
-        guard (1...SheetOrigin.maxCount).contains(Int(proto.number)) else {
+        guard (1...ChildOrigin.maxCount).contains(Int(proto.number)) else {
             throw .refused("takeSheet.number", "there is no sheet \(proto.number)")
         }
         let sheet = PlannedSheet(number: Int(proto.number), key: try Field.digest(proto.key, "takeSheet.key"))
+        guard ChildKey(encoded: sheet.key).kind == .sheet else {
+            throw .refused("takeSheet.key", "it is not the key of a sheet")
+        }
         return .order(
             .takeSheet(
                 try Field.job(proto.job, "takeSheet.job"), sheet,

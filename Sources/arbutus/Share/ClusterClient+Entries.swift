@@ -23,8 +23,8 @@ extension ClusterClient {
     /// The result of importing a file of entries.
     struct EntryImport: Decodable, Sendable {
         let entries: [EntryReport]
-        /// The number of entries that were already on the map. Older nodes omit it and add them again.
-        let duplicateCount: Int?
+        /// The number of entries that were already on the map.
+        let duplicateCount: Int
         let warnings: [String]
 
         enum CodingKeys: String, CodingKey {

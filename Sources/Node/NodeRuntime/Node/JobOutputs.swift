@@ -39,7 +39,7 @@ public struct JobOutputs: Sendable {
     /// - Throws: an error when the job has no outputs, or no replica node answers.
     public func summary(of job: JobView) async throws -> JobSummary? {
         if let summary = try await manifest(of: job).decodedSummary() { return summary }
-        // A replica node of release 0.5.0 drops the summary from its replica.
+        // A replica that release 0.5.0 stored lacks the summary.
         guard let digest = job.outputs else { return nil }
         let replicas = Array(job.outputReplicas.filter { $0 != id }.reversed())
         return try await peerQueries.blocking { [shell] in try shell.manifest(digest, from: replicas) }?
@@ -73,14 +73,14 @@ public struct JobOutputs: Sendable {
     private func knownPartitions(of job: JobView) async -> [String: JobView] {
         await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
-            let views = jobs.jobTable.partitions(of: job.id).map { JobView($0.seen(in: jobs.view)) }
+            let views = jobs.jobTable.children(.partition, of: job.id).map { JobView($0.seen(in: jobs.view)) }
             func better(_ one: JobView, _ other: JobView) -> JobView {
                 one.outputReplicas.count < other.outputReplicas.count ? other : one
             }
-            let best = Dictionary(views.map { ($0.header.sheet?.key, $0) }, uniquingKeysWith: better)
+            let best = Dictionary(views.map { ($0.header.origin?.key, $0) }, uniquingKeysWith: better)
             return Dictionary(
                 views.compactMap { view in
-                    view.outputs.map { ("\($0.hash)", better(view, best[view.header.sheet?.key] ?? view)) }
+                    view.outputs.map { ("\($0.hash)", better(view, best[view.header.origin?.key] ?? view)) }
                 },
                 uniquingKeysWith: better)
         }

@@ -7,7 +7,7 @@ import Wire
 
 /// A sheet (one tile of a large mosaic that is split into files) and the job that produces it.
 public struct SheetView: Sendable {
-    /// The sheet's job, which appears as cancelled if a node of release 0.3.0 has deleted it.
+    /// The sheet's job, which appears as cancelled if it was deleted under release 0.3.0.
     public let job: JobView
     /// The sheet's position in the mosaic, counted from the upper left.
     public let column: Int
@@ -27,24 +27,26 @@ public struct JobSheets: Sendable {
     public func all(of job: JobView) async throws -> [SheetView] {
         let id = job.id
         let known = await loop.readState { node in
-            node.jobs.map { (all: $0.jobTable.sheets(of: id, includingDeleted: true), view: $0.view) }
+            node.jobs.map {
+                (all: $0.jobTable.children(.sheet, of: id, includingDeleted: true), view: $0.view)
+            }
         }
-        guard let (children, view) = known else { return [] }
-        let all = children.filter { $0.sheet?.isPartition == false }
+        guard let (all, view) = known else { return [] }
         func best(_ jobs: [JobHeader]) -> JobView? {
             (jobs.filter { !$0.isDeleted }.bestSheet(in: view) ?? jobs.first).map {
                 JobView($0.seen(in: view))
             }
         }
-        let byNumber = Dictionary(grouping: all) { $0.sheet?.number ?? 0 }
-        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.sheet?.key == nil }) else {
+        let byNumber = Dictionary(grouping: all) { $0.origin?.number ?? 0 }
+        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.origin?.key == .sheet(nil) })
+        else {
             return byNumber.sorted { $0.key < $1.key }.compactMap { _, jobs in
-                best(jobs.filter { $0.sheet?.key == nil }).flatMap(SheetView.init(legacy:))
+                best(jobs.filter { $0.origin?.key == .sheet(nil) }).flatMap(SheetView.init(legacy:))
             }
         }
         let sheets = cut.sheets.compactMap { sheet -> SheetView? in
             let (key, place) = (Digest(hexadecimal: sheet.key), cut.place(of: sheet.number))
-            return best(byNumber[sheet.number, default: []].filter { $0.sheet?.key == key })
+            return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == .sheet(key) })
                 .map { SheetView(job: $0, column: place.column, row: place.row) }
         }
         guard sheets.count == cut.sheets.count || job.outputs == nil else {
@@ -60,7 +62,7 @@ public struct JobSheets: Sendable {
     public func exist(for job: JobView) async -> Bool {
         guard job.header.termState.sheets == nil else { return true }
         return await loop.readState { [id = job.id] in
-            $0.jobs?.jobTable.sheets(of: id).contains { $0.sheet?.isPartition == false } == true
+            $0.jobs?.jobTable.children(.sheet, of: id).isEmpty == false
         }
     }
 
@@ -75,12 +77,12 @@ public struct JobSheets: Sendable {
         }
     }
 
-    /// Returns the jobs of the sheets of each parent job, without the superseded ones.
+    /// Returns the sheets and the partitions of each parent job, without the superseded ones.
     func jobs(of parents: Set<JobID>) async -> [JobID: [JobView]] {
         await loop.readState { node in
             guard let jobs = node.jobs else { return [:] }
             return parents.reduce(into: [:]) { sheets, parent in
-                let found = jobs.jobTable.sheets(of: parent).filter {
+                let found = jobs.jobTable.children(of: parent).filter {
                     !jobs.jobTable.isSuperseded($0, in: jobs.view)
                 }.map { JobView($0.seen(in: jobs.view)) }
                 if !found.isEmpty { sheets[parent] = found }

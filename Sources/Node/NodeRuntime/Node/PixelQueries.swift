@@ -49,9 +49,7 @@ public struct PixelQueries: Sendable {
         guard let bytes = try await node.peerQueries.ask(.values(job.id, index: index, box), of: nodes) else {
             return nil
         }
-        do { return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes)) } catch {
-            throw RuntimeError("the node that stores this result runs an older release; upgrade it")
-        }
+        return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes))
     }
 
     /// Returns a mosaic's values at a longitude and latitude, or nil if no reachable node has the pixels.
@@ -153,7 +151,7 @@ public struct PixelQueries: Sendable {
 
     /// The sheets under a map tile, or nil if the job's own pixels are fine enough for it.
     private func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
-        guard job.header.sheet == nil,
+        guard job.header.origin == nil,
             let cells = try await node.plans.grid(of: job)?.sheets?.sheets(under: tile)
         else { return nil }
         let found = try await node.sheets.all(of: job).filter {

@@ -47,8 +47,6 @@ public struct JobHeader: Hashable, Sendable {
     public static let sizeLimit = 4096
     /// The maximum size of a title in bytes: 200 characters of four bytes each.
     static let titleLimit = 800
-    /// The maximum number of bytes of a title that releases without long titles accept.
-    static let shortTitleLimit = 256
     /// The maximum size in bytes of `note`, and of the phase's `reason`.
     static let noteLimit = 1024
     /// The maximum number of replica nodes that a header names.
@@ -69,9 +67,9 @@ public struct JobHeader: Hashable, Sendable {
     public internal(set) var outputReplicas: [NodeID]
     /// Counts removals from the list of replica nodes. In a merge, the list with the higher count wins.
     public internal(set) var replicaRemovals: UInt32
-    /// The parent of a sheet or partition, or nil for a job that a user submitted.
-    public internal(set) var sheet: SheetOrigin?
-    /// When the job ran, if known. Job tables do not compare this, because older releases drop it.
+    /// The parent and the kind of a child job, or nil for a job that a user submitted.
+    public internal(set) var origin: ChildOrigin?
+    /// When the job ran, if known. Job tables do not compare this, because nodes of release 0.6.0 do not.
     public var dates: JobDates?
     /// The name of the API token that submitted the job. Jobs without one are scheduled as one user's.
     public var owner = ""
@@ -86,9 +84,9 @@ public struct JobHeader: Hashable, Sendable {
     public init(
         id: JobID, title: String, request: Digest, termState: TermState, state: RunState,
         note: JobReason = .none,
-        outputReplicas: [NodeID] = [], replicaRemovals: UInt32 = 0, sheet: SheetOrigin? = nil
+        outputReplicas: [NodeID] = [], replicaRemovals: UInt32 = 0, origin: ChildOrigin? = nil
     ) {
-        self.sheet = sheet
+        self.origin = origin
         self.id = id
         self.title = title
         self.request = request
@@ -114,9 +112,15 @@ public struct JobHeader: Hashable, Sendable {
         }
     }
 
-    /// The title truncated to `shortTitleLimit` for older releases, or nil if it already fits.
-    public var shortTitle: String? {
-        title.utf8.count > Self.shortTitleLimit ? title.cut(toBytes: Self.shortTitleLimit) : nil
+    /// The job is running, and its assembly has not begun.
+    var isRendering: Bool { isLive && termState.phase != .assembling }
+
+    /// The run is complete.
+    public var isComplete: Bool { if case .complete = state.outcome { true } else { false } }
+
+    /// Returns whether the run is complete and a live or suspect node has its outputs on a sound disk.
+    func isServed(in view: PeerView) -> Bool {
+        isComplete && outputReplicas.contains(where: view.hasSoundReplicas)
     }
 
     /// Truncates a title to 200 characters and `titleLimit` bytes.
@@ -126,11 +130,10 @@ public struct JobHeader: Hashable, Sendable {
 
     /// An upper estimate of the encoded size in bytes: fixed fields, texts and lists with their lengths.
     public var encodedSize: Int {
-        let shortTitleBytes = title.utf8.count > Self.shortTitleLimit ? 4 + Self.shortTitleLimit : 0
         let texts =
-            3 * 4 + shortTitleBytes + title.utf8.count + note.encodedSize + termState.reason.encodedSize
+            3 * 4 + title.utf8.count + note.encodedSize + termState.reason.encodedSize
         let nodes = 2 * 2 + 8 * (termState.recordReplicas.count + outputReplicas.count)
-        let sheets = (sheet == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
+        let sheets = (origin == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
             + (termState.deaths.isEmpty ? 0 : 5) + (dates == nil ? 0 : JobDates.encodedSize)
             + (owner.isEmpty ? 0 : 2 + owner.utf8.count) + (termState.requirements?.encodedSize ?? 0)
@@ -150,7 +153,7 @@ public struct JobHeader: Hashable, Sendable {
         if !termState.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
         if state.run.number == 0 || state.run.number == .max { return "an invalid run" }
         if case .partial(let done, _) = state.outcome, done < 0 { return "negative count of tasks" }
-        if let sheet, sheet.whole == id || !(1...SheetOrigin.maxCount).contains(sheet.number) {
+        if let origin, origin.parent == id || !(1...ChildOrigin.maxCount).contains(origin.number) {
             return "an invalid sheet"
         }
         if let tally = termState.sheets, tally.ended < 0 || tally.ended > tally.count {
@@ -172,7 +175,7 @@ public struct JobHeader: Hashable, Sendable {
         result.dates = .merged(dates, other.dates)
         if other.termState.isNewer(than: termState) {
             (result.termState, result.title, result.request) = (other.termState, other.title, other.request)
-            (result.sheet, result.owner) = (other.sheet, other.owner)
+            (result.origin, result.owner) = (other.origin, other.owner)
         } else if !termState.isNewer(than: other.termState) {
             result.termState.sheets = termState.sheets ?? other.termState.sheets
             result.termState.requirements = termState.requirements ?? other.termState.requirements
@@ -180,8 +183,8 @@ public struct JobHeader: Hashable, Sendable {
             result.termState.reason = .moreComplete(termState.reason, other.termState.reason)
         }
         if request == other.request {
-            (result.sheet, result.owner) = (
-                SheetOrigin.moreComplete(sheet, other.sheet), max(owner, other.owner)
+            (result.origin, result.owner) = (
+                ChildOrigin.moreComplete(origin, other.origin), max(owner, other.owner)
             )
         }
         if state < other.state {
@@ -206,17 +209,17 @@ public struct JobHeader: Hashable, Sendable {
         Array(Set(a + b).sorted().prefix(maxOutputReplicas))
     }
 
-    /// The hash that job tables sum up for comparison. It covers the fields that older releases drop, so that
+    /// The hash that job tables sum up for comparison. It covers the fields that release 0.6.0 drops, so that
     /// the next comparison repairs them, and the replica nodes, since two lists may have the same length.
     var comparisonHash: UInt64 {
         let dropped: UInt64 = (note.code == .republished ? 1 : 0) + (termState.requirements == nil ? 0 : 2)
         return outputReplicas.reduce(formerComparisonHash &+ dropped) { $0 &+ scrambled($1.short) }
     }
 
-    /// The hash as releases up to 0.6.0 compute it.
+    /// The hash as release 0.6.0 computes it.
     var formerComparisonHash: UInt64 {
         let fullReplicaList = outputReplicas.count < Self.maxOutputReplicas ? [] : outputReplicas
-        let extra = fullReplicaList.reduce(sheet?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }
+        let extra = fullReplicaList.reduce(origin?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }
         return rumour.comparisonHash &+ extra &+ UInt64(termState.sheets?.count ?? 0)
             &+ UInt64(owner.utf8.count)
     }

@@ -45,7 +45,7 @@ public struct JobMessage: Equatable, Sendable {
         /// Any node: I have stored a replica of these outputs.
         case outputsKept(Digest)
         /// Home node: I am assembling the partition with this key, or have failed.
-        case partition(key: Digest, PartitionFailure?)
+        case partition(key: PartitionKey, PartitionFailure?)
     }
 
     /// A command. The comment of each case begins with the receiver, and names the sender if that is not the
@@ -156,8 +156,8 @@ extension JobHeader {
     }
 
     /// Returns the refusal to resume a complete run, or nil if any of its outputs are missing.
-    func nothingToResume(_ view: PeerView, hasObjectStore: Bool, lacksSheets: Bool) -> UserAnswer? {
-        guard isComplete, hasObjectStore || isServed(in: view), !lacksSheets else { return nil }
+    func nothingToResume(_ view: PeerView, hasObjectStore: Bool, lacksChildren: Bool) -> UserAnswer? {
+        guard isComplete, hasObjectStore || isServed(in: view), !lacksChildren else { return nil }
         return .refused(reason: "\(state.run) is complete; there is nothing to resume")
     }
 }

@@ -20,7 +20,7 @@ public enum JobTableMessage: Equatable, Sendable {
     case root(UInt64, UInt64)
     /// The digests of the 256 buckets, after the roots differed; `answer` asks for the receiver's.
     case buckets([UInt64], answer: Bool)
-    /// The digests of the slices of one large bucket, after its digests differed. Release 0.4.0 gets none.
+    /// The digests of the slices of one large bucket, after its digests differed.
     case slices(UInt8, [UInt64], answer: Bool)
     /// Headers, at most `JobTable.chunk` in one message; the receiver merges them.
     case headers([AgedHeader])
@@ -55,11 +55,13 @@ public struct JobTable: Sendable {
     }
 
     private struct Slot: Hashable {
-        let whole: JobID
+        let parent: JobID
+        let kind: ChildKind
         let number: Int
 
-        init(_ origin: SheetOrigin) {
-            whole = origin.whole
+        init(_ origin: ChildOrigin) {
+            parent = origin.parent
+            kind = origin.kind
             number = origin.number
         }
     }
@@ -70,10 +72,10 @@ public struct JobTable: Sendable {
     private var indexByID: [JobID: Int] = [:]
     /// The number of jobs in each state.
     public private(set) var counts = JobCounts()
-    /// The jobs of sheets, by their parent job.
-    private var sheetIDs: [JobID: Set<JobID>] = [:]
-    private var sheetCount = 0
-    /// The sheets and partitions by their parent and number, and the numbers that have several of them.
+    /// The child jobs, by their parent.
+    private var childIDs: [JobID: Set<JobID>] = [:]
+    private var childCount = 0
+    /// The child jobs by their parent, kind and number, and the slots that have several of them.
     private var variantIDs: [Slot: [JobID]] = [:]
     private var contestedSlots: Set<Slot> = []
     private var pendingRequests: [JobID: Asked] = [:]
@@ -101,34 +103,38 @@ public struct JobTable: Sendable {
     /// All headers, by id.
     public var all: [JobHeader] { indexByID.keys.sorted().compactMap { self[$0] } }
 
-    /// Returns the sub-jobs for the sheets of a mosaic, including those of earlier runs, sorted by id.
-    public func sheets(of whole: JobID, includingDeleted: Bool = false) -> [JobHeader] {
-        sheetIDs[whole]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
+    /// Returns a job's children of all kinds, including those of earlier runs, sorted by id.
+    public func children(of parent: JobID, includingDeleted: Bool = false) -> [JobHeader] {
+        childIDs[parent]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
             ?? []
     }
 
-    /// Returns all sheets or partitions that have the parent and the number of this one, including itself.
-    public func variants(of child: JobHeader) -> [JobHeader] {
-        child.sheet.flatMap { variantIDs[Slot($0)] }?.compactMap { self[$0] }.filter { !$0.isDeleted } ?? []
+    /// Returns a job's children of one kind, including those of earlier runs, sorted by id.
+    public func children(_ kind: ChildKind, of parent: JobID, includingDeleted: Bool = false) -> [JobHeader] {
+        children(of: parent, includingDeleted: includingDeleted).filter { $0.origin?.kind == kind }
     }
 
-    /// The sheets and partitions that may not be in use. The many of jobs that completed at once are left
-    /// out.
+    /// Returns all child jobs that have the parent, the kind and the number of this one, including itself.
+    public func variants(of child: JobHeader) -> [JobHeader] {
+        child.origin.flatMap { variantIDs[Slot($0)] }?.compactMap { self[$0] }.filter { !$0.isDeleted } ?? []
+    }
+
+    /// The child jobs that may not be in use. The many of jobs that completed at once are left out.
     var doubtfulChildren: [JobHeader] {
         var ids = Set(contestedSlots.flatMap { variantIDs[$0] ?? [] })
-        for (whole, children) in sheetIDs
-        where self[whole].map({ !$0.isComplete || $0.state.run > .first }) == true {
+        for (parent, children) in childIDs
+        where self[parent].map({ !$0.isComplete || $0.state.run > .first }) == true {
             ids.formUnion(children)
         }
         return ids.compactMap { self[$0] }
     }
 
-    /// Whether any job is a sheet of another.
-    var hasSheets: Bool { sheetCount > 0 }
+    /// Whether any job is a child of another.
+    var hasChildren: Bool { childCount > 0 }
 
-    /// Returns the parent of a sheet's job. It is nil for other jobs, and while the parent is unknown.
-    public func whole(of header: JobHeader) -> JobHeader? {
-        header.sheet.flatMap { self[$0.whole] }.flatMap { $0.sheet == nil ? $0 : nil }
+    /// Returns the parent of a child job. It is nil for other jobs, and while the parent is unknown.
+    public func parent(of header: JobHeader) -> JobHeader? {
+        header.origin.flatMap { self[$0.parent] }.flatMap { $0.origin == nil ? $0 : nil }
     }
 
     /// The time at which `advance` must next be called.
@@ -216,28 +222,24 @@ public struct JobTable: Sendable {
         return update(header.deleted, now: now)
     }
 
-    /// Announces a changed header. Each node deletes the sheets of a deleted parent itself, which covers
-    /// sheets that the deleting node never heard of.
+    /// Announces a changed header. Each node deletes the children of a deleted parent itself, which covers
+    /// children that the deleting node never heard of.
     private mutating func announce(_ header: JobHeader, _ now: Instant) -> [Action] {
         let news: [Action] = [.changed(header), .rumour(header.rumour)]
         guard !fault.isInjected.sheetsOutliveDeletion else { return news }
         if header.isDeleted {
-            return news + sheets(of: header.id).flatMap { delete($0.id, now: now) }
+            return news + children(of: header.id).flatMap { delete($0.id, now: now) }
         }
-        return whole(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
-    }
-
-    /// Returns whether a job is a sheet, which expires with its parent regardless of its own age.
-    func expiresWithParent(_ id: JobID) -> Bool {
-        self[id].map { !$0.isDeleted && whole(of: $0) != nil } ?? false
+        return parent(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
     }
 
     /// Sets the retention period. The first node that finds a job expired deletes it in the whole cluster.
     public mutating func keepEnded(for span: Span, now: Instant) { lifetime = JobLifetime(span, now: now) }
 
+    /// A child job expires with its parent, regardless of its own age.
     private mutating func deleteExpired(_ now: Instant, _ view: PeerView?) -> [Action] {
         let ends = finishedAt.filter { id, _ in
-            indexByID[id].map { !headers[$0].isDeleted && whole(of: headers[$0]) == nil } ?? false
+            indexByID[id].map { !headers[$0].isDeleted && parent(of: headers[$0]) == nil } ?? false
         }
         let isAlone = (view?.peers.count ?? 1) == 1
         guard let verdict = lifetime?.judge(ends, most: Self.chunk, isAlone: isAlone, now: now) else {
@@ -290,7 +292,7 @@ public struct JobTable: Sendable {
         return merged
     }
 
-    /// Adds a header to the job table, its digests and its lists of sheets.
+    /// Adds a header to the job table, its digests and its lists of children.
     private mutating func list(_ header: JobHeader) {
         if let place = indexByID[header.id] {
             headers[place] = header
@@ -302,25 +304,25 @@ public struct JobTable: Sendable {
         bucketSums[Self.bucket(header.id)] &+= header.comparisonHash
         formerBucketSums[Self.bucket(header.id)] &+= header.formerComparisonHash
         counts.add(header, 1)
-        guard let origin = header.sheet else { return }
-        sheetIDs[origin.whole, default: []].insert(header.id)
+        guard let origin = header.origin else { return }
+        childIDs[origin.parent, default: []].insert(header.id)
         variantIDs[Slot(origin), default: []].append(header.id)
         if variantIDs[Slot(origin)]?.count == 2 { contestedSlots.insert(Slot(origin)) }
-        sheetCount += 1
+        childCount += 1
     }
 
-    /// Removes a header from the digests and the lists of sheets.
+    /// Removes a header from the digests and the lists of children.
     private mutating func unlist(_ header: JobHeader) {
         bucketSums[Self.bucket(header.id)] &-= header.comparisonHash
         formerBucketSums[Self.bucket(header.id)] &-= header.formerComparisonHash
         counts.add(header, -1)
-        guard let origin = header.sheet else { return }
-        sheetIDs[origin.whole]?.remove(header.id)
-        if sheetIDs[origin.whole]?.isEmpty == true { sheetIDs[origin.whole] = nil }
+        guard let origin = header.origin else { return }
+        childIDs[origin.parent]?.remove(header.id)
+        if childIDs[origin.parent]?.isEmpty == true { childIDs[origin.parent] = nil }
         variantIDs[Slot(origin)]?.removeAll { $0 == header.id }
         if variantIDs[Slot(origin)]?.count == 1 { contestedSlots.remove(Slot(origin)) }
-        sheetCount -= 1
-        invariant(sheetCount >= 0, "job \(header.id) was unlisted twice")
+        childCount -= 1
+        invariant(childCount >= 0, "job \(header.id) was unlisted twice")
     }
 
     private mutating func forgetEnd(of job: JobID) {

@@ -19,8 +19,7 @@ public struct CredentialHosts: Equatable, Sendable {
             && changes.allSatisfy { $0.utf8.count <= Self.maxBytes && $1 < 1 << 30 }
     }
 
-    /// A hash that is zero without hosts, so that such a key table has the digest that release 0.5.0
-    /// computes.
+    /// A hash of all changes, which is zero without hosts.
     var digest: UInt64 {
         changes.reduce(0) { sum, entry in
             sum
@@ -54,7 +53,7 @@ public struct CredentialHosts: Equatable, Sendable {
 extension Node {
     /// Returns whether a job was submitted with the nodes' own token, or by a person who is an admin now.
     public func isOfAdmin(_ job: JobID) -> Bool {
-        guard let header = jobs?.jobTable[job], !header.isDeleted, header.sheet == nil else { return false }
+        guard let header = jobs?.jobTable[job], !header.isDeleted, header.origin == nil else { return false }
         let tokens = membership.keys.table.tokens.filter { $0.name == header.owner && !$0.isRevoked }
         return header.owner.isEmpty || !tokens.isEmpty && tokens.allSatisfy { $0.role == .admin }
     }

@@ -107,8 +107,8 @@ struct JobObserver {
     var cancels: Set<Cancel> = []
     /// Jobs that a user deleted.
     var deletions: Set<JobID> = []
-    /// The jobs that make sheets, in the order in which they appeared.
-    var sheets: [JobID] = []
+    /// The child jobs, in the order in which they appeared.
+    var children: [JobID] = []
     /// The keys of the sheets that were complete at some time.
     var completeSheets: Set<Digest> = []
     /// Nodes that have finished draining.
