@@ -80,7 +80,7 @@ import Testing
         _ = try await api.submit(request, id: id)
         _ = try await JobWatch(api, job: id).run { _ in }
         // The node would report the earlier size of its store for another 15 s.
-        cluster.all[0].node.storeUsage.reset()
+        cluster.all[0].node.caches.storeUsage.reset()
         let after = try await figures()
         #expect(after["arbutus_jobs{state=\"complete\"}"] == 1)
         #expect((after["arbutus_sent_bytes_total{kind=\"job\"}"] ?? 0) > 100)

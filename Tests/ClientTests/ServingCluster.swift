@@ -55,7 +55,7 @@ final class ServingCluster {
     private func start(_ name: String, _ access: AccessRules) async throws {
         var logger = Logger(label: name)
         logger.logLevel = .critical
-        var setup = ClusterNode.Setup(
+        var setup = NodeSetup(
             data: "\(folder)/\(name)", listen: Address("127.0.0.1:0"),
             seeds: ports.map { Address("127.0.0.1:\($0)") }, secret: [UInt8](repeating: 9, count: 32),
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: "\(folder)/\(name)/mosaics",

@@ -164,7 +164,7 @@ private final class BulkEndpoint: @unchecked Sendable {
             bulk: { link in
                 if link.dial != nil { return client.linkEstablished(link) }
                 return BulkServer(
-                    link, items: items, instructions: PeerInstructions(), tally: NodeCounters(),
+                    link, items: items, instructions: { _, _ in [] }, tally: NodeCounters(),
                     threads: threads,
                     uplink: uplink, logger: logger)
             }, report: { dialer.heard($0) })

@@ -160,7 +160,7 @@ import Wire
         }
         #expect(try await replicaCount(of: job, request, group) >= 2)
         // Any path outside the scene roots is reported as absent.
-        let peers = reader.shell.dependencies.scenes.peers
+        let peers = reader.shell.resources.scenes.peers
         try FileManager.default.createSymbolicLink(
             atPath: scenes + "/link", withDestinationPath: group.folder)
         for path in [

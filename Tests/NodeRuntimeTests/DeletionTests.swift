@@ -60,13 +60,13 @@ import Testing
         #expect(await a.jobs().isEmpty)
         #expect(files(folderA + "/mosaics/files") == [] && files(folderA + "/mosaics/manifests") == [])
         #expect(files(folderA + "/mosaics/records") == [])
-        #expect(a.shell.dependencies.store.usage().blobs == 0)
+        #expect(a.resources.store.usage().blobs == 0)
         #expect(!files(folderB + "/mosaics/files").isEmpty)
 
         let back = try await group.start("b")
         try await eventually("the other node has deleted it, too") {
             await back.job(job) == nil && files(folderB + "/mosaics/files") == []
-                && back.shell.dependencies.store.usage().blobs == 0
+                && back.shell.resources.store.usage().blobs == 0
         }
         #expect(await a.job(job) == nil)
         // A client that repeats its request cannot reuse the deleted job's id.
@@ -89,10 +89,10 @@ import Testing
         #expect(!outputs.isEmpty)
         #expect(files(group.folder + "/a/mosaics/files").count <= count)
         let plan = try #require(kept.header.termState.plan)
-        #expect(try node.shell.dependencies.journal.content(plan.bytes) != nil)
+        #expect(try node.resources.journal.content(plan.bytes) != nil)
         _ = try await node.delete(kept, forced: false)
         #expect(files(group.folder + "/a/mosaics/files") == [])
-        #expect(node.shell.dependencies.store.usage().blobs == 0)
+        #expect(node.resources.store.usage().blobs == 0)
         await group.stop()
     }
 
@@ -107,8 +107,8 @@ import Testing
         }
         for node in [a, b] {
             try await eventually("the store can be emptied") {
-                node.shell.dependencies.store.collect(everything: true)
-                return node.shell.dependencies.store.usage().blobs == 0
+                node.resources.store.collect(everything: true)
+                return node.resources.store.usage().blobs == 0
             }
         }
         await group.stop()

@@ -23,9 +23,9 @@ import Wire
         let (job, _) = try await first.submit(request)
         let before = try await first.outputs(of: first.end(of: job)).map(\.digest).sorted()
         try await eventually("the header is beside the files") {
-            first.outputs.records.header(of: job) != nil
+            first.resources.outputs.records.header(of: job) != nil
         }
-        let complete = try #require(first.outputs.records.header(of: job))
+        let complete = try #require(first.resources.outputs.records.header(of: job))
         await group.stop(first)
         try FileManager.default.removeItem(atPath: group.folder + "/s")
 

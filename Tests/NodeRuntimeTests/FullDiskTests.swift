@@ -79,7 +79,7 @@ import Testing
             default: nil
             }
         }
-        #expect(isWaiting && bench.shell.dependencies.disks.disks.journal == .full)
+        #expect(isWaiting && bench.shell.resources.disks.disks.journal == .full)
         try database.write { try $0.execute(sql: "PRAGMA max_page_count = 100000") }
         _ = try bench.wait { if case .planned = $0 { true } else { nil } }
     }
@@ -89,7 +89,7 @@ import Testing
         let group = try NodeGroup()
         let node = try await group.start("a")
         // With this page limit, SQLite fails as it would on a full disk.
-        try await node.shell.dependencies.journal.database.write {
+        try await node.resources.journal.database.write {
             try $0.execute(sql: "PRAGMA max_page_count = 1")
         }
         var request = MosaicRequest()

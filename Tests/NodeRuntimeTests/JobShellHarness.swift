@@ -12,6 +12,7 @@ import Scenes
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 import Transport
 import Wire
 
@@ -42,7 +43,7 @@ final class JobShellHarness: @unchecked Sendable {
         members: [UInt64] = [], missing: [UInt64] = [], child: [String] = TaskIsolation.defaultCommand,
         storeLimit: Int = 1 << 30, memory: Int = 1 << 30, logger: Logger = Logger(label: "test"),
         search: SceneSearching? = nil, signer: (any FileSigner)? = nil,
-        catalogues: (any SceneCatalogues)? = nil
+        catalogues: (any SceneCatalogues)? = nil, clock: NodeClock = .system
     ) throws {
         id = NodeID(short: number)
         self.folder = "\(folder)/\(number)"
@@ -70,7 +71,7 @@ final class JobShellHarness: @unchecked Sendable {
             store: store, first: DiskMonitor.Report(disks: DiskStates(folderID: number), freeBytes: 0),
             logger: logger, report: { _ in }, replaced: { _ in })
         shell = JobShell(
-            JobShell.Dependencies(
+            NodeResources(
                 localID: id, journal: journal, store: store, outputs: outputs, peers: peers,
                 limits: MachineLimits(threads: 2, memory: memory), fingerprint: "engine under test",
                 scenes: SceneLocator(
@@ -83,8 +84,9 @@ final class JobShellHarness: @unchecked Sendable {
                     source: PeerFileSystem.begin(files), services: services),
                 isolation: TaskIsolation(command: child, store: store, files: files),
                 crashLog: try TaskCrashLog(folder: self.folder), disks: diskMonitor,
-                encode: { Array($0.title.utf8) },
-                logger: logger)
+                clock: clock, logger: logger), name: "",
+            cluster: ClusterCalls(
+                maxFreeBytes: { _ in .max }, requestReplicaCheck: { _ in }, allowCredentialHosts: { _, _ in })
         ) { relay.send($0) }
         relay.set { [unowned self] event in
             condition.withLock {

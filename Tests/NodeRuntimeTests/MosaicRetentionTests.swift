@@ -54,16 +54,16 @@ import Testing
         #expect(await a.checker.check(job).map(\.state) == [.whole, .whole])
         let corrupted = [try corrupt("ndvi.tif", of: job, on: a), try corrupt("ndvi.png", of: job, on: b)]
         // Remove the cached tasks and the scenes, so that only the other replica can help.
-        for node in [a, b] { node.shell.dependencies.store.collect(everything: true) }
+        for node in [a, b] { node.resources.store.collect(everything: true) }
         try FileManager.default.removeItem(atPath: group.folder + "/s")
         let found = await b.checker.check(job)
         #expect(found.map(\.state) == [.repaired, .repaired])
         #expect(found.flatMap(\.files).sorted() == ["ndvi.png", "ndvi.tif"])
         for (file, bytes) in corrupted { #expect(try Data(contentsOf: file) == bytes) }
         let outputs = try #require(job.outputs).hash
-        try Data("{".utf8).write(to: URL(filePath: "\(a.outputs.folder)/manifests/\(outputs).json"))
+        try Data("{".utf8).write(to: URL(filePath: "\(a.resources.outputs.folder)/manifests/\(outputs).json"))
         _ = await b.checker.check(job)
-        try await eventually("the manifest is whole again") { a.outputs.manifest(outputs) != nil }
+        try await eventually("the manifest is whole again") { a.resources.outputs.manifest(outputs) != nil }
         await group.stop()
     }
 
@@ -73,13 +73,13 @@ import Testing
         let node = try await group.start("a")
         let job = try await mosaic(group)
         let (file, bytes) = try corrupt("ndvi.tif", of: job, on: node)
-        node.shell.dependencies.store.collect(everything: true)
+        node.resources.store.collect(everything: true)
         try await node.peerQueries.blocking { node.scrubber.round() }
         #expect(try Data(contentsOf: file) == bytes)
         #expect(await node.meter.figures().mosaics == [0, 1, 0])
 
         _ = try corrupt("ndvi.tif", of: job, on: node)
-        node.shell.dependencies.store.collect(everything: true)
+        node.resources.store.collect(everything: true)
         try FileManager.default.removeItem(atPath: group.folder + "/s")
         #expect(await node.checker.check(job).map(\.state) == [.damaged])
         try await eventually("it counts as no copy") { await node.meter.figures().mosaics == [1, 0, 0] }
@@ -88,7 +88,9 @@ import Testing
         #expect(files.filter { $0.path == nil }.map(\.name) == ["ndvi.tif"])
         #expect(FileManager.default.fileExists(atPath: file.path + ".damaged"))
         _ = try await node.delete(job, forced: false)
-        #expect(try FileManager.default.contentsOfDirectory(atPath: node.outputs.folder + "/files") == [])
+        #expect(
+            try FileManager.default.contentsOfDirectory(atPath: node.resources.outputs.folder + "/files")
+                == [])
         await group.stop()
     }
 
@@ -98,9 +100,9 @@ import Testing
         let (job, other) = (try await mosaic(group), try await mosaic(group, title: "Other"))
         let created = try #require(await first.facts.times(of: [job])[job.id]?.created)
         try await eventually("the record is beside the outputs") {
-            first.outputs.records.header(of: job.id) != nil
+            first.resources.outputs.records.header(of: job.id) != nil
         }
-        let rows = try first.shell.dependencies.journal.jobs().filter { $0.id == other.id.bytes }
+        let rows = try first.resources.journal.jobs().filter { $0.id == other.id.bytes }
         await group.stop(first)
         try group.deleteJournal(of: "a")
         let journal = try Journal(path: group.folder + "/a/journal.sqlite")
@@ -109,7 +111,8 @@ import Testing
         let end = Date(timeIntervalSince1970: 1_600_000_000)
         try FileManager.default.setAttributes(
             [.modificationDate: end],
-            ofItemAtPath: "\(first.outputs.folder)/manifests/\(try #require(job.outputs).hash).json")
+            ofItemAtPath: "\(first.resources.outputs.folder)/manifests/\(try #require(job.outputs).hash).json"
+        )
 
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("the new node has a copy") {
@@ -119,7 +122,7 @@ import Testing
         let times = await b.facts.times(of: [back])[job.id]
         #expect(times?.created == created && times?.finished == end.timeIntervalSince1970)
         // For `jobs.keep`, the recovered job counts as having just ended.
-        let age = await a.readState { $0.jobs?.jobTable.age(ofEnded: job.id, now: MonotonicClock().now) }
+        let age = await a.loop.readState { $0.jobs?.jobTable.age(ofEnded: job.id, now: MonotonicClock().now) }
         #expect(try #require(age).seconds < 86_400)
         await group.stop()
     }
@@ -188,7 +191,7 @@ import Testing
         let group = try NodeGroup()
         let bench = try JobShellHarness(41, in: group.folder, peers: JobShellHarness.Peers(), missing: [42])
         defer { withExtendedLifetime(group) { bench.shell.shutDown() } }
-        var locator = bench.shell.dependencies.scenes
+        var locator = bench.shell.resources.scenes
         #expect(try locator.checkLists(since: .zero) == [NodeID(short: 42)])
         var known = NodesScenes()
         (known.pending, known.notes) = (["\(bench.id)"], ["it is still reading"])

@@ -44,7 +44,7 @@ final class NodeGroup {
         hasOwnDisk: Bool = false, engine: String? = nil, store: StoreSettings? = nil,
         advertise: Address? = nil, free: Int? = nil
     ) async throws -> ClusterNode {
-        var setup = ClusterNode.Setup(
+        var setup = NodeSetup(
             data: "\(folder)/\(name)", listen: Address("127.0.0.1:0"),
             seeds: ports.map { Address("127.0.0.1:\($0)") }, secret: secret ?? self.secret,
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: "\(folder)/\(name)/mosaics",

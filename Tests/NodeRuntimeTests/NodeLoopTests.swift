@@ -3,6 +3,7 @@ import Foundation
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeRuntime
 @testable import NodeState
@@ -22,15 +23,17 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aSingleNodeBecomesReady() async throws {
         let effects = Mutex<[Effect]>([])
         let isReady = AsyncStream<Void>.makeStream()
-        let loop = NodeLoop { effect, loop in
+        let reference = LateReference<NodeLoop>()
+        let loop = NodeLoop { effect in
             effects.withLock { $0.append(effect) }
             switch effect {
-            case .persist(_, let ticket): if ticket != 0 { loop.post(.persisted(ticket)) }
-            case .sign(let claim): loop.post(.signed(AliveRecord(claim: claim, sealed: [1])))
+            case .persist(_, let ticket): if ticket != 0 { reference.target?.post(.persisted(ticket)) }
+            case .sign(let claim): reference.target?.post(.signed(AliveRecord(claim: claim, sealed: [1])))
             case .ready: isReady.continuation.finish()
             default: break
             }
         }
+        reference.set(loop)
         loop.start(node())
         for await _ in isReady.stream {}
         let known = AsyncStream<Int>.makeStream()
@@ -51,7 +54,7 @@ import Testing
 
     @Test func stoppingEndsTheThread() throws {
         let thread = Mutex<String?>(nil)
-        let loop = NodeLoop { _, _ in
+        let loop = NodeLoop { _ in
             // Without the link, the test fails below.
             thread.withLock {
                 $0 = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/thread-self")

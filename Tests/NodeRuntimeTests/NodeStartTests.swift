@@ -146,7 +146,7 @@ import Testing
         let group = try NodeGroup()
         for isOldNode in [false, true] {
             let path = group.folder + "/journal.sqlite"
-            try ClusterNode.journal(path, isOldNode: isOldNode, group.log.logger("a")).close()
+            try NodeStorage.journal(path, isOldNode: isOldNode, group.log.logger("a")).close()
         }
         #expect(group.log.count("a", "the journal of this node is missing") == 0)
     }

@@ -24,7 +24,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aNodeWhoseSeedIsTooOldSaysSoAndIsNotReady() async throws {
         let group = try NodeGroup()
         let secret = (0..<32).map { _ in UInt8.random(in: 0...255) }
-        var setup = ClusterNode.Setup(
+        var setup = NodeSetup(
             name: "vm5", data: group.folder + "/old", listen: Address("127.0.0.1:0"), seeds: [],
             secret: secret,
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: group.folder + "/old/mosaics",

@@ -36,7 +36,7 @@ import Testing
         let withoutKey = try JobShellHarness(
             1, in: folder, peers: peers, members: [2], catalogues: FakeCatalogues(hasCredentials: false))
         defer { withoutKey.shell.shutDown() }
-        let services = withoutKey.shell.dependencies.scenes.services
+        let services = withoutKey.shell.resources.scenes.services
         let scene = SceneName(service: "closed", collection: "c", id: "x")
         #expect(try services.states().map(\.obstacle) == [nil, "closed needs KEY, which vm1 does not have"])
         #expect(throws: CredentialsMissing.self) { try services.quickLook(of: scene) }

@@ -190,8 +190,8 @@ import Wire
         let end = ContinuousClock.now + .seconds(20)
         var failure: FailureKind?
         while failure == nil, ContinuousClock.now < end {
-            let key = try #require(reader.shell.key(of: TaskID(0), planned.digest, job))
-            reader.shell.dependencies.store.remove(key)
+            let key = try #require(reader.shell.contents.key(of: TaskID(0), planned.digest, job))
+            reader.shell.resources.store.remove(key)
             failure = try reader.render(TaskID(0), of: planned, as: job)
         }
         guard case .error(let reason)? = failure else {
@@ -208,12 +208,12 @@ import Wire
         let secret = folder + "/secret"
         _ = try TestScene.write(secret, columns: 600, rows: 520)
         // Another node has it.
-        try reader.shell.dependencies.scenes.checkShared(shared)
-        try provider.shell.dependencies.scenes.checkShared(shared)
+        try reader.shell.resources.scenes.checkShared(shared)
+        try provider.shell.resources.scenes.checkShared(shared)
         for path in [secret, folder + "/scenes/../secret", folder + "/none"] {
             for bench in [reader, provider] {
                 #expect(throws: UnsharedScene(path: path, mayBecomeAvailable: false), "\(path)") {
-                    try bench.shell.dependencies.scenes.checkShared(path)
+                    try bench.shell.resources.scenes.checkShared(path)
                 }
             }
         }
@@ -221,7 +221,7 @@ import Wire
             17, in: folder, peers: peers, roots: [], readsScenesLocally: false, missing: [15])
         defer { lonely.shell.shutDown() }
         #expect(throws: UnsharedScene(path: shared, mayBecomeAvailable: true)) {
-            try lonely.shell.dependencies.scenes.checkShared(shared)
+            try lonely.shell.resources.scenes.checkShared(shared)
         }
     }
 

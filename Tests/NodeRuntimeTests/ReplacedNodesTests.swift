@@ -66,7 +66,7 @@ import Wire
         let (id, _) = try await b.submit(try request(group, sheets: nil))
         try await eventually("both have the mosaic") { await b.job(id)?.outputReplicas.count == 2 }
         // Either node could leave, but not both at once.
-        for node in [a, b] { node.post(.drain(.begin(forced: false))) }
+        for node in [a, b] { node.loop.post(.job(.drain(.begin(forced: false)))) }
         try await eventually("both say why they wait") {
             let facts = await Result.of {
                 [try await a.peerQueries.facts(of: a.id), try await a.peerQueries.facts(of: b.id)]

@@ -92,10 +92,10 @@ import Testing
         bench.shell.perform(.start(job, TaskID(0), plan: plan.digest, isolated: true))
         try eventually("the child has started") { Self.processID(in: pidFile) != nil }
         let child = try #require(Self.processID(in: pidFile))
-        #expect(kill(child, 0) == 0 && bench.shell.pool.count == 1)
+        #expect(kill(child, 0) == 0 && bench.shell.tasks.count == 1)
         bench.shell.perform(.stop(job, TaskID(0)))
         try eventually("the child is gone") { kill(child, 0) != 0 }
-        try eventually("the task has left the pool") { bench.shell.pool.count == 0 }
+        try eventually("the task has left the pool") { bench.shell.tasks.count == 0 }
     }
 
     @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: program)))

@@ -85,7 +85,7 @@ import Transport
             try await readiness().1.contains("its cluster key differs from that of \(seed)")
         }
         #expect(try await readiness().0 == 200, "keys may just be changing")
-        let missed = testNode.node.links.missed
+        let missed = testNode.node.network.links.missed
         missed.reached(seed)
         missed.failed(seed, .handshake(.noCommonKey), at: .now - MissedDials.timeout)
         let answer = try await readiness()

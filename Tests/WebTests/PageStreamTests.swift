@@ -45,7 +45,7 @@ import Testing
             SampleOptions(outputFolder: testNode.folder + "/scenes", size: 64, granules: 1)
         ).write { _ in }
         // A run that ends before the stream has seen it gives no events, so the job must not finish.
-        testNode.node.shell.assembling.suspend()
+        testNode.node.shell.assembler.queue.suspend()
         let job = try await testNode.node.submit(request).id
         let path = "/jobs/\(job)"
         _ = try await testNode.ask(path, method: "DELETE")
@@ -60,7 +60,7 @@ import Testing
         #expect(testNode.server.streams.count == 1)
         client.finish()
         #expect(testNode.server.streams.count == 0)
-        testNode.node.shell.assembling.resume()
+        testNode.node.shell.assembler.queue.resume()
         try await testNode.stop()
     }
 

@@ -22,7 +22,7 @@ import Testing
         ).write { _ in }
         var logger = Logger(label: "web test")
         logger.logLevel = .critical
-        var setup = ClusterNode.Setup(
+        var setup = NodeSetup(
             name: "vm1", data: folder + "/node", listen: Address("127.0.0.1:0"), seeds: [],
             secret: [UInt8](repeating: 5, count: 32),
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: folder + "/mosaics", logger: logger)

@@ -30,7 +30,7 @@ final class WebTestNode {
         folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
         var logger = Logger(label: "web test")
         logger.logLevel = .critical
-        var setup = ClusterNode.Setup(
+        var setup = NodeSetup(
             data: folder, listen: Address("127.0.0.1:0"), seeds: seeds,
             secret: [UInt8](repeating: key, count: 32),
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: folder + "/mosaics",

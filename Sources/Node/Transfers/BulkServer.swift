@@ -25,7 +25,7 @@ package final class BulkServer: BulkReceiver, Sendable {
     private static let frames = FrameBufferPool()
 
     package init(
-        _ link: BulkLink, items: LocalItems, instructions: PeerInstructions, tally: NodeCounters,
+        _ link: BulkLink, items: LocalItems, instructions: @escaping PeerInstructions, tally: NodeCounters,
         threads: TransferQueue, uplink: UplinkWatch, logger: Logger
     ) {
         (self.link, self.items, self.instructions, self.tally) = (link, items, instructions, tally)
@@ -88,7 +88,7 @@ package final class BulkServer: BulkReceiver, Sendable {
 
     /// Executes a command that the peer forwards for a user, and sends the result or an error message.
     private func execute(_ instruction: PeerInstruction, _ stream: UInt32) {
-        switch Result(catching: { try instructions.answer(instruction, from: link.peer.id) }) {
+        switch Result(catching: { try instructions(instruction, link.peer.id) }) {
         case .success(let bytes): sendItem(BulkItemReader(.bytes(bytes)), .instruction(instruction), stream)
         case .failure(let reason):
             sendReply(.refused(reason: String("\(reason)".prefix(WireLimit.textBytes / 4))), stream)

@@ -191,7 +191,7 @@ struct NodeCommand: ParsableCommand {
 
     /// Creates a node and its web server without starting them.
     private func makeRunner(
-        _ settings: NodeSettings, _ setup: ClusterNode.Setup, token: String?
+        _ settings: NodeSettings, _ setup: NodeSetup, token: String?
     ) throws -> NodeRunner {
         let tls = try Self.tls(settings, setup.logger)
         let (node, logger) = (try ClusterNode(setup), setup.logger)
@@ -302,8 +302,8 @@ struct NodeCommand: ParsableCommand {
 
     static func setup(
         _ settings: NodeSettings, _ logger: Logger, secret: [UInt8]
-    ) throws -> ClusterNode.Setup {
-        var setup = ClusterNode.Setup(
+    ) throws -> NodeSetup {
+        var setup = NodeSetup(
             name: settings.name, data: settings.data, listen: Address("\(settings.listen)"),
             seeds: settings.seeds.map { Address("\($0)") }, secret: secret,
             limits: MachineLimits(threads: settings.slots, memory: settings.memory),

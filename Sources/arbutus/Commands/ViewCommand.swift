@@ -70,7 +70,7 @@ struct ViewCommand: ParsableCommand {
         }
     }
 
-    private func plan(of result: ResultFolder, _ setup: ClusterNode.Setup) throws -> JobContent {
+    private func plan(of result: ResultFolder, _ setup: NodeSetup) throws -> JobContent {
         let fingerprint = try EngineFingerprint().text
         do {
             guard online || result.hasTables || !result.isFromServers else {

@@ -58,7 +58,7 @@ struct NodeRunner {
         }
         let idleTimer = Task {
             guard let seconds = settings.leaveWhenIdle else { return }
-            try await node.idle(for: .seconds(seconds))
+            try await node.singleJob.idle(for: .seconds(seconds))
             logger.notice("leaving: no work for \(Quantity.duration(seconds))")
             serving.cancel()
         }

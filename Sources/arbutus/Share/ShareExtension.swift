@@ -35,7 +35,7 @@ struct ShareExtension: Equatable {
     }
 
     /// Configures a node to store map entries.
-    func configure(_ setup: inout ClusterNode.Setup) {
+    func configure(_ setup: inout NodeSetup) {
         setup.makeExtension = { [limits] in try ClusterEntries($0, limits: limits) }
     }
 

@@ -12,7 +12,7 @@ struct ShareExtension: Equatable {
 
     init(_ table: SettingsTable, catalogues: [String]) throws {}
 
-    func configure(_ setup: inout ClusterNode.Setup) {}
+    func configure(_ setup: inout NodeSetup) {}
 
     func serve(_ node: ClusterNode, named name: String, _ logger: Logger) async {}
 }

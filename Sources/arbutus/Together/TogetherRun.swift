@@ -70,7 +70,7 @@ struct TogetherRun {
         let logger = Logger(label: ProcessInfo.processInfo.hostName) {
             LogfmtHandler(node: $0, level: level ?? .error) { Terminal.say($0) }
         }
-        var setup = ClusterNode.Setup(
+        var setup = NodeSetup(
             data: data.path, listen: Address("\(host):0"), seeds: [], secret: try folder.key(),
             limits: options.limits, outputs: data.path + "/mosaics", logger: logger)
         (setup.isTemporary, setup.delegate, setup.signer) = (true, job, signer)
@@ -121,7 +121,7 @@ struct TogetherRun {
             if let end = job.end { return end }
             guard !job.stop.isSet else { throw JobCancelled() }
             if .now >= nextScan { dialPeers() }
-            let state = try BlockingFuture.run { [node, id] in await node.state(of: id) }
+            let state = try BlockingFuture.run { [node, id] in await node.singleJob.state(of: id) }
             let local = job.state.withLock {
                 $0.met.formUnion(state.met.map { "\($0)" })
                 return $0
@@ -154,7 +154,7 @@ struct TogetherRun {
                     + "allow TCP between the machines, or choose an address with --listen",
                 once: "unreachable")
         }
-        node.dial(seeds)
+        node.singleJob.dial(seeds)
     }
 
     private func isFirst(_ state: SingleJobState) -> Bool {

@@ -53,14 +53,14 @@ final class JobHistories: @unchecked Sendable {
     private var recentLosses: [(member: MemberUpdate, time: Double)] = []
     private var isClosed = false
 
-    init(_ dependencies: JobShell.Dependencies, contents: JobContents, name: String) {
+    init(_ resources: NodeResources, contents: JobContents, name: String) {
         (localID, journal, disks, peers) = (
-            dependencies.localID, dependencies.journal, dependencies.disks, dependencies.peers
+            resources.localID, resources.journal, resources.disks, resources.peers
         )
         self.contents = contents
-        log = { [logger = dependencies.logger] in logger.warning("\($0)") }
-        if !name.isEmpty { names["\(dependencies.localID)"] = name }
-        askedForName = [dependencies.localID]
+        log = { [logger = resources.logger] in logger.warning("\($0)") }
+        if !name.isEmpty { names["\(resources.localID)"] = name }
+        askedForName = [resources.localID]
     }
 
     // MARK: Events

@@ -27,7 +27,8 @@ public struct ChangeConfirmations: Sendable {
     private static let diskTimeout = Duration.seconds(20)
 
     let loop: NodeLoop
-    let shell: JobShell
+    let resources: NodeResources
+    let records: JobRecordWriter
 
     /// Confirms the keys, tokens and credential hosts as this node has them now.
     public func ofKeys() async throws -> [UnconfirmedNode] { try await onThread { try waitForKeys() } }
@@ -49,7 +50,7 @@ public struct ChangeConfirmations: Sendable {
     /// Makes sure that this node's journal no longer lists a removed member.
     func ofRemoval(_ member: NodeID) async throws {
         try await onThread {
-            do { try shell.dependencies.journal.removePeer(member.bytes) } catch {
+            do { try resources.journal.removePeer(member.bytes) } catch {
                 throw ChangeNotStored("\(error)")
             }
         }
@@ -62,7 +63,7 @@ public struct ChangeConfirmations: Sendable {
     }
 
     private func wait(for change: @escaping @Sendable () -> StateChange?) throws -> [UnconfirmedNode] {
-        let (start, local) = (ContinuousClock.now, shell.dependencies.localID)
+        let (start, local) = (ContinuousClock.now, resources.localID)
         let expected = loop.readStateBlocking(within: Self.diskTimeout) { node in
             node.membership.expectedMembers.filter {
                 $1 != .left && !node.membership.keys.table.isDenied($0.id)
@@ -103,16 +104,16 @@ public struct ChangeConfirmations: Sendable {
             }
             guard elapsed > Self.diskTimeout else { continue }
             throw ChangeNotStored(
-                shell.dependencies.journal.failure(since: start)?.description
+                resources.journal.failure(since: start)?.description
                     ?? "no node confirmed in time that it has stored the change; check the logs of the nodes")
         }
     }
 
     private func status(of change: StateChange, on node: NodeID) -> StateChange.Status {
-        guard node != shell.dependencies.localID else { return change.status(loop, shell) }
+        guard node != resources.localID else { return change.status(loop, resources.journal, records) }
         // A node that does not answer is asked again, and finally reported.
         guard
-            let answer = try? shell.dependencies.peers.bytes(
+            let answer = try? resources.peers.bytes(
                 .question(.stored(Array(JSONEncoder().encode(change)))), from: node, limit: 1 << 20)
         else { return .pending }
         return (try? JSONDecoder().decode(StateChange.Status.self, from: Data(answer))) ?? .pending

@@ -11,7 +11,7 @@ extension ClusterNode {
     /// that happens on the node changes them.
     ///
     /// - Throws: an error when a file is missing, or the data folder cannot be written.
-    public static func viewing(_ result: ResultFolder, planned content: JobContent, _ setup: Setup) throws
+    public static func viewing(_ result: ResultFolder, planned content: JobContent, _ setup: NodeSetup) throws
         -> (node: ClusterNode, job: JobID)
     {
         let (job, manifest) = (JobID.new(), OutputManifest(files: try result.files()))

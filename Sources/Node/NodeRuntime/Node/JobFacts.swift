@@ -7,7 +7,7 @@ import Transfers
 /// Looks up the start and end times of jobs and the sizes of their outputs.
 public struct JobFacts: Sendable {
     let loop: NodeLoop
-    let shell: JobShell
+    let outputSizes: OutputSizes
     let startTimes: JobStartTimes
     let monitor: JobMonitor
     let sheets: JobSheets
@@ -58,7 +58,7 @@ public struct JobFacts: Sendable {
 
     /// Returns the output sizes in bytes. A size that takes over a second is left for the next call.
     public func sizes(of jobs: [JobView]) async -> [JobID: Int] {
-        let cache = shell.sizes
+        let cache = outputSizes
         // A job's manifest already lists the files of its partitions.
         let sheets = await sheets.jobs(of: Set(jobs.map(\.id))).mapValues {
             $0.filter { $0.header.origin?.kind != .partition }

@@ -12,10 +12,13 @@ import Wire
 public struct JobOutputs: Sendable {
     let id: NodeID
     let loop: NodeLoop
-    let shell: JobShell
-    let outputs: OutputStore
+    let resources: NodeResources
+    let caches: QueryCaches
     let scrubber: Scrubber
     let peerQueries: PeerQuestions
+
+    private var outputs: OutputStore { resources.outputs }
+    private var peerOutputs: PeerOutputs { PeerOutputs(peers: resources.peers) }
 
     /// Lists the outputs of a finished job, whichever nodes store them.
     func all(of job: JobView) async throws -> [JobOutput] {
@@ -42,7 +45,7 @@ public struct JobOutputs: Sendable {
         // A replica that release 0.5.0 stored lacks the summary.
         guard let digest = job.outputs else { return nil }
         let replicas = Array(job.outputReplicas.filter { $0 != id }.reversed())
-        return try await peerQueries.blocking { [shell] in try shell.manifest(digest, from: replicas) }?
+        return try await peerQueries.blocking { [self] in try peerOutputs.manifest(digest, from: replicas) }?
             .decodedSummary()
     }
 
@@ -58,10 +61,10 @@ public struct JobOutputs: Sendable {
         guard let digest = job.outputs, case let known = await knownPartitions(of: job), !known.isEmpty else {
             return nil
         }
-        if let list = shell.partitionLists.withLock({ $0[digest] }) { return list.map { known[$0] } }
+        if let list = caches.partitionLists.withLock({ $0[digest] }) { return list.map { known[$0] } }
         guard let bytes = try await small(OutputManifest.partitionList, of: job) else { return nil }
         let list = try JSONDecoder().decode([String].self, from: Data(bytes))
-        shell.partitionLists.withLock { lists in
+        caches.partitionLists.withLock { lists in
             if lists.count >= 256 { lists = [:] }
             lists[digest] = list
         }
@@ -88,7 +91,7 @@ public struct JobOutputs: Sendable {
 
     /// Returns whether to look for a job's files on this node. A bad disk is read only if no other has them.
     private func readsHere(_ replicas: [NodeID]) -> Bool {
-        shell.dependencies.disks.disks.mosaics.keepsData || replicas.contains(id)
+        resources.disks.disks.mosaics.keepsData || replicas.contains(id)
     }
 
     private func manifest(of job: JobView) async throws -> OutputManifest {
@@ -100,7 +103,8 @@ public struct JobOutputs: Sendable {
             if let listed = outputs.uncheckedManifest(digest.hash) { return listed }
         }
         let replicas = job.outputReplicas.filter { $0 != id }
-        let manifest = try await peerQueries.blocking { [shell] in try shell.manifest(digest, from: replicas)
+        let manifest = try await peerQueries.blocking { [self] in
+            try peerOutputs.manifest(digest, from: replicas)
         }
         guard let manifest else {
             throw RuntimeError(
@@ -135,8 +139,8 @@ public struct JobOutputs: Sendable {
                 "no reachable node has an intact \(file.name) of job \(job.id); run arbutus verify \(job.id)"
             )
         }
-        return try await peerQueries.blocking { [shell] in
-            try shell.dependencies.peers.bytes(range, of: .output(Digest(hash)), from: replicas)
+        return try await peerQueries.blocking { [self] in
+            try resources.peers.bytes(range, of: .output(Digest(hash)), from: replicas)
         }
     }
 
@@ -145,8 +149,8 @@ public struct JobOutputs: Sendable {
         guard let digest = job.outputs else { return nil }
         let replicas = job.outputReplicas.filter { $0 != id }
         let local = readsHere(job.outputReplicas) ? outputs : nil
-        return try await peerQueries.blocking { [shell, scrubber] in
-            try shell.smallOutput(name, digest, local, replicas) { _ = scrubber.status(of: job.id) }
+        return try await peerQueries.blocking { [self] in
+            try peerOutputs.smallOutput(name, digest, local, replicas) { _ = scrubber.status(of: job.id) }
         }
     }
 }

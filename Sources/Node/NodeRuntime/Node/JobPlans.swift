@@ -10,8 +10,8 @@ import Synchronization
 /// Reads a job's plan and request for display, fetching them from another node if necessary.
 public struct JobPlans: Sendable {
     let id: NodeID
-    let shell: JobShell
-    let cache: GridCache
+    let contents: JobContents
+    let caches: QueryCaches
     let peerQueries: PeerQuestions
 
     /// Returns the layout of a job's tasks on the map, or nil if the job has no plan yet.
@@ -21,9 +21,9 @@ public struct JobPlans: Sendable {
         guard let digest = job.header.termState.plan else { return nil }
         let nodes = job.planProviders
         return try await peerQueries.blocking { [self] in
-            if let known = cache.grids.withLock({ $0[digest] }) { return known }
+            if let known = caches.grids.withLock({ $0[digest] }) { return known }
             let others = nodes.filter { $0 != id }
-            let loaded = try shell.contents.planToShow(digest, of: job.id, from: others)
+            let loaded = try contents.planToShow(digest, of: job.id, from: others)
             var grid = try JobGrid(loaded.renderPlan.plan)
             grid.sheets = SheetLayout(loaded.content)
             let rules = loaded.content.plan.rules
@@ -31,7 +31,7 @@ public struct JobPlans: Sendable {
                 ownBands: rules.ownBands ?? [], models: rules.models)
             grid.reversedChanges = request.reversedChanges
             grid.captions = request.captions(latitude: grid.area.map { ($0.south + $0.north) / 2 } ?? 0)
-            cache.grids.withLock { grids in
+            caches.grids.withLock { grids in
                 if grids.count >= 32, let evicted = grids.keys.min() { grids[evicted] = nil }
                 grids[digest] = grid
             }
@@ -53,7 +53,7 @@ public struct JobPlans: Sendable {
     public func request(of job: JobView) async throws -> MosaicRequest {
         try await peerQueries.blocking { [self] in
             do {
-                let bytes = try shell.contents.bytes(
+                let bytes = try contents.bytes(
                     job.header.request, of: job.id, from: job.planProviders.filter { $0 != id })
                 return try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
             } catch { throw RuntimeError("\(error)") }
@@ -64,7 +64,7 @@ public struct JobPlans: Sendable {
         guard let digest = job.header.termState.plan else { return nil }
         let others = job.planProviders.filter { $0 != id }
         return try await peerQueries.blocking { [self] in
-            try shell.contents.planToShow(digest, of: job.id, from: others).content
+            try contents.planToShow(digest, of: job.id, from: others).content
         }
     }
 }

@@ -17,7 +17,7 @@ extension JobPreviews {
     /// - Throws: `RequestError`, or an error about a scene.
     public func sample(of request: MosaicRequest) async throws -> [UInt8] {
         try request.validate()
-        let (locator, cache) = (node.shell.dependencies.scenes, node.shell.planningService.cache)
+        let (locator, cache) = (node.resources.scenes, node.shell.planner.service.cache)
         return try await node.peerQueries.blocking {
             guard node.loop.readStateBlocking({ $0.pythonGroups.isEmpty }) != true else {
                 throw RequestError(NodeFunctions.noPython)
@@ -38,7 +38,7 @@ extension JobPreviews {
 
     /// Collects what a job's function has printed on the live nodes.
     public func log(of job: JobView) async throws -> FunctionLog {
-        let (locator, functions) = (node.shell.dependencies.scenes, node.shell.dependencies.functions)
+        let (locator, functions) = (node.resources.scenes, node.resources.functions)
         return try await node.peerQueries.blocking {
             let names = locator.cluster()?.names ?? [:]
             var (parts, unanswered): ([FunctionLog.Part], [String]) = ([], [])

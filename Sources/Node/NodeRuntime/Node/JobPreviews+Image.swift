@@ -20,9 +20,9 @@ extension JobPreviews {
     }
 
     private func render(_ wanted: MosaicRequest) async throws -> [UInt8] {
-        let locator = node.shell.dependencies.scenes
+        let locator = node.resources.scenes
         return try await withCheckedThrowingContinuation { continuation in
-            node.thumbnailThreads.add {
+            node.threads.thumbnails.add {
                 continuation.resume(
                     with: Result {
                         let request = try locator.resolveSearch(wanted).request

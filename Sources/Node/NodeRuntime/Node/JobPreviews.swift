@@ -27,7 +27,7 @@ public struct JobPreviews: Sendable {
 
     /// Returns the searchable sources: the nodes' disks, and the catalogue services of any node.
     public func sceneServices() async throws -> [SceneServiceState] {
-        let services = node.shell.dependencies.scenes.services
+        let services = node.resources.scenes.services
         return try await node.peerQueries.blocking { [queryHandler = node.queryHandler] in
             let nodes = SceneServiceState(name: SceneQuery.nodes)
             let others = try services.states()
@@ -46,7 +46,7 @@ public struct JobPreviews: Sendable {
         var wanted = request
         wanted.found = nil
         try wanted.validate()
-        let locator = node.shell.dependencies.scenes
+        let locator = node.resources.scenes
         return try await node.peerQueries.blocking { [wanted] in
             do { return try locator.resolveSearch(wanted) } catch let error as EngineError {
                 throw RequestError("\(error)")
@@ -58,9 +58,9 @@ public struct JobPreviews: Sendable {
     ///
     /// - Throws: an error if there is no such service or scene, or no image.
     public func quickLook(of scene: SceneName) async throws -> QuickLook {
-        let services = node.shell.dependencies.scenes.services
+        let services = node.resources.scenes.services
         return try await withCheckedThrowingContinuation { continuation in
-            node.thumbnailThreads.add {
+            node.threads.thumbnails.add {
                 continuation.resume(with: Result { try services.quickLook(of: scene) })
             }
         }
@@ -74,7 +74,7 @@ public struct JobPreviews: Sendable {
         let members = await node.cluster.all()
         let slots = max(
             1, members.filter { $0.status == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
-        let (locator, cache) = (node.shell.dependencies.scenes, node.shell.planningService.cache)
+        let (locator, cache) = (node.resources.scenes, node.shell.planner.service.cache)
         return try await node.peerQueries.blocking {
             var work = PlanningWork(threads: MachineSize.cores)
             (work.helpers, work.cache) = (PeerPlanning(locator), cache)

@@ -49,16 +49,16 @@ public struct NodeMeter: Sendable {
     /// Returns the current metrics. The blob store is measured at most every 15 s.
     public func figures() async -> NodeFigures {
         let snapshot = await node.loop.readState { Snapshot($0) }
-        let network = await node.transport.counts()
+        let network = await node.network.transport.counts()
         let (counts, checks) = (node.tally.counts, node.scrubber.findings)
-        let states = node.shell.dependencies.disks.disks
+        let states = node.resources.disks.disks
         let (folders, cache) = (
-            [("data", node.dataFolder), ("mosaics", node.outputs.folder)], node.shell.dependencies.store
+            [("data", node.setup.data), ("mosaics", node.resources.outputs.folder)], node.resources.store
         )
-        async let disks = node.diskFigures.value { folders.compactMap { DiskFigures($0, $1) } }
-        async let usage = node.storeUsage.value { cache.usage() }
+        async let disks = node.caches.diskFigures.value { folders.compactMap { DiskFigures($0, $1) } }
+        async let usage = node.caches.storeUsage.value { cache.usage() }
         let isolation = await node.cluster.isolationReason()
-        let warnings = await node.loop.readState { [missed = node.links.missed] in
+        let warnings = await node.loop.readState { [missed = node.network.links.missed] in
             ClusterMembers.warnings(of: $0.membership, missed)
         }
         let expiring = ClusterWarning(certificateOf: "this node", expiry: node.certificateExpiry)
@@ -68,8 +68,8 @@ public struct NodeMeter: Sendable {
             }
         }
         return NodeFigures(
-            version: ArbutusVersion.string, engine: node.shell.dependencies.fingerprint,
-            isReady: node.isReady && isolation?.isShutOut != true, isLeaving: node.isLeaving.withLock { $0 },
+            version: ArbutusVersion.string, engine: node.resources.fingerprint,
+            isReady: node.isReady && isolation?.isShutOut != true, isLeaving: node.lifecycle.isLeaving,
             isolationReason: isolation, warnings: warnings + [expiring].compactMap(\.self),
             certificateExpiry: node.certificateExpiry,
             disks: await disks ?? [], diskStates: states,
@@ -78,9 +78,9 @@ public struct NodeMeter: Sendable {
             checkedBytes: checks.bytes,
             damagedCopies: ["repaired": checks.repaired, "unrepaired": checks.unrepaired],
             coordinates: snapshot.coordinates, recordReplicas: snapshot.recordReplicas,
-            tasksAtWork: node.shell.pool.count,
-            slots: node.shell.dependencies.limits.threads,
-            startedTasks: node.shell.startedTasks.load(ordering: .relaxed), tasks: counts.tasks,
+            tasksAtWork: node.shell.tasks.count,
+            slots: node.resources.limits.threads,
+            startedTasks: node.shell.tasks.startedCount, tasks: counts.tasks,
             assemblies: counts.assemblies,
             work: snapshot.tally, stealsOut: counts.stealsOut,
             sent: list(counts.sent), received: list(counts.received),
@@ -94,7 +94,7 @@ public struct NodeMeter: Sendable {
                 "unsent": network.datagramsUnsent,
             ], handshakesFailed: network.handshakesFailed,
             connectionsTurnedAway: network.connectionsTurnedAway,
-            inputsDropped: node.loop.droppedInputs, isUplinkFull: node.uplink.isFull,
+            inputsDropped: node.loop.droppedInputs, isUplinkFull: node.network.uplink.isFull,
             store: await usage)
     }
 }

@@ -14,7 +14,7 @@ public struct PreflightFinding: Equatable, Sendable {
     public init(_ text: String, isFatal: Bool = false) { (self.text, self.isFatal) = (text, isFatal) }
 }
 
-extension ClusterNode.Setup {
+extension NodeSetup {
     /// Checks folders, keys and addresses as a start would, but without side effects.
     ///
     /// - Parameter web: where the HTTP API is to listen.

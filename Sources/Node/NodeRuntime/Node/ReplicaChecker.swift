@@ -25,12 +25,12 @@ public struct ReplicaChecker: Sendable {
     }
 
     private func checkOwnFiles(of job: JobView) async -> [CheckedCopy] {
-        let (peers, listedReplicas) = await node.readState { node in
+        let (peers, listedReplicas) = await node.loop.readState { node in
             (node.jobs?.view.peers ?? [], node.jobs?.jobTable[job.id]?.outputReplicas ?? [])
         }
         let hasCopy =
-            node.shell.dependencies.disks.disks.mosaics.keepsData
-            && job.outputs.map { node.outputs.hasReference(job.id, $0.hash) } ?? false
+            node.resources.disks.disks.mosaics.keepsData
+            && job.outputs.map { node.resources.outputs.hasReference(job.id, $0.hash) } ?? false
         // A node is not reported as missing if it has left, or its replica has been replaced.
         let offline =
             job.outputReplicas.count >= 2

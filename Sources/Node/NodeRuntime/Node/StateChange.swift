@@ -21,7 +21,7 @@ enum StateChange: Codable, Sendable {
     }
 
     /// Returns the status on this node. Blocks for the disk.
-    func status(_ loop: NodeLoop, _ shell: JobShell) -> Status {
+    func status(_ loop: NodeLoop, _ journal: Journal, _ records: JobRecordWriter) -> Status {
         switch self {
         case .keys(let digest):
             guard
@@ -31,7 +31,7 @@ enum StateChange: Codable, Sendable {
                 keys.digest == digest
             else { return .pending }
             guard keys.isWriting else { return .stored }
-            return shell.dependencies.journal.failure(since: .now - .seconds(8)).map {
+            return journal.failure(since: .now - .seconds(8)).map {
                 .failed(reason: "\($0)")
             }
                 ?? .pending
@@ -41,7 +41,7 @@ enum StateChange: Codable, Sendable {
                     || header.state.run.number == run && !(hasEnded && header.isLive)
             else { return .pending }
             let isStored = BlockingFuture<Bool>()
-            shell.disk(of: job).async { isStored.resolve(Result { try shell.confirmStored(header) }) }
+            records.queue(of: job).async { isStored.resolve(Result { try records.confirmStored(header) }) }
             do {
                 return try isStored.wait(atMost: .seconds(5)).map { $0 ? .stored : .known } ?? .pending
             } catch {

@@ -53,7 +53,7 @@ public struct TaskVerifier: Sendable {
         }
         let succeeded = published.tasks.filter(\.failures.isEmpty)
         let tasks = header.termState.plan.flatMap { try? node.shell.contents.plan($0, of: header.id) }?.plan
-        let capableNodes = await node.readState { node in
+        let capableNodes = await node.loop.readState { node in
             (node.jobs?.view.peers ?? []).filter { peer in
                 peer.status == .alive && peer.fingerprint == header.termState.fingerprint
                     && tasks?.canRun(on: peer) != false
@@ -128,7 +128,7 @@ public struct TaskVerifier: Sendable {
                 case .done(let digest):
                     let isEqual = verification.digests[task] == digest
                     if !isEqual {
-                        node.logger.error(
+                        node.setup.logger.error(
                             "a recomputed task differs from the published one",
                             metadata: [
                                 "job": "\(verification.job)", "task": "\(task)", "checker": "\(checker)",
@@ -173,7 +173,7 @@ public struct TaskVerifier: Sendable {
             let answer = try await node.orders.instruct(worker, .made(job))
             return TaskSet(decoding: Array(answer), count: JobPlan.maxTasks) ?? TaskSet()
         } catch {
-            node.logger.debug("node \(worker) did not return its result of job \(job): \(error)")
+            node.setup.logger.debug("node \(worker) did not return its result of job \(job): \(error)")
             return TaskSet()
         }
     }
@@ -181,7 +181,7 @@ public struct TaskVerifier: Sendable {
     /// Runs blocking work on the node's operations queue.
     private func onOperations<T: Sendable>(_ body: @escaping @Sendable () throws -> T) async throws -> T {
         try await withCheckedThrowingContinuation { continuation in
-            node.operations.async { continuation.resume(with: Result(catching: body)) }
+            node.threads.operations.async { continuation.resume(with: Result(catching: body)) }
         }
     }
 }

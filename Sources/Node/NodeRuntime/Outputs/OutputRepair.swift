@@ -11,19 +11,23 @@ import Platform
 /// Verifies the local replica of a job's outputs, and replaces damaged files from other replicas or by
 /// recomputing them. A replacement must match the published digest, so the mosaic never changes.
 struct OutputRepair {
-    let shell: JobShell
+    let resources: NodeResources
+    let registry: JobRegistry
+    let contents: JobContents
+    let post: @Sendable (JobEvent) -> Void
     let header: JobHeader
     let outputs: Digest
 
-    private var store: OutputStore { shell.dependencies.outputs }
-    private var replicas: [NodeID] { header.outputReplicas.filter { $0 != shell.dependencies.localID } }
+    private var peerOutputs: PeerOutputs { PeerOutputs(peers: resources.peers) }
+    private var store: OutputStore { resources.outputs }
+    private var replicas: [NodeID] { header.outputReplicas.filter { $0 != resources.localID } }
 
     /// Blocks until the check and any repair are done. `pace` gets the size of each chunk read.
     func run(pace: (Int) throws -> Void) -> CheckedCopy {
-        let node = "\(shell.dependencies.localID)"
+        let node = "\(resources.localID)"
         let localManifest = store.uncheckedManifest(outputs.hash)
         // If no replica node supplies the manifest, it is rebuilt from the tasks.
-        let manifest = localManifest ?? (try? shell.manifest(outputs, from: replicas))
+        let manifest = localManifest ?? (try? peerOutputs.manifest(outputs, from: replicas))
         let damaged: [WrittenFile]
         do {
             damaged = try manifest.map { try store.damagedFiles(of: $0, pace: pace) } ?? []
@@ -32,32 +36,32 @@ struct OutputRepair {
         if localManifest != nil, damaged.isEmpty { return CheckedCopy(node: node, .whole) }
         guard store.uncheckedManifest(outputs.hash) == localManifest,
             store.hasReference(header.id, outputs.hash),
-            !shell.isDeleted(header.id)
+            !registry.isDeleted(header.id)
         else { return CheckedCopy(node: node, .unchecked, reason: "it was replaced or deleted meanwhile") }
         // A disk that fails every read has not lost its files, and may recover.
-        guard shell.dependencies.disks.disks.mosaics.keepsData else {
+        guard resources.disks.disks.mosaics.keepsData else {
             return CheckedCopy(
                 node: node, .unchecked,
-                reason: "its folder of mosaics is \(shell.dependencies.disks.disks.mosaics)")
+                reason: "its folder of mosaics is \(resources.disks.disks.mosaics)")
         }
         store.quarantine(damaged)
         let names = damaged.map(\.name) + (localManifest == nil ? ["manifest"] : [])
         let metadata: Logger.Metadata = ["job": "\(header.id)", "files": "\(names.joined(separator: ","))"]
-        shell.dependencies.logger.warning(
+        resources.logger.warning(
             "this node's replica of a mosaic is damaged; check its disk", metadata: metadata)
         do {
             try replace(damaged, in: manifest)
             try checkReadable()
-            shell.dependencies.logger.notice("repaired this node's replica of a mosaic", metadata: metadata)
-            shell.postEvent(.outputsStored(header.id, outputs: outputs))
+            resources.logger.notice("repaired this node's replica of a mosaic", metadata: metadata)
+            post(.outputsStored(header.id, outputs: outputs))
             return CheckedCopy(node: node, .repaired, files: names)
         } catch {
-            guard !shell.isClosing.isSet else {
+            guard !registry.isClosing.isSet else {
                 return CheckedCopy(node: node, .unchecked, reason: "the node is stopping")
             }
-            shell.dependencies.logger.error(
+            resources.logger.error(
                 "cannot repair this node's replica of a mosaic: \(error)", metadata: metadata)
-            shell.postEvent(.outputsLost(header.id, outputs: outputs))
+            post(.outputsLost(header.id, outputs: outputs))
             return CheckedCopy(node: node, .damaged, files: names, reason: "\(error)")
         }
     }
@@ -69,14 +73,14 @@ struct OutputRepair {
         else {
             let error = RuntimeError(
                 "cannot read back the files in \(store.folder): \(String(cString: strerror(EIO)))")
-            shell.dependencies.disks.noteFailure(error, in: .mosaics)
+            resources.disks.noteFailure(error, in: .mosaics)
             throw error
         }
     }
 
     private func replace(_ damaged: [WrittenFile], in manifest: OutputManifest?) throws {
         let work = store.workFolder()
-        defer { shell.remove(work) }
+        defer { resources.removeWorkFolder(work) }
         try FileManager.default.createDirectory(atPath: work, withIntermediateDirectories: true)
         let copied = damaged.filter { copy($0, into: work) }
         if let manifest { try store.replace(copied, in: manifest, of: header.id, from: work) }
@@ -98,25 +102,25 @@ struct OutputRepair {
     private func copy(_ file: WrittenFile, into work: String) -> Bool {
         replicas.contains { node in
             unlink("\(work)/\(file.name)")
-            return (try? shell.copy(file, from: node, to: "\(work)/\(file.name)")) != nil
+            return (try? peerOutputs.copy(file, from: node, to: "\(work)/\(file.name)")) != nil
         }
     }
 
     /// Makes all outputs again, from the results in the store and by rendering the others.
     private func render(into folder: String) throws -> OutputManifest {
         guard let plan = header.termState.plan,
-            header.termState.fingerprint == Digest(of: Array(shell.dependencies.fingerprint.utf8))
+            header.termState.fingerprint == Digest(of: Array(resources.fingerprint.utf8))
         else {
             throw RuntimeError(
                 "no other node has an intact replica, and this node has a different engine version")
         }
-        let loaded = try shell.contents.plan(plan, of: header.id, from: replicas)
+        let loaded = try contents.plan(plan, of: header.id, from: replicas)
         let runner = JobRunner(
-            job: loaded.content.job(reading: try shell.dependencies.scenes.opener(of: loaded)),
-            store: shell.dependencies.store,
-            limits: MachineLimits(threads: 1, memory: shell.dependencies.limits.memory),
+            job: loaded.content.job(reading: try resources.scenes.opener(of: loaded)),
+            store: resources.store,
+            limits: MachineLimits(threads: 1, memory: resources.limits.memory),
             isUnsplit: true)
-        let stop = shell.isClosing
+        let stop = registry.isClosing
         let names = try runner.run(into: folder) { stop.isSet }.files
         return OutputManifest(
             files: try names.compactMap { try OutputStore.describe("\(folder)/\($0)", as: $0) })

@@ -35,6 +35,7 @@ final class OutputUploader: Sendable {
     private let name: String
     private let journal: Journal
     private let disk: OutputStore
+    private let peerOutputs: PeerOutputs
     private let logger: Logger
     private let tracker: Mutex<CopyTracker>
     /// The store, if it is a mounted folder.
@@ -54,28 +55,29 @@ final class OutputUploader: Sendable {
         var isMarked: Bool?
     }
 
-    init(_ settings: StoreSettings, _ dependencies: JobShell.Dependencies, name: String) {
+    init(_ settings: StoreSettings, _ resources: NodeResources, name: String) {
         self.settings = settings
         store = StoreFolder(settings.address)
+        peerOutputs = PeerOutputs(peers: resources.peers)
         (localID, journal, disk, logger) = (
-            dependencies.localID, dependencies.journal, dependencies.outputs, dependencies.logger
+            resources.localID, resources.journal, resources.outputs, resources.logger
         )
-        self.name = name.isEmpty ? "\(dependencies.localID)" : name
+        self.name = name.isEmpty ? "\(resources.localID)" : name
         var copied: Set<String> = []
         var isMarked = false
         do {
-            let saved = try dependencies.journal.value(Self.key).map {
+            let saved = try resources.journal.value(Self.key).map {
                 try JSONDecoder().decode(SavedState.self, from: Data($0))
             }
             if let saved, saved.store == "\(settings.address)" {
                 (copied, isMarked) = (saved.copied, saved.isMarked == true)
             }
         } catch {
-            dependencies.logger.warning("checking again which mosaics are in object storage: \(error)")
+            resources.logger.warning("checking again which mosaics are in object storage: \(error)")
         }
         tracker = Mutex(CopyTracker(copied: copied))
         mountedStore = settings.address.folder.map { MountedStore(ExternalFolder($0), isMarked: isMarked) }
-        if let notice = mountedStore?.notice { dependencies.logger.notice("\(notice)") }
+        if let notice = mountedStore?.notice { resources.logger.notice("\(notice)") }
     }
 
     // MARK: Polling
@@ -87,9 +89,7 @@ final class OutputUploader: Sendable {
         /// Returns the status of another node's copy, or nil if it makes none or is unreachable.
         var status: @Sendable (_ job: JobID, _ node: NodeID) async -> StorageCopyStatus?
         /// Triggers a check and repair of the local replica of a job's outputs.
-        var suspect: @Sendable (JobID) -> Void = { _ in }
-        /// Gets manifests and files from other nodes.
-        var shell: JobShell
+        var suspect: @Sendable (JobID) -> Void
     }
 
     /// Looks for outputs to copy until `shutDown`.
@@ -212,7 +212,7 @@ final class OutputUploader: Sendable {
         let copy = OutputCopy(
             store: store, folder: OutputCopy.folder(of: parentOutputs, parent.id), mark: "\(localID)",
             readsBack: settings.readsBack
-        ) { [self] in try download($0, from: partitions, cluster.shell) }
+        ) { [self] in try download($0, from: partitions) }
         do {
             guard let manifest = disk.manifest(outputs.hash) else {
                 throw RuntimeError("the outputs of job \(job.id) are no longer on the disk of node \(name)")
@@ -227,7 +227,7 @@ final class OutputUploader: Sendable {
             } else {
                 let list =
                     try disk.uncheckedManifest(parentOutputs.hash)
-                    ?? cluster.shell.manifest(
+                    ?? peerOutputs.manifest(
                         parentOutputs, from: parent.outputReplicas.filter { $0 != localID })
                 // Skip a partition that was replaced, whose files have the same names but other contents.
                 if list?.partitions?.values.contains("\(outputs.hash)") == true {
@@ -253,7 +253,7 @@ final class OutputUploader: Sendable {
     }
 
     /// Copies a partition's file to a temporary one, and returns its path.
-    private func download(_ file: WrittenFile, from partitions: [JobHeader], _ shell: JobShell) throws
+    private func download(_ file: WrittenFile, from partitions: [JobHeader]) throws
         -> String
     {
         let path = disk.workFolder()
@@ -265,7 +265,7 @@ final class OutputUploader: Sendable {
         }
         for node in Set(partitions.flatMap(\.outputReplicas)).sorted() where node != localID {
             // Most of these nodes hold other partitions.
-            if (try? shell.copy(file, from: node, to: path)) != nil { return path }
+            if (try? peerOutputs.copy(file, from: node, to: path)) != nil { return path }
             unlink(path)
         }
         throw RuntimeError(

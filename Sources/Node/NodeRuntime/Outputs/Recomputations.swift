@@ -22,7 +22,8 @@ final class Recomputations: Sendable {
         let task: TaskID
     }
 
-    private let shell: JobShell
+    private let contents: JobContents
+    private let tasks: TaskRunner
     private let folder: String
     private let states = Mutex<[Name: Status]>([:])
     private let workspace = Mutex<(store: BlobStore, pool: TaskPool)?>(nil)
@@ -31,7 +32,11 @@ final class Recomputations: Sendable {
     private static let maxTracked = 1024
 
     /// - Parameter folder: the folder of the store, which is created on demand.
-    init(_ shell: JobShell, folder: String) { (self.shell, self.folder) = (shell, folder) }
+    init(contents: JobContents, tasks: TaskRunner, folder: String) {
+        self.contents = contents
+        self.tasks = tasks
+        self.folder = folder
+    }
 
     /// Starts the task or returns its status. A final status is returned only once.
     ///
@@ -59,7 +64,7 @@ final class Recomputations: Sendable {
     }
 
     private func begin(_ name: Name, _ job: JobID, from node: NodeID) throws {
-        let known = try shell.contents.plan(name.plan, of: job, from: [node])
+        let known = try contents.plan(name.plan, of: job, from: [node])
         guard known.renderPlan.keys.indices.contains(name.task.index) else {
             throw RuntimeError("job \(job) has no task \(name.task)")
         }
@@ -69,7 +74,7 @@ final class Recomputations: Sendable {
             return workspace
         }
         // The job is reopened for each task, so that no decoded blocks are reused either.
-        workspace.pool.start(name.task.index, of: try shell.openSeparately(known)) { [self] outcome in
+        workspace.pool.start(name.task.index, of: try tasks.openSeparately(known)) { [self] outcome in
             let status: Status
             switch outcome {
             case .finished(let entry, _):

@@ -46,7 +46,10 @@ final class Scrubber: Sendable {
     /// The journal key for the job at which a round resumes after a restart.
     private static let cursor = "checked"
 
-    private let shell: JobShell
+    private let resources: NodeResources
+    private let registry: JobRegistry
+    private let contents: JobContents
+    private let post: @Sendable (JobEvent) -> Void
     private let table: @Sendable () -> JobTable?
     private let state = Monitor(State())
     private let urgent = TransferQueue(atOnce: 1)
@@ -56,7 +59,11 @@ final class Scrubber: Sendable {
 
     /// - Parameter table: returns the job table; may block.
     init(_ shell: JobShell, table: @escaping @Sendable () -> JobTable?) {
-        (self.shell, self.table) = (shell, table)
+        resources = shell.resources
+        registry = shell.registry
+        contents = shell.contents
+        post = shell.post
+        self.table = table
     }
 
     var findings: Findings { state.withLock { $0.findings } }
@@ -79,7 +86,7 @@ final class Scrubber: Sendable {
                 }
             }
         }
-        return result ?? CheckedCopy(node: "\(shell.dependencies.localID)", .checking)
+        return result ?? CheckedCopy(node: "\(resources.localID)", .checking)
     }
 
     /// Checks the local replica for a node that wants to rely on it, and tells the protocol if it is intact.
@@ -95,7 +102,7 @@ final class Scrubber: Sendable {
             })
         else { return }
         (needsReading ? urgent : lookups).add { [self] in
-            let store = shell.dependencies.outputs
+            let store = resources.outputs
             var isIntact =
                 store.manifest(question.name.hash) != nil && store.hasReference(job, question.name.hash)
             if needsReading || !isIntact {
@@ -109,7 +116,7 @@ final class Scrubber: Sendable {
                 return state.questions[job]?.removeValue(forKey: question.asker)
             }
             guard isIntact, let latest, latest.name == question.name else { return }
-            shell.postEvent(.outputsChecked(job, needsReading ? latest : question))
+            post(.outputsChecked(job, needsReading ? latest : question))
         }
     }
 
@@ -143,7 +150,7 @@ final class Scrubber: Sendable {
 
     /// Runs one round: a quick search for missing files in all mosaics, and then a full read of each.
     func round() {
-        let (store, journal) = (shell.dependencies.outputs, shell.dependencies.journal)
+        let (store, journal) = (resources.outputs, resources.journal)
         let owned = store.references().sorted { $0.key < $1.key }
         for (job, digests) in owned
         where shouldContinue(after: .zero) && digests.contains(where: { store.manifest($0) == nil }) {
@@ -152,7 +159,7 @@ final class Scrubber: Sendable {
         // A node that shares the folder may have deleted a replica for which this node is listed too.
         let referenced = Set(owned.map(\.key))
         for header in table()?.headers ?? []
-        where header.files?.outputs != nil && header.outputReplicas.contains(shell.dependencies.localID)
+        where header.files?.outputs != nil && header.outputReplicas.contains(resources.localID)
             && !referenced.contains(header.id)
         {
             _ = check(header.id, isThrottled: true)
@@ -171,22 +178,25 @@ final class Scrubber: Sendable {
     }
 
     private func check(_ job: JobID, isThrottled: Bool) -> CheckedCopy {
-        let (node, store) = ("\(shell.dependencies.localID)", shell.dependencies.outputs)
-        if case let folder = shell.dependencies.disks.disks.mosaics, folder == .hung || folder == .missing {
+        let (node, store) = ("\(resources.localID)", resources.outputs)
+        if case let folder = resources.disks.disks.mosaics, folder == .hung || folder == .missing {
             return CheckedCopy(node: node, .unchecked, reason: "its folder of mosaics is \(folder)")
         }
         guard let header = table()?[job], let outputs = header.files?.outputs else {
             return CheckedCopy(node: node, .unchecked, reason: "it has no replica")
         }
         // A replica whose reference is gone too cannot be repaired, and must no longer be counted.
-        let isListed = header.outputReplicas.contains(shell.dependencies.localID)
+        let isListed = header.outputReplicas.contains(resources.localID)
         guard store.hasReference(job, outputs.hash) else {
             if isListed, (try? store.checkIsThere()) != nil {
-                shell.postEvent(.outputsLost(job, outputs: outputs))
+                post(.outputsLost(job, outputs: outputs))
             }
             return CheckedCopy(node: node, .unchecked, reason: "it has no replica")
         }
-        let copy = OutputRepair(shell: shell, header: header, outputs: outputs).run { bytes in
+        let repair = OutputRepair(
+            resources: resources, registry: registry, contents: contents, post: post, header: header,
+            outputs: outputs)
+        let copy = repair.run { bytes in
             state.withLock { $0.findings.bytes += bytes }
             guard shouldContinue(after: isThrottled ? .seconds(Double(bytes) / Self.rate) : .zero) else {
                 throw RuntimeError("the node is stopping")

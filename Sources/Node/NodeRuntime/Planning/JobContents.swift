@@ -46,8 +46,7 @@ final class JobContents: Sendable {
     private let peers: any PeerFiles
     private let scenes: SceneLocator?
     private let cache = Mutex(PlanCache())
-    /// A callback that runs after a request or plan has been written for a job.
-    let written = Mutex<@Sendable (JobID) -> Void>({ _ in })
+    private let written: @Sendable (JobID) -> Void
 
     /// A least-recently-used cache of plans. Evicted plans are read from the journal again.
     private struct PlanCache {
@@ -89,8 +88,15 @@ final class JobContents: Sendable {
         }
     }
 
-    init(journal: Journal, peers: any PeerFiles, scenes: SceneLocator? = nil) {
-        (self.journal, self.peers, self.scenes) = (journal, peers, scenes)
+    /// - Parameter written: is called after a request or plan has been written for a job.
+    init(
+        journal: Journal, peers: any PeerFiles, scenes: SceneLocator?,
+        written: @escaping @Sendable (JobID) -> Void
+    ) {
+        self.journal = journal
+        self.peers = peers
+        self.scenes = scenes
+        self.written = written
     }
 
     func bytes(_ digest: Digest) throws -> [UInt8]? { try journal.content(digest.bytes) }
@@ -99,7 +105,7 @@ final class JobContents: Sendable {
     func keep(_ bytes: [UInt8], of job: JobID) throws -> Digest {
         let digest = Digest(of: bytes)
         try journal.setContent(digest.bytes, bytes, of: job.bytes)
-        written.withLock { $0 }(job)
+        written(job)
         return digest
     }
 
@@ -143,6 +149,17 @@ final class JobContents: Sendable {
         ) {
             remember(try JobContent(reading: bytes), digest, size: bytes.count)
         }
+    }
+
+    /// Returns the keys of a plan's tasks, or none if the plan is not on this node.
+    func keys(of plan: Digest, _ job: JobID) -> [ContentHash] {
+        (try? self.plan(plan, of: job))?.renderPlan.keys ?? []
+    }
+
+    /// Returns the key of a task, or nil if the plan is not on this node or has no such task.
+    func key(of task: TaskID, _ plan: Digest, _ job: JobID) -> ContentHash? {
+        let keys = keys(of: plan, job)
+        return keys.indices.contains(task.index) ? keys[task.index] : nil
     }
 
     /// Frees the memory of all other plans, which stay in the journal.

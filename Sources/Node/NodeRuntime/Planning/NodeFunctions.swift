@@ -22,8 +22,8 @@ final class NodeFunctions: Sendable {
 
     /// Is nil if this node runs no functions.
     let pool: PythonPool?
-    /// Reads this node's finished rasters. It is set once the node can do that.
-    let pixels = Mutex<Pixels?>(nil)
+    /// Reads this node's finished rasters.
+    private let pixels: Pixels
     private let localID: NodeID
     private let peers: any PeerFiles
     private let loop: NodeLoop
@@ -33,8 +33,9 @@ final class NodeFunctions: Sendable {
     /// - Parameter echo: also receives what functions print.
     init(
         _ pool: PythonPool?, localID: NodeID, peers: any PeerFiles, loop: NodeLoop,
-        echo: (@Sendable (String) -> Void)?
+        echo: (@Sendable (String) -> Void)?, pixels: @escaping Pixels
     ) {
+        self.pixels = pixels
         (self.pool, self.localID, self.peers, self.loop, self.echo) = (pool, localID, peers, loop, echo)
     }
 
@@ -48,7 +49,7 @@ final class NodeFunctions: Sendable {
             guard let job = JobID(sheet), sides.contains(window.width), sides.contains(window.height),
                 (0...16).contains(level), [window.x, window.y].allSatisfy((0...1 << 16).contains)
             else { return FunctionAnswer() }
-            let values = try pixels.withLock { $0 }?(job, output, window, level)
+            let values = try pixels(job, output, window, level)
             return FunctionAnswer(pixels: values?.withUnsafeBytes { Data($0) })
         }
     }

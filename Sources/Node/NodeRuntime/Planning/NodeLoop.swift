@@ -18,7 +18,7 @@ public final class NodeLoop: Sendable {
     private let clock = MonotonicClock()
     private let state = Monitor(State())
     private let ended = DispatchSemaphore(value: 0)
-    private let perform: @Sendable (Effect, NodeLoop) -> Void
+    private let perform: @Sendable (Effect) -> Void
 
     private struct State {
         var startupInputs: [Input] = []
@@ -31,7 +31,7 @@ public final class NodeLoop: Sendable {
 
     /// - Parameter perform: carries out one effect; called on the loop's thread, so it must not wait for
     ///   anything. Answers come back through `post`.
-    public init(perform: @escaping @Sendable (Effect, NodeLoop) -> Void) { self.perform = perform }
+    public init(perform: @escaping @Sendable (Effect) -> Void) { self.perform = perform }
 
     /// Starts the thread. The node's first input is `.start`; what was posted before comes after it.
     ///
@@ -108,7 +108,7 @@ public final class NodeLoop: Sendable {
     }
 
     private func step(_ node: inout Node, _ input: Input) {
-        for effect in node.step(input, at: clock.now) { perform(effect, self) }
+        for effect in node.step(input, at: clock.now) { perform(effect) }
     }
 }
 

@@ -8,9 +8,13 @@ import Synchronization
 
 /// Tells the protocol what is on the disk. At startup it reads one journal row per job, and checks the files
 /// of only some jobs.
-extension ClusterNode {
+struct DiskInventory: Sendable {
     /// The number of mosaics whose files are checked at startup. `Scrubber` checks the rest later.
     private static let checkedAtStart = 1000
+
+    let outputs: OutputStore
+    let shell: JobShell
+    let loop: NodeLoop
 
     /// Returns the stored jobs as protocol events. Deletions that a crash interrupted are resumed.
     func restoredJobs(from journal: NodeJournal, owned: [JobID: Set<ContentHash>]) throws -> [JobEvent] {
@@ -28,7 +32,7 @@ extension ClusterNode {
         for case .restore(let header, _, _, _, _, _) in events where header.isDeleted {
             guard header == header.deleted, owned[header.id] == nil, !jobsWithContents.contains(header.id)
             else { continue }
-            shell.needs.withLock { _ = $0.erased.insert(header.id) }
+            shell.eraser.noteErased(header.id)
         }
         return events.flatMap { event -> [JobEvent] in
             guard case .restore(let header, _, _, _, _, _) = event, let referenced = owned[header.id],
@@ -40,17 +44,17 @@ extension ClusterNode {
 
     /// Tells the protocol what a folder holds now, after it was missing or has been replaced. Blocks.
     func takeInventory(of folder: DiskFolder) {
-        if folder == .cache { post(.cacheLost) }
+        if folder == .cache { loop.post(.job(.cacheLost)) }
         guard folder == .mosaics, let jobs = loop.readStateBlocking(within: .seconds(30), \.jobs) ?? nil
         else { return }
         let owned = outputs.references()
         for header in jobs.jobTable.headers {
-            if header.isDeleted, owned[header.id] != nil { shell.removeOutputs(of: header.id) }
+            if header.isDeleted, owned[header.id] != nil { shell.eraser.removeOutputs(of: header.id) }
             for digest in jobs.storedOutputs(of: header.id) where outputs.manifest(digest.hash) == nil {
-                post(.outputsLost(header.id, outputs: digest))
+                loop.post(.job(.outputsLost(header.id, outputs: digest)))
             }
             if let found = owned[header.id].flatMap({ outputs.outputsFound(of: header, among: $0) }) {
-                post(found)
+                loop.post(.job(found))
             }
         }
     }

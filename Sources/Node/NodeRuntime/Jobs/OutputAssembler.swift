@@ -7,62 +7,102 @@ import Logging
 import NodeDisk
 import NodeState
 import Platform
-import Synchronization
 import Threads
 import Transfers
 import Wire
 
 /// Assembles output files from task results. The coordinator writes a job's outputs, and each partition (a
 /// group of a large job's files) is written by the node assigned to it.
-extension JobShell {
+final class OutputAssembler: Sendable {
+    private let resources: NodeResources
+    private let registry: JobRegistry
+    private let contents: JobContents
+    private let tasks: TaskRunner
+    private let eraser: JobEraser
+    private let waits: WaitReporter
+    private let cluster: ClusterCalls
+    private let post: @Sendable (JobEvent) -> Void
+    private let peerOutputs: PeerOutputs
+    /// One assembly runs at a time.
+    let queue = DispatchQueue(label: "arbutus assembly")
+
+    init(
+        resources: NodeResources, registry: JobRegistry, contents: JobContents, tasks: TaskRunner,
+        eraser: JobEraser, waits: WaitReporter, cluster: ClusterCalls,
+        post: @escaping @Sendable (JobEvent) -> Void
+    ) {
+        self.resources = resources
+        self.registry = registry
+        self.contents = contents
+        self.tasks = tasks
+        self.eraser = eraser
+        self.waits = waits
+        self.cluster = cluster
+        self.post = post
+        peerOutputs = PeerOutputs(peers: resources.peers)
+    }
+
+    /// Queues the assembly of a job's own outputs.
+    func add(_ assembly: Assembly, of job: JobID, _ run: RunID) {
+        // Get the signal now, because a job that is cancelled while queued is forgotten.
+        let signal = registry.stopSignal(of: job)
+        queue.async { self.assemble(job, run, assembly, signal) }
+    }
+
+    /// Queues the assembly of a partition.
+    func add(_ order: PartitionOrder, as origin: ChildOrigin) {
+        let signal = registry.stopSignal(of: origin.parent)
+        queue.async { self.assemble(order, as: origin, signal) }
+    }
+
     /// Writes the job's own outputs and publishes them on this node.
-    func assemble(_ job: JobID, _ run: RunID, _ assembly: Assembly, _ signal: StopSignal) {
-        guard !signal.isSet else { return dependencies.logger.info("job \(job) ended before its assembly") }
-        closeTasks(of: job)
-        let work = dependencies.outputs.workFolder()
-        defer { remove(work) }
+    private func assemble(_ job: JobID, _ run: RunID, _ assembly: Assembly, _ signal: StopSignal) {
+        guard !signal.isSet else { return resources.logger.info("job \(job) ended before its assembly") }
+        tasks.closeTasks(of: job)
+        let work = resources.outputs.workFolder()
+        defer { resources.removeWorkFolder(work) }
         do {
-            try dependencies.outputs.checkIsThere()
+            try resources.outputs.checkIsThere()
             let loaded = try contents.plan(assembly.plan, of: job)
-            if let delegate = dependencies.delegate {
+            if let delegate = resources.delegate {
                 return delegate.finish(
-                    loaded.content.job(reading: try dependencies.scenes.opener(of: loaded)))
+                    loaded.content.job(reading: try resources.scenes.opener(of: loaded)))
             }
-            let manifest = try observed(job, run) {
+            let manifest = try waits.observed(job, run) {
                 try write(assembly, facts(of: job, run, assembly), into: work) {
                     try write($0, of: loaded, into: work, isolated: assembly.isIsolated, signal)
                 }
             }
             TaskHold.wait(in: "outputs")
-            let digest = try dependencies.outputs.publish(manifest, of: job, from: work)
-            if isDeleted(job) { removeOutputs(of: job) }
-            postEvent(
+            let digest = try resources.outputs.publish(manifest, of: job, from: work)
+            if registry.isDeleted(job) { eraser.removeOutputs(of: job) }
+            post(
                 .assembled(
                     job, run, outputs: Digest(digest), bytes: manifest.storedFiles.reduce(0) { $0 + $1.bytes }
                 ))
         } catch let lost as MissingBlobs {
-            for task in lost.tasks { postEvent(.lostBlob(job, plan: assembly.plan, TaskID(task))) }
-            postEvent(.assemblyFailed(job, run, reason: "\(lost)"))
+            for task in lost.tasks { post(.lostBlob(job, plan: assembly.plan, TaskID(task))) }
+            post(.assemblyFailed(job, run, reason: "\(lost)"))
         } catch let death as ChildDeath where death.isCrash {
-            report(death, while: "writing the files") { .childDied(job, run, reason: $0) }
+            waits.report(death, while: "writing the files") { .childDied(job, run, reason: $0) }
         } catch _ where signal.isSet {
-            dependencies.logger.info("assembly of job \(job) was cancelled")
+            resources.logger.info("assembly of job \(job) was cancelled")
         } catch {
             // If the disk is at fault, another node takes the job over.
-            dependencies.disks.noteFailure(error, in: .mosaics)
-            postEvent(.assemblyFailed(job, run, reason: "\(error)"))
+            resources.disks.noteFailure(error, in: .mosaics)
+            post(.assemblyFailed(job, run, reason: "\(error)"))
         }
     }
 
     /// Writes the files of a partition and publishes them on this node.
-    func assemble(_ order: PartitionOrder, as origin: ChildOrigin, _ signal: StopSignal) {
-        let work = dependencies.outputs.workFolder()
-        defer { remove(work) }
-        let sources = ResultSources(order, besides: dependencies.localID, peers: dependencies.peers)
+    private func assemble(_ order: PartitionOrder, as origin: ChildOrigin, _ signal: StopSignal) {
+        let work = resources.outputs.workFolder()
+        defer { resources.removeWorkFolder(work) }
+        let sources = ResultSources(order, besides: resources.localID, peers: resources.peers)
         do {
             guard !signal.isSet else { throw JobCancelled() }
-            try dependencies.outputs.checkIsThere()
-            let loaded = try contents.plan(order.plan, of: origin.parent, from: dependencies.scenes.members())
+            try resources.outputs.checkIsThere()
+            let loaded = try contents.plan(order.plan, of: origin.parent, from: resources.scenes.members())
             let partitions = OutputPartition.all(of: loaded.renderPlan)
             guard partitions.count == order.count, order.missing.upper <= loaded.renderPlan.keys.count else {
                 throw RuntimeError(
@@ -75,23 +115,23 @@ extension JobShell {
                     into: work, isolated: order.isIsolated, signal, from: sources
                 ).files)
             let outputs = Digest(manifest.digest)
-            try dependencies.outputs.publish(manifest, of: origin.partitionID(outputs: outputs), from: work)
-            postEvent(.partitionAssembled(origin, outputs: outputs))
+            try resources.outputs.publish(manifest, of: origin.partitionID(outputs: outputs), from: work)
+            post(.partitionAssembled(origin, outputs: outputs))
         } catch let death as ChildDeath where death.isCrash {
-            report(death, while: "writing the files") {
+            waits.report(death, while: "writing the files") {
                 var failure = PartitionFailure(reason: $0)
                 failure.isFatal = true
                 return .partitionFailed(origin, failure)
             }
         } catch let missing as MissingBlobs {
-            postEvent(.partitionFailed(origin, sources.failure(missing)))
+            post(.partitionFailed(origin, sources.failure(missing)))
         } catch {
             if !signal.isSet {
-                dependencies.logger.warning(
+                resources.logger.warning(
                     "cannot assemble partition \(order.number) of job \(origin.parent): \(error)")
-                dependencies.disks.noteFailure(error, in: .mosaics)
+                resources.disks.noteFailure(error, in: .mosaics)
             }
-            postEvent(.partitionFailed(origin, PartitionFailure(reason: "\(error)")))
+            post(.partitionFailed(origin, PartitionFailure(reason: "\(error)")))
         }
     }
 
@@ -99,7 +139,7 @@ extension JobShell {
         _ kind: AssemblyWork.Kind, of loaded: JobContents.LoadedPlan, into folder: String, isolated: Bool,
         _ signal: StopSignal, from sources: ResultSources? = nil
     ) throws -> AssemblyWork.Written {
-        let work = AssemblyWork(kind: kind, folder: folder, limits: dependencies.limits)
+        let work = AssemblyWork(kind: kind, folder: folder, limits: resources.limits)
         let stop = { @Sendable in signal.isSet }
         let read: RemoteResults.Read = { task, range, buffer in
             guard let sources else { throw MissingBlobs(tasks: [task]) }
@@ -108,12 +148,12 @@ extension JobShell {
         return try MemoryAccount.run(.assembly, isStopped: stop) {
             guard isolated else {
                 return try work.run(
-                    loaded.renderPlan, store: dependencies.store, stop: stop,
+                    loaded.renderPlan, store: resources.store, stop: stop,
                     source: { sources?.source(of: TaskID($0)) ?? 0 }, read: read)
             }
-            dependencies.logger.warning(
+            resources.logger.warning(
                 "writing files in a separate process, because two nodes died while writing them")
-            return try dependencies.isolation.assemble(
+            return try resources.isolation.assemble(
                 work, content: contents.bytes(loaded.plan.digest) ?? [], read: read, isStopped: stop)
         }
     }
@@ -124,22 +164,24 @@ extension JobShell {
             ($0.index, RunFacts.TaskTiming(node: "\($1.node)", seconds: $1.took.seconds))
         }
         var facts = RunFacts(tag: job.tag(of: run), makers: Dictionary(uniqueKeysWithValues: timings))
-        if let work = state.withLock({ $0[job] }) {
-            facts.planningSeconds = work.phases[.planning].inSeconds
-            facts.started -= .seconds((MonotonicClock().now - work.since).seconds - facts.planningSeconds)
-            facts.rendered -= work.phases[.assembling]
+        if let work = registry[job] {
+            let now = resources.clock.now
+            let planning = work.phases.total(of: .planning, at: now)
+            facts.planningSeconds = planning.inSeconds
+            facts.started -= now - work.since - planning
+            facts.rendered -= work.phases.total(of: .assembling, at: now)
         }
-        let cluster = dependencies.scenes.cluster()
-        facts.slots = cluster?.slots ?? dependencies.limits.threads
+        let outline = resources.scenes.cluster()
+        facts.slots = outline?.slots ?? resources.limits.threads
         for provider in try contents.plan(assembly.plan, of: job).content.allProviders.map(
             NodeID.init(short:))
         {
-            facts.nodeNames["\(provider)"] = cluster?.names[provider] ?? "\(provider)"
+            facts.nodeNames["\(provider)"] = outline?.names[provider] ?? "\(provider)"
         }
         facts.sheets = try queryReplicas(assembly.sheets) { [self] sheet, outputs, replicas in
             let manifest = Result {
-                try dependencies.outputs.uncheckedManifest(outputs.hash)
-                    ?? self.manifest(outputs, from: replicas)
+                try resources.outputs.uncheckedManifest(outputs.hash)
+                    ?? peerOutputs.manifest(outputs, from: replicas)
             }
             // An incomplete sheet is not recomputed in this run, so its replica nodes may be gone.
             return try (sheet.isComplete ? manifest.get() : try? manifest.get())?.decodedSummary()
@@ -157,9 +199,10 @@ extension JobShell {
             })
         let records = try queryReplicas(assembly.partitions) { [self] partition, outputs, replicas in
             guard
-                let bytes = try smallOutput(PartitionRecord.fileName, outputs, dependencies.outputs, replicas)
+                let bytes = try peerOutputs.smallOutput(
+                    PartitionRecord.fileName, outputs, resources.outputs, replicas)
             else {
-                requestReplicaCheck.withLock { $0 }(partition.id)
+                cluster.requestReplicaCheck(partition.id)
                 throw RuntimeError("cannot read the record of \(partition.title)")
             }
             return (
@@ -199,7 +242,7 @@ extension JobShell {
         let futures = children.compactMap { child -> BlockingFuture<Answer>? in
             guard let outputs = child.state.outcome.outputs else { return nil }
             let (future, replicas) = (
-                BlockingFuture<Answer>(), child.outputReplicas.filter { $0 != dependencies.localID }
+                BlockingFuture<Answer>(), child.outputReplicas.filter { $0 != resources.localID }
             )
             threads.add { future.resolve(Result { try query(child, outputs, replicas) }) }
             return future

@@ -4,10 +4,8 @@ public import Engine
 import Foundation
 public import NodeState
 import Plans
-import Synchronization
+import Threads
 import Transfers
-
-// This file supports short-lived nodes: compute-only guests, and nodes that a command embeds for one job.
 
 /// The state of the cluster and the job, as seen by a command that embeds a node for that job.
 public struct SingleJobState: Sendable {
@@ -27,13 +25,19 @@ public struct SingleJobState: Sendable {
     public var failedWithoutResults = false
 }
 
-extension ClusterNode {
+/// The operations of short-lived nodes: compute-only guests, and nodes that a command embeds for one job.
+public struct SingleJobNode: Sendable {
+    let loop: NodeLoop
+    let contents: JobContents
+    let tally: NodeCounters
+    let clock: NodeClock
+
     /// Connects to these seed addresses, which replace those of earlier calls.
-    public func dial(_ seeds: [Address]) { post(.seedsFound(seeds)) }
+    public func dial(_ seeds: [Address]) { loop.post(.seedsFound(seeds)) }
 
     /// Returns this node's view of a job and of the cluster.
     public func state(of id: JobID) async -> SingleJobState {
-        var (state, resultLog) = await readState { node in
+        var (state, resultLog) = await loop.readState { node in
             var state = SingleJobState()
             let rows = node.membership.table.rows
             state.present = Set(rows.filter(\.status.isPresent).map(\.id))
@@ -46,7 +50,7 @@ extension ClusterNode {
         }
         state.failedWithoutResults = state.job?.header.state.outcome == .partial(done: 0, outputs: nil)
         guard let done = resultLog,
-            let tasks = shell.contents.plan(inMemory: done.plan)?.renderPlan.plan.tasks
+            let tasks = contents.plan(inMemory: done.plan)?.renderPlan.plan.tasks
         else { return state }
         var progress = RenderProgress()
         (progress.tasksTotal, progress.tasksDone) = (tasks.count, done.done.count)
@@ -60,13 +64,15 @@ extension ClusterNode {
     ///
     /// - Throws: `CancellationError`.
     public func idle(for span: Duration) async throws {
-        var (since, taskCounts) = (ContinuousClock.now, tally.counts.tasks)
-        while .now - since < span {
-            try await Task.sleep(for: min(span / 4, .seconds(1)))
+        var since = clock.now
+        var taskCounts = tally.counts.tasks
+        while clock.now - since < span {
+            try await clock.sleep(for: min(span / 4, .seconds(1)))
             let isIdle =
-                loop.readStateBlocking { $0.jobs?.duties(now: MonotonicClock().now).isIdle ?? true } == true
+                loop.readStateBlocking { $0.jobs?.duties(now: clock.protocolTime).isIdle ?? true } == true
             let latest = tally.counts.tasks
-            if !isIdle || latest != taskCounts { (since, taskCounts) = (.now, latest) }
+            if !isIdle || latest != taskCounts { since = clock.now }
+            taskCounts = latest
         }
     }
 }

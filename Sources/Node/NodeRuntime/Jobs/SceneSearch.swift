@@ -2,33 +2,39 @@ import Cluster
 import Engine
 import Logging
 import NodeScenes
+import NodeState
 import Requests
 import Scenes
-import Synchronization
+import Threads
 
 /// Resolves a job's scene search. The planning node searches once with its own services and credentials, and
 /// the plan stores the result, so that a takeover or a resume uses the same scenes.
-extension JobShell {
+struct SceneSearch: Sendable {
+    let resources: NodeResources
+
     /// Returns the request with the scenes of the job's previous plan, or else those of a new search.
     ///
     /// - Parameter providers: the nodes with the clip file, which defines the search area.
     /// - Throws: an error if nothing is found, or a transient one if the search may succeed later.
-    func resolveSearch(_ request: MosaicRequest, of job: JobID, _ providers: SceneProviders, since: Instant?)
+    func resolve(
+        _ request: MosaicRequest, of job: JobID, _ providers: SceneProviders, since: NodeClock.Instant?,
+        formerRequest: () -> MosaicRequest?
+    )
         throws
         -> MosaicRequest
     {
         guard request.hasPendingSearch else { return request }
         var request = request
-        if let former = formerPlan(of: job), former.found != nil {
+        if let former = formerRequest(), former.found != nil {
             (request.search, request.found) = (former.search, former.found)
             return request
         }
         let area = try request.searchedArea(providers)
         let asksNodes = request.search?.searchesNodes == true
-        if asksNodes { _ = try dependencies.scenes.checkLists(since: since) }
-        var searched = try request.searched(by: dependencies.scenes.services.find, in: area)
+        if asksNodes { _ = try resources.scenes.checkLists(since: since?.protocolTime) }
+        var searched = try request.searched(by: resources.scenes.services.find, in: area)
         // Check again, because a node may have gone offline during the search.
-        if asksNodes, let offlineNode = try dependencies.scenes.checkLists(since: since).first,
+        if asksNodes, let offlineNode = try resources.scenes.checkLists(since: since?.protocolTime).first,
             let first = searched.request.found?.first
         {
             let warning =
@@ -36,17 +42,8 @@ extension JobShell {
                 + "that node; start it, and submit the job again"
             searched.request.found?[0].warnings = [warning] + (first.warnings ?? [])
         }
-        for note in searched.notes { dependencies.logger.info("job \(job): \(note)") }
+        for note in searched.notes { resources.logger.info("job \(job): \(note)") }
         return searched.request
-    }
-
-    /// Returns the request with which an earlier run of the job was planned.
-    func formerPlan(of job: JobID) -> MosaicRequest? {
-        guard let digest = formerPlans.withLock({ $0[job] }) else { return nil }
-        guard let plan = try? contents.plan(digest, of: job, from: dependencies.scenes.members()) else {
-            return nil
-        }
-        return plan.content.request
     }
 }
 

@@ -2,11 +2,14 @@ import Cluster
 import Files
 import Logging
 
-// Maintains the list of the servers that get the nodes' HTTP credentials.
+/// Maintains the list of the servers that get the nodes' HTTP credentials.
+struct CredentialHostList: Sendable {
+    let loop: NodeLoop
+    let confirmations: ChangeConfirmations
+    let logger: Logger
 
-extension ClusterNode {
     /// Applies the stored list at the start, and logs where credentials may go.
-    func restoreCredentialHosts(from keys: KeyTable) {
+    func restore(from keys: KeyTable) {
         NodeCredentials.setJobHosts(keys.hosts.listed)
         guard let credentials = NodeCredentials.current, !credentials.names.isEmpty else { return }
         let hosts = credentials.configuredHosts.union(credentials.jobHosts).sorted()
@@ -19,7 +22,7 @@ extension ClusterNode {
     }
 
     /// Adds the servers of an admin's job to the list, and waits until the other nodes have them.
-    func allowCredentialHosts(of addresses: [String], by job: JobID) {
+    func allowHosts(of addresses: [String], by job: JobID) {
         guard let credentials = NodeCredentials.current else { return }
         let hosts = Set(addresses.compactMap(CredentialHost.of)).subtracting(credentials.jobHosts).sorted()
         guard !hosts.isEmpty, loop.readStateBlocking(within: .seconds(30), { $0.isOfAdmin(job) }) == true
@@ -27,7 +30,7 @@ extension ClusterNode {
             return
         }
         let request = KeyRequest.addHosts(hosts)
-        post(.keys(request))
+        loop.post(.keys(request))
         logger.info("job \(job): \(request.summary)")
         do { _ = try confirmations.waitForKeys() } catch { logger.warning("\(error)") }
     }

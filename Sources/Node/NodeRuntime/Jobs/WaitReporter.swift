@@ -1,24 +1,22 @@
 import Cluster
 import Foundation
 import Platform
-import Synchronization
 import Threads
 
-/// Reports to the cluster protocol when planning or assembly is blocked, or crashes a child process.
-extension JobShell {
-    /// The plans of the jobs that have not ended.
-    var livePlans: [JobID: Digest] {
-        let jobs = state.withLock { Array($0.keys) }
-        return formerPlans.withLock { plans in jobs.reduce(into: [:]) { $0[$1] = plans[$1] } }
-    }
+/// Tells the protocol when the work on a job is blocked, or crashes a child process.
+struct WaitReporter: Sendable {
+    let resources: NodeResources
+    let registry: JobRegistry
+    let records: JobRecordWriter
+    let post: @Sendable (JobEvent) -> Void
 
     /// Runs a phase of a job, and reports its waits.
     func observed<Value>(_ job: JobID, _ run: RunID, _ body: () throws -> Value) rethrows -> Value {
         // Wait for pending journal writes, so that a restart after a crash knows which phase was running.
-        disk(of: job).sync {}
+        records.queue(of: job).sync {}
         return try Waits.observing(
-            job: state.withLock { $0[job]?.stop },
-            { [self] in postEvent(.planWaits(job, run, reason: reason(for: $0))) }, during: body)
+            job: registry[job]?.stop,
+            { [self] in post(.planWaits(job, run, reason: reason(for: $0))) }, during: body)
     }
 
     /// Converts a wait to the reason that users see. The reason is empty if `wait` is nil.
@@ -27,14 +25,14 @@ extension JobShell {
         case nil: .none
         case .read(let source):
             JobReason(
-                "waiting for \(source), which does not answer a read by node \(dependencies.localID)",
-                code: .waitingForRead, nodes: [dependencies.localID])
+                "waiting for \(source), which does not answer a read by node \(resources.localID)",
+                code: .waitingForRead, nodes: [resources.localID])
         case .memory(let bytes, let purpose):
             JobReason(
-                "waiting for memory on node \(dependencies.localID): \(purpose) needs "
+                "waiting for memory on node \(resources.localID): \(purpose) needs "
                     + "\(bytes / 1_000_000 + 1) MB more, and other work is using the limit of "
-                    + "\(dependencies.limits.memory / 1_000_000) MB",
-                code: .waitingForMemory, nodes: [dependencies.localID])
+                    + "\(resources.limits.memory / 1_000_000) MB",
+                code: .waitingForMemory, nodes: [resources.localID])
         }
     }
 
@@ -44,8 +42,8 @@ extension JobShell {
         let reason =
             "two nodes died while \(work), and a separate process then crashed too (\(death)); look for a "
             + "damaged or very large input. To try the job without a cluster, use: arbutus run"
-        DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [self] in
-            if !isClosing.isSet { postEvent(event(reason)) }
+        resources.clock.after(.seconds(2)) { [self] in
+            if !registry.isClosing.isSet { post(event(reason)) }
         }
     }
 }

@@ -7,8 +7,10 @@ import NodeState
 import Transfers
 import Wire
 
-/// Reads the manifest or a small output file of a finished job without downloading a whole replica.
-extension JobShell {
+/// Reads the manifest or single files of a finished job from the nodes that store them.
+struct PeerOutputs: Sendable {
+    let peers: any PeerFiles
+
     /// Returns the manifest of a job's outputs from the first replica node that has it, or nil.
     ///
     /// - Throws: the last failure, when a replica node could not be asked.
@@ -16,7 +18,7 @@ extension JobShell {
         var failure: (any Error)?
         for replica in replicas {
             do {
-                let text = try dependencies.peers.bytes(.manifest(digest), from: replica, limit: 16 << 20)
+                let text = try peers.bytes(.manifest(digest), from: replica, limit: 16 << 20)
                 let manifest = try JSONDecoder().decode(OutputManifest.self, from: Data(text))
                 if manifest.isValid, manifest.digest == digest.hash { return manifest }
             } catch let refusal as BulkFailure {
@@ -48,9 +50,32 @@ extension JobShell {
             guard !replicas.isEmpty else { return nil }
         }
         var bytes: [UInt8] = []
-        try dependencies.peers.copy(.output(Digest(hash)), from: replicas, limit: min(file.bytes, 64 << 20)) {
+        try peers.copy(.output(Digest(hash)), from: replicas, limit: min(file.bytes, 64 << 20)) {
             bytes.append(contentsOf: $0)
         }
         return ContentHash(of: bytes) == hash ? bytes : nil
     }
+
+    /// Copies what is missing of an output file.
+    func copy(_ file: WrittenFile, from node: NodeID, to path: String) throws {
+        guard let hash = ContentHash(hexadecimal: file.digest) else {
+            throw RuntimeError("output \(file.name) has no checksum")
+        }
+        let part = try PartialFile(path, bypassingCache: true)
+        if part.length < file.bytes {
+            let output = BulkRequest.output(Digest(hash))
+            try peers.copy(
+                part.length > 0 ? .rest(of: output, from: part.length) : output, from: [node],
+                limit: file.bytes, take: part.take)
+        }
+        guard try part.finish() == hash else {
+            throw DamagedOutput(
+                description: "output \(file.name) from node \(node) does not match its checksum")
+        }
+    }
+}
+
+/// An error which says that a downloaded output does not match its digest.
+struct DamagedOutput: Error, CustomStringConvertible {
+    let description: String
 }

@@ -1,0 +1,89 @@
+import Blobs
+import Cluster
+import Engine
+import Foundation
+import NodeDisk
+import NodeState
+import Threads
+import Transfers
+import Wire
+
+/// Downloads task results (blobs) from other nodes.
+final class ResultDownloads: Sendable {
+    private let resources: NodeResources
+    private let contents: JobContents
+    private let pins: BlobPins
+    private let post: @Sendable (JobEvent) -> Void
+    /// Table results are so small that latency limits their throughput, so many are transferred at once.
+    private let transfers = TransferQueue(atOnce: 16)
+    private let copies = ActiveDownloads()
+
+    init(
+        resources: NodeResources, contents: JobContents, pins: BlobPins,
+        post: @escaping @Sendable (JobEvent) -> Void
+    ) {
+        self.resources = resources
+        self.contents = contents
+        self.pins = pins
+        self.post = post
+    }
+
+    /// Starts to copy a blob from one of the nodes.
+    func add(_ result: TaskResult, _ job: JobID, _ plan: Digest, _ nodes: [NodeID]) {
+        transfers.add { self.pull(result, job, plan, nodes) }
+    }
+
+    func shutDown() { transfers.shutDown() }
+
+    /// Copies a blob from one of the nodes into our store, and checks it against the digest.
+    private func pull(_ result: TaskResult, _ job: JobID, _ plan: Digest, _ nodes: [NodeID]) {
+        guard let key = contents.key(of: result.task, plan, job) else {
+            return reportUnreachable(result, job, plan, nodes)
+        }
+        if let entry = resources.store.find(key), Digest(entry.digest) == result.digest,
+            let first = nodes.first
+        {
+            return post(.pulled(job, plan: plan, result, from: first, .held))
+        }
+        guard !nodes.isEmpty else { return }
+        let isOnlyDownload = copies.begin(key) { [self] in
+            add(result, job, plan, nodes)
+        }
+        guard isOnlyDownload else { return }
+        defer { copies.end(key) }
+        // Several nodes may each send a part. On a digest mismatch, each is asked for the whole blob.
+        var sources = [nodes]
+        while !sources.isEmpty {
+            var senders: [NodeID] = []
+            do {
+                let next = sources.removeFirst()
+                let entry = try resources.store.put(key, digest: result.digest.hash) { take in
+                    senders = try resources.peers.copy(
+                        .result(key: Digest(key)), from: next, limit: 1 << 30, take: take)
+                }
+                if entry == nil, senders.count > 1 {
+                    sources = senders.map { [$0] }
+                    continue
+                }
+                let sender = senders.first ?? next[0]
+                guard entry != nil else {
+                    return post(.pulled(job, plan: plan, result, from: sender, .mismatch))
+                }
+                pins.adopt(key, plan: plan, of: job)
+                return post(.pulled(job, plan: plan, result, from: sender, .held))
+            } catch is BulkFailure {
+                continue
+            } catch {
+                // The next coordinator downloads the result instead.
+                resources.disks.noteCacheFailure("\(error)")
+                return reportUnreachable(result, job, plan, nodes)
+            }
+        }
+        reportUnreachable(result, job, plan, nodes)
+    }
+
+    private func reportUnreachable(_ result: TaskResult, _ job: JobID, _ plan: Digest, _ nodes: [NodeID]) {
+        guard let first = nodes.first else { return }
+        post(.pulled(job, plan: plan, result, from: first, .unreachable))
+    }
+}
