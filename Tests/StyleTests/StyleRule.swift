@@ -79,6 +79,12 @@ enum StyleRule {
             for (word, why) in inCode where holds(source.code[index], word) {
                 found.append(Violation(path: path, line: index + 1, message: "\(word) is banned: \(why)"))
             }
+            if path.hasPrefix("Sources/"), source.code[index].contains("(self."),
+                source.code[index].contains(") = (")
+            {
+                found.append(
+                    Violation(path: path, line: index + 1, message: "assign one property in each statement"))
+            }
             for (word, why) in anywhere where source.lines[index].contains(word) {
                 found.append(Violation(path: path, line: index + 1, message: "\(word) is banned: \(why)"))
             }

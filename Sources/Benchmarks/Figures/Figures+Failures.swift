@@ -38,7 +38,8 @@ extension Figures {
         var chance = SeededGenerator(seed: seed ^ 0x636F_6F72)
         let nodes = 5 + chance.below(3)
         var costs = TaskCosts()
-        (costs.meanSeconds, costs.costlyShare) = (1, 0)
+        costs.meanSeconds = 1
+        costs.costlyShare = 0
         let simulation = makeSimulation(nodes, costs.tasks(nodes * 40, seed: seed), at: .seconds(3), seed)
         simulation.runFaults()
         simulation.run(for: chance.span(from: .seconds(8), to: .seconds(20)))
@@ -100,7 +101,8 @@ extension Figures {
     ) -> Simulation {
         var options = faultFreeOptions(nodes, 0, seed)
         options.faultSpan = moment
-        (options.slots, options.cores) = (slots, slots)
+        options.slots = slots
+        options.cores = slots
         var chance = SeededGenerator(seed: seed ^ 0x7375_626D)
         options.jobs = [Workload(at: moment, machine: chance.below(nodes), tasks: tasks)]
         return Simulation(options)

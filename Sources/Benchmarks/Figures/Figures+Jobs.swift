@@ -30,8 +30,11 @@ extension Figures {
             options.network.jitter = .milliseconds(1) * 0.05
             options.faultSpan = .seconds(2)
             options.configuration.link = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 0)
-            (options.slots, options.cores) = (slots, cores)
-            (options.speeds, options.link, options.extra) = (speeds, link, extra)
+            options.slots = slots
+            options.cores = cores
+            options.speeds = speeds
+            options.link = link
+            options.extra = extra
             let tasks = costs.tasks(nodes * tasksPerNode, seed: seed)
             var chance = SeededGenerator(seed: seed ^ 0x7375_626D)
             options.jobs = [

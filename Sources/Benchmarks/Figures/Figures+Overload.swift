@@ -18,7 +18,11 @@ extension Figures {
         /// The virtual time that all jobs together may take.
         public var limit = Span.seconds(1800)
 
-        public init() { (costs.cores, costs.input, costs.effect) = (1, .seconds(0.0003), .seconds(0.00015)) }
+        public init() {
+            costs.cores = 1
+            costs.input = .seconds(0.0003)
+            costs.effect = .seconds(0.00015)
+        }
     }
 
     /// The completion times with and without starvation.
@@ -45,8 +49,12 @@ extension Figures.OverloadCase {
 
     func run(isStarved: Bool, seed: UInt64) -> (seconds: Double, takeOvers: Int) {
         var options = RunOptions()
-        (options.nodes, options.seed, options.stepCosts) = (nodes, seed, costs)
-        (options.slots, options.cores, options.checks) = (1, 1, false)
+        options.nodes = nodes
+        options.seed = seed
+        options.stepCosts = costs
+        options.slots = 1
+        options.cores = 1
+        options.checks = false
         var chance = SeededGenerator(seed: seed ^ 0x6372_6F77_64)
         options.jobs = (0..<jobs).map { number in
             let tasks = (0..<tasksPerJob).map { _ in 0.05 + 0.1 * chance.unit() }

@@ -126,8 +126,10 @@ public enum FigureRow: String, CaseIterable, Sendable {
             job.costs.splitAbove = 8
         case .stealLink16:
             job.nodes = 16
-            (job.cores, job.slots) = (2, 3)
-            (job.link, job.inputsAt) = (.gigabits(1), 0)
+            job.cores = 2
+            job.slots = 3
+            job.link = .gigabits(1)
+            job.inputsAt = 0
         case .small2, .small3:
             job.nodes = self == .small2 ? 2 : 3
             job.tasksPerNode = 12 / job.nodes

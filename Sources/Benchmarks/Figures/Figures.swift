@@ -104,7 +104,8 @@ public enum Figures {
                 var options = faultFreeOptions(nodes, 0, seed)
                 var chance = SeededGenerator(seed: seed ^ 0x6D65_7267_65)
                 var groups = (0..<nodes).map { _ in chance.below(2) }
-                (groups[0], groups[nodes - 1]) = (0, 1)
+                groups[0] = 0
+                groups[nodes - 1] = 1
                 options.faultSpan = .seconds(90) + chance.span(from: .zero, to: .seconds(8))
                 options.extra = [ScheduledFault(at: .seconds(30), .partition(groups))]
                 let simulation = Simulation(options)

@@ -68,11 +68,13 @@ enum EncryptedTransferBenchmark {
     private static func send(_ bytes: Int, over link: BulkLink, to sink: Sink) async throws -> Report {
         let piece = [UInt8](repeating: 0x5a, count: BulkServer.pieceBytes)
         let count = max(1, (bytes + piece.count - 1) / piece.count)
-        let (cpu, begin) = (clock(), ContinuousClock.now)
+        let cpu = clock()
+        let begin = ContinuousClock.now
         for _ in 0..<count { try await link.send(.data, stream: 1, piece) }
         while sink.bytes < count * piece.count, !sink.hasEnded { try await Task.sleep(for: .milliseconds(1)) }
         guard !sink.hasEnded else { throw LinkEnded() }
-        let (used, took) = (clock() - cpu, ContinuousClock.now - begin)
+        let used = clock() - cpu
+        let took = ContinuousClock.now - begin
         return Report(
             bytes: count * piece.count, cpuSeconds: Double(used) / Double(CLOCKS_PER_SEC),
             seconds: took.inSeconds, cipherCPUSeconds: try cipher(piece, count))

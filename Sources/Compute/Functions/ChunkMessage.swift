@@ -53,7 +53,8 @@ public struct ChunkMessage: Encodable {
             transform: [grid.originX, grid.pixelWidth, 0, grid.originY, 0, -grid.pixelHeight],
             crs: grid.crs.name, wkt: system.wkt, unit: system.metresPerUnit == 1 ? "metre" : "unknown",
             isGeographic: system.isGeographic)
-        (margin, outputs) = (function.margin, function.probe?.outputs)
+        margin = function.margin
+        outputs = function.probe?.outputs
         inner = part.inner.offset(x: -part.window.x, y: -part.window.y)
     }
 

@@ -11,6 +11,7 @@ public struct FunctionFailure: Error, Sendable, CustomStringConvertible {
     public let traceback: String
 
     package init(_ description: String, traceback: String = "") {
-        (self.description, self.traceback) = (description, traceback)
+        self.description = description
+        self.traceback = traceback
     }
 }

@@ -19,7 +19,9 @@ public final class FunctionProcess: @unchecked Sendable {
         /// - Parameter isStopped: is asked several times a second; true ends the call with
         ///   `CancellationError`.
         public init(bytes: Int, seconds: Double, isStopped: @escaping () -> Bool = { false }) {
-            (self.bytes, self.seconds, self.isStopped) = (bytes, seconds, isStopped)
+            self.bytes = bytes
+            self.seconds = seconds
+            self.isStopped = isStopped
         }
     }
 
@@ -51,7 +53,8 @@ public final class FunctionProcess: @unchecked Sendable {
 
     /// Starts the process and waits for its environment, which it reports before any of the user's code runs.
     init(_ setup: PythonSetup, files: FunctionFiles, printed: @escaping @Sendable (String) -> Void) throws {
-        (self.files, isSandboxed) = (files, setup.sandbox != nil)
+        self.files = files
+        isSandboxed = setup.sandbox != nil
         child = try SpawnedPython(setup, job: files.folder, printed: printed)
         do { environment = try receive().environment ?? environment } catch is FunctionFailure {
             let place = isSandboxed ? " in the sandbox" : ""
@@ -61,7 +64,8 @@ public final class FunctionProcess: @unchecked Sendable {
 
     /// Applies limits while `body` talks to the process, and counts its CPU time for the current task.
     func withLimits<T>(_ limits: Limits, _ body: () throws -> T) rethrows -> T {
-        (self.limits, timeWaited) = (limits, .zero)
+        self.limits = limits
+        timeWaited = .zero
         defer {
             self.limits = Limits(bytes: .max, seconds: 0)
             if let seconds = child.usage?.seconds {

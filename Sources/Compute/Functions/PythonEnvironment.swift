@@ -39,7 +39,8 @@ public struct PythonEnvironment: Codable, Hashable, Sendable {
 
     /// Names the first differences from another environment, such as `numpy 2.1.0 instead of 2.2.0`.
     public func differences(from other: PythonEnvironment) -> String {
-        let (ours, theirs) = (versions, other.versions)
+        let ours = versions
+        let theirs = other.versions
         let changes = Set(ours.keys).union(theirs.keys).sorted().filter { ours[$0] != theirs[$0] }.map {
             name in
             guard let version = ours[name] else { return "no \(name)" }

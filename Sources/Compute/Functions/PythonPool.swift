@@ -25,7 +25,8 @@ public final class PythonPool: Sendable {
     private let state = Mutex(State())
 
     public init(_ setup: PythonSetup, slots: Int) {
-        (self.setup, self.slots) = (setup, slots)
+        self.setup = setup
+        self.slots = slots
         MemoryBudget.shared.onShortage(.idle, of: self) { pool, _ in pool.drop { _ in true } }
     }
 
@@ -81,7 +82,9 @@ public final class FunctionSession: Sendable {
     public init(
         _ program: PlannedFunction.Program, in pool: PythonPool, log: @escaping @Sendable (String) -> Void
     ) {
-        (self.program, self.pool, self.log) = (program, pool, log)
+        self.program = program
+        self.pool = pool
+        self.log = log
         let total = Monitor(0)
         printed = { text in
             let before = total.withLock { exchange(&$0, with: $0 + text.utf8.count) }
@@ -127,7 +130,8 @@ public final class FunctionSession: Sendable {
             return made
         }
         let process = try FunctionProcess(pool.setup, files: files, printed: printed)
-        let (found, before) = (process.environment, environment ?? pool.setup.environment)
+        let found = process.environment
+        let before = environment ?? pool.setup.environment
         guard function?.environment ?? found.fingerprint == found.fingerprint else {
             let change = before.flatMap {
                 $0.fingerprint == found.fingerprint ? nil : found.differences(from: $0)

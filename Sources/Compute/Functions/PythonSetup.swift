@@ -19,7 +19,9 @@ public struct PythonSetup: Codable, Sendable {
             throw RequestError(
                 "cannot find \(python) for the function; name an interpreter with `python=PATH`")
         }
-        (self.python, sandbox, self.folder) = (path, nil, folder)
+        self.python = path
+        sandbox = nil
+        self.folder = folder
     }
 
     /// Chooses an interpreter for a node, and tests that it works in the sandbox.
@@ -28,7 +30,9 @@ public struct PythonSetup: Codable, Sendable {
     /// - Throws: `FunctionFailure` if the sandbox or the interpreter does not work.
     public init(sandboxed python: String, hiding hidden: [String], folder: String) throws {
         guard let path = Self.find(python) else { throw FunctionFailure("\(python) is not a program") }
-        (self.python, sandbox, self.folder) = (path, try Sandbox(for: path, hiding: hidden), folder)
+        self.python = path
+        sandbox = try Sandbox(for: path, hiding: hidden)
+        self.folder = folder
         try readEnvironment()
     }
 

@@ -27,10 +27,12 @@ public struct Sandbox: Codable, Sendable {
         guard let bubblewrap = PythonSetup.find("bwrap") else {
             throw FunctionFailure("bubblewrap is not installed; install it with: apt-get install bubblewrap")
         }
-        let (process, output) = (Process(), Pipe())
+        let process = Process()
+        let output = Pipe()
         process.executableURL = URL(filePath: python)
         process.arguments = ["-Ic", "import sys; print(sys.prefix, sys.base_prefix, sep=chr(10))"]
-        (process.standardOutput, process.environment) = (output, [:])
+        process.standardOutput = output
+        process.environment = [:]
         do { try process.run() } catch {
             throw FunctionFailure("cannot start \(python): \(error.localizedDescription)")
         }
@@ -40,7 +42,8 @@ public struct Sandbox: Codable, Sendable {
         guard !environment.isEmpty, environment.allSatisfy({ $0.hasPrefix("/") && $0 != "/" }) else {
             throw FunctionFailure("\(python) is not a Python 3 interpreter installed in its own folder")
         }
-        (self.bubblewrap, self.hidden) = (bubblewrap, hidden)
+        self.bubblewrap = bubblewrap
+        self.hidden = hidden
     }
 
     /// Returns the command that precedes the interpreter's.

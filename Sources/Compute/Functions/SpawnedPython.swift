@@ -128,7 +128,8 @@ final class SpawnedPython: Sendable {
     private static func relayOutput(
         _ child: ChildProcess, _ output: Int32, _ state: Monitor<State>, _ printed: (String) -> Void
     ) {
-        var (buffer, line) = ([UInt8](repeating: 0, count: 1 << 16), [UInt8]())
+        var buffer = [UInt8](repeating: 0, count: 1 << 16)
+        var line = [UInt8]()
         while case let count = read(output, &buffer, buffer.count), count > 0 || count < 0 && errno == EINTR {
             line += buffer.prefix(max(0, count))
             guard let end = line.lastIndex(of: 0x0A) ?? (line.count > 4096 ? line.count - 1 : nil) else {

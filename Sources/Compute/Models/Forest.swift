@@ -17,7 +17,9 @@ struct Forest {
     /// A tree node. `low` is the index of the child for values up to `limit`, or −1 in a leaf.
     private struct Branch {
         var limit: UInt32 = 0
-        var (feature, low, high) = (0, -1, -1)
+        var feature = 0
+        var low = -1
+        var high = -1
     }
 
     private enum Mode: String, CaseIterable {
@@ -41,10 +43,12 @@ struct Forest {
             (trueChild, falseChild) = (
                 try node.indices("nodes_truenodeids"), try node.indices("nodes_falsenodeids")
             )
-            (feature, threshold) = (try node.indices("nodes_featureids"), try node.numbers("nodes_values"))
+            feature = try node.indices("nodes_featureids")
+            threshold = try node.numbers("nodes_values")
             (leafTree, leaf) = (try node.indices(prefix + "_treeids"), try node.indices(prefix + "_nodeids"))
             (target, weight) = (try node.indices(prefix + "_ids"), try node.numbers(prefix + "_weights"))
-            let (known, names) = (Mode.allCases, Mode.allCases.map { Array($0.rawValue.utf8) })
+            let known = Mode.allCases
+            let names = Mode.allCases.map { Array($0.rawValue.utf8) }
             var modes: [Mode] = []
             try node.attributes["nodes_modes"]?.forEach(9) { _, text in
                 guard let text, let place = names.firstIndex(where: { $0.elementsEqual(text) }) else {
@@ -68,7 +72,8 @@ struct Forest {
 
     /// - Parameter prefix: the prefix of the leaves' attribute names, "class" or "target".
     init(_ node: OnnxNode, leaves prefix: String, features: Int, targets: Int) throws {
-        (self.features, self.targets) = (features, targets)
+        self.features = features
+        self.targets = targets
         guard features <= ARB_TREE_FEATURES else { throw node.unsupported("with \(features) features") }
         thresholds = Array(repeating: nil, count: features)
         let arrays = try NodeArrays(node, leaves: prefix)
@@ -84,7 +89,8 @@ struct Forest {
 
     /// Returns the index ranges of each tree's entries.
     private static func runs(of trees: [Int32]) -> [Int32: [Range<Int>]] {
-        var (runs, start) = ([Int32: [Range<Int>]](), 0)
+        var runs = [Int32: [Range<Int>]]()
+        var start = 0
         for place in trees.indices where place + 1 == trees.count || trees[place + 1] != trees[place] {
             runs[trees[place], default: []].append(start..<place + 1)
             start = place + 1
@@ -105,11 +111,12 @@ struct Forest {
             }
             return place
         }
-        var (branches, leafCount) = ([Branch](repeating: Branch(), count: entries.count), 0)
+        var branches = [Branch](repeating: Branch(), count: entries.count)
+        var leafCount = 0
         for (nodeIndex, entry) in entries.enumerated() {
-            let (mode, feature, threshold) = (
-                arrays.modes[entry], Int(arrays.feature[entry]), arrays.threshold[entry]
-            )
+            let mode = arrays.modes[entry]
+            let feature = Int(arrays.feature[entry])
+            let threshold = arrays.threshold[entry]
             guard mode != .leaf else {
                 branches[nodeIndex].limit = ARB_LEAF &+ UInt32(leafCount)
                 leafCount += 1
@@ -125,9 +132,8 @@ struct Forest {
             // The kernel compares keys, integers in the order of float32 values. These are the largest keys
             // that are at most, and less than, the threshold.
             let (rounded, key) = (Double(Float(threshold)), arb_tree_key(Float(threshold)))
-            let (keyUpTo, keyBelow) = (
-                rounded > threshold ? key - 1 : key, rounded >= threshold ? key - 1 : key
-            )
+            let keyUpTo = rounded > threshold ? key - 1 : key
+            let keyBelow = rounded >= threshold ? key - 1 : key
             let limit = mode == .less || mode == .atLeast ? keyBelow : keyUpTo
             branches[nodeIndex] = Branch(limit: limit, feature: feature, low: low, high: high)
             guard mode == .equal || mode == .unequal else { continue }
@@ -137,7 +143,8 @@ struct Forest {
         }
         let first = Int(leaves.lazy.map { arrays.target[$0] }.min() ?? 0)
         let span = Int(leaves.lazy.map { arrays.target[$0] }.max() ?? 0) - first + 1
-        let (width, start) = (span == 1 ? 1 : (span + 3) / 4 * 4, weights.count)
+        let width = span == 1 ? 1 : (span + 3) / 4 * 4
+        let start = weights.count
         guard 2 * (branches.count - leafCount) < ARB_TREE_SLOTS, start + leafCount * width <= Self.maxWeights
         else {
             throw ModelError("its trees are too large; limit their depth")
@@ -161,22 +168,24 @@ struct Forest {
     /// - Returns: its depth.
     private mutating func appendSlots(_ branches: [Branch]) throws -> Int {
         var parents = [Int](repeating: 0, count: branches.count)
-        var (depths, links) = (parents, parents)
+        var depths = parents
+        var links = parents
         for branch in branches where branch.low >= 0 {
             parents[branch.low] += 1
             parents[branch.high] += 1
         }
         var order = Array(parents.indices.filter { parents[$0] == 0 }.prefix(1))
-        var (nodeOfSlot, done) = (order, 0)
+        var nodeOfSlot = order
+        var done = 0
         while done < order.count {
             let nodeIndex = order[done]
-            (links[nodeIndex], done) = (nodeOfSlot.count, done + 1)
+            links[nodeIndex] = nodeOfSlot.count
+            done += 1
             for side in 0..<2 where branches[nodeIndex].low >= 0 {
                 let child = side == 0 ? branches[nodeIndex].low : branches[nodeIndex].high
                 nodeOfSlot.append(child)
-                (depths[child], parents[child]) = (
-                    max(depths[child], depths[nodeIndex] + 1), parents[child] - 1
-                )
+                depths[child] = max(depths[child], depths[nodeIndex] + 1)
+                parents[child] = parents[child] - 1
                 if parents[child] == 0 { order.append(child) }
             }
         }

@@ -114,7 +114,8 @@ public struct Model: ModelEvaluator {
         for (_, plane) in wanted {
             for pixel in 0..<count where nanMarks[pixel].isNaN { plane[pixel] = .nan }
         }
-        let (validPixels, lanes) = ((0..<count).filter { nanMarks[$0] == 0 }, Int(ARB_MODEL_LANES))
+        let validPixels = (0..<count).filter { nanMarks[$0] == 0 }
+        let lanes = Int(ARB_MODEL_LANES)
         let batchSize = lanes * max(1, min(validPixels.count + lanes, 1024, (1 << 18) / program.rows) / lanes)
         let rows = UnsafeMutablePointer<Double>.allocate(capacity: program.rows * batchSize)
         defer { rows.deallocate() }

@@ -23,7 +23,8 @@ struct ModelProgram: Sendable {
         else {
             throw ModelError("it is too large to compute for each pixel; train a smaller one")
         }
-        (rows, cost) = (rows + count, cost + count)
+        rows += count
+        cost += count
         return Array(rows - count..<rows)
     }
 
@@ -48,9 +49,9 @@ struct ModelProgram: Sendable {
         let out = try reserve(max(a.count, b.count))
         steps.append { rows, count in
             for (place, row) in out.enumerated() {
-                let (x, y, result) = (
-                    rows + a[place % a.count] * count, rows + b[place % b.count] * count, rows + row * count
-                )
+                let x = rows + a[place % a.count] * count
+                let y = rows + b[place % b.count] * count
+                let result = rows + row * count
                 for pixel in 0..<count { result[pixel] = operation(x[pixel], y[pixel]) }
             }
         }
@@ -74,7 +75,8 @@ struct ModelProgram: Sendable {
         guard !weights.isEmpty, weights.count % a.count == 0, weights.allSatisfy(\.isFinite) else {
             throw ModelError.damaged("its weights do not match \(a.count) input values")
         }
-        (cost, bytes) = (cost + weights.count, bytes + 8 * weights.count)
+        cost += weights.count
+        bytes = bytes + 8 * weights.count
         let out = try reserve(weights.count / a.count)
         steps.append { rows, count in
             let given = a.map { UnsafePointer<Double>?(UnsafePointer(rows + $0 * count)) }
@@ -95,11 +97,14 @@ struct ModelProgram: Sendable {
         let out = try reserve(2)
         steps.append { rows, count in
             for pixel in 0..<count {
-                var (best, chosen) = (-Double.infinity, Double.nan)
+                var best = -Double.infinity
+                var chosen = Double.nan
                 for (place, row) in a.enumerated() where rows[row * count + pixel] > best {
-                    (best, chosen) = (rows[row * count + pixel], Double(place))
+                    best = rows[row * count + pixel]
+                    chosen = Double(place)
                 }
-                (rows[out[0] * count + pixel], rows[out[1] * count + pixel]) = (best, chosen)
+                rows[out[0] * count + pixel] = best
+                rows[out[1] * count + pixel] = chosen
             }
         }
         return ([out[0]], [out[1]])

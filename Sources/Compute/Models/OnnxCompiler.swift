@@ -23,7 +23,8 @@ struct OnnxCompiler {
     init(_ graph: OnnxMessage) throws {
         for tensor in try graph.messages(5) { constants[try tensor.text(8)] = try OnnxTensor(tensor) }
         for input in try graph.messages(11) where constants[try input.text(1)] == nil {
-            let (name, type) = (try input.text(1), try input.first(2)?.first(1))
+            let name = try input.text(1)
+            let type = try input.first(2)?.first(1)
             let shape = try type?.first(2)?.messages(1).map { try $0.integers(1).first ?? 0 } ?? []
             let width = shape.count == 1 ? max(1, shape[0]) : shape.count == 2 ? shape[1] : 0
             guard width > 0, width <= ModelSignature.maxArguments - arguments, try type?.integers(1) != [8]
@@ -37,7 +38,8 @@ struct OnnxCompiler {
                         + "export it with the shape [None, N]")
             }
             values[name] = Value(rows: try program.reserve(width))
-            (inputs, arguments) = (inputs + [name], arguments + width)
+            inputs = inputs + [name]
+            arguments += width
         }
         for message in try graph.messages(1) {
             let node = try OnnxNode(message)
@@ -86,7 +88,8 @@ struct OnnxCompiler {
             return [try value(node)]
         case "Cast":
             // ONNX numbers its types: 1 float32, 6 int32, 7 int64, 9 bool, 11 float64.
-            let (operand, type) = (try value(node), try node.integer("to") ?? 0)
+            let operand = try value(node)
+            let type = try node.integer("to") ?? 0
             guard operand.classes == nil, type != 11 else { return [operand] }
             guard [1, 6, 7, 9].contains(type) else { throw node.unsupported("to the type \(type)") }
             return [
@@ -106,7 +109,8 @@ struct OnnxCompiler {
             guard try node.integer("select_last_index") ?? 0 == 0 else {
                 throw node.unsupported("with select_last_index")
             }
-            let (operand, sign) = (try rowsAlongFeatures(node), node.name == "ArgMax" ? 1.0 : -1)
+            let operand = try rowsAlongFeatures(node)
+            let sign = node.name == "ArgMax" ? 1.0 : -1
             let place = try program.highest(program.map(operand) { sign * $0 }).place
             return [try label(at: place, among: operand.indices.map { "\($0)" }, areTexts: false)]
         case "ArrayFeatureExtractor": return [try extracted(node)]
@@ -166,7 +170,8 @@ struct OnnxCompiler {
             let operand = try rowsAlongFeatures(node)
             return try program.map(program.sum(operand)) { $0 / Double(operand.count) }
         case "Normalizer":
-            let (operand, norm) = (try rows(node), try node.text("norm") ?? "MAX")
+            let operand = try rows(node)
+            let norm = try node.text("norm") ?? "MAX"
             let isSquared = norm == "L2"
             let sizes = try program.map(operand) { isSquared ? $0 * $0 : abs($0) }
             let size = try norm == "MAX" ? program.highest(sizes).value : program.sum(sizes)
@@ -188,12 +193,14 @@ struct OnnxCompiler {
                 $0 == gap || $0.isNaN ? $1 : $0
             }
         case "MatMul", "Gemm":
-            let (operand, isTransposed) = (try rows(node), try node.integer("transB") == 1)
+            let operand = try rows(node)
+            let isTransposed = try node.integer("transB") == 1
             guard let matrix = constant(node, 1), matrix.shape.count <= 2,
                 try node.integer("transA") ?? 0 == 0,
                 (isTransposed ? matrix.shape.last : matrix.shape.first) == operand.count
             else { throw node.mismatchError }
-            let (elements, count) = (matrix.numbers, operand.count)
+            let elements = matrix.numbers
+            let count = operand.count
             let (alpha, beta) = (try node.number("alpha") ?? 1, try node.number("beta") ?? 1)
             let weights = elements.indices.map { (place: Int) -> Double in
                 alpha
@@ -208,7 +215,8 @@ struct OnnxCompiler {
             guard sums.count == (try node.integer("targets") ?? 1) else { throw node.mismatchError }
             return try transformed(sums, by: node)
         case "TreeEnsembleRegressor":
-            let (operand, rule) = (try rows(node), try node.text("aggregate_function") ?? "SUM")
+            let operand = try rows(node)
+            let rule = try node.text("aggregate_function") ?? "SUM"
             guard rule == "SUM" || rule == "AVERAGE" else {
                 throw node.unsupported("with \(RequestError.quoted(rule))")
             }
@@ -240,7 +248,8 @@ struct OnnxCompiler {
 
     private mutating func classified(_ node: OnnxNode) throws -> [Value] {
         let labels = try node.labels()
-        var (scores, areProbabilities) = ([Int](), false)
+        var scores = [Int]()
+        var areProbabilities = false
         if node.name == "LinearClassifier" {
             scores = try linear(node)
         } else {
@@ -249,7 +258,8 @@ struct OnnxCompiler {
             var base = try node.numbers("base_values")
             scores = try program.trees(operand, forest)
             if labels.count == 2, forest.used.count == 1 {
-                (scores, base) = (Array(scores[forest.used]), base.suffix(1))
+                scores = Array(scores[forest.used])
+                base = base.suffix(1)
                 areProbabilities =
                     try node.text("post_transform") ?? "NONE" == "NONE"
                     && forest.weights.allSatisfy { $0 >= 0 }
@@ -278,9 +288,8 @@ struct OnnxCompiler {
                 + list.numbers.map { number in Int(exactly: number).map { "\($0)" } ?? "\(number)" }
             return try label(at: rows(node, 1), among: labels, areTexts: list.numbers.isEmpty)
         }
-        let (operand, places) = (
-            try rows(node), constant(node, 1)?.numbers.map { Int(exactly: $0) ?? -1 } ?? []
-        )
+        let operand = try rows(node)
+        let places = constant(node, 1)?.numbers.map { Int(exactly: $0) ?? -1 } ?? []
         guard !places.isEmpty, places.allSatisfy(operand.indices.contains) else { throw node.mismatchError }
         return Value(rows: places.map { operand[$0] })
     }

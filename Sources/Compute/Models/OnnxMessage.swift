@@ -44,7 +44,9 @@ struct OnnxMessage {
         var (number, shift): (UInt64, UInt64) = (0, 0)
         while position < bytes.count, shift < 64 {
             let byte = bytes[position]
-            (number, shift, position) = (number | UInt64(byte & 127) &<< shift, shift + 7, position + 1)
+            number = number | UInt64(byte & 127) &<< shift
+            shift += 7
+            position += 1
             if byte < 128 { return number }
         }
         throw ModelError.unreadable

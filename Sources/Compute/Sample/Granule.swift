@@ -25,15 +25,21 @@ struct Granule: Sendable {
         // Real tiles of one UTM zone are 100020 m apart and 109800 m wide, so they overlap by 8.9 %.
         let shift = (options.size * 10_002 / 10_980) / 2 * 2
         if index.isMultiple(of: 2) {
-            (zone, originX, originY) = (33, firstX, firstY)
+            zone = 33
+            originX = firstX
+            originY = firstY
             placement = .shifted(0)
         } else if options.warp {
             let neighbour = try WarpedPlacement(
                 size: options.size, shift: shift, west: (33, firstX, firstY), zone: 34)
-            (zone, originX, originY) = (34, neighbour.originX, neighbour.originY)
+            zone = 34
+            originX = neighbour.originX
+            originY = neighbour.originY
             placement = .warped(neighbour)
         } else {
-            (zone, originX, originY) = (33, firstX + shift * 10, firstY)
+            zone = 33
+            originX = firstX + shift * 10
+            originY = firstY
             placement = .shifted(shift)
         }
         // Acquisitions start at 2024-07-10T09:50:31Z and repeat every five days, alternating 2A and 2B.

@@ -9,7 +9,8 @@ package struct BucketFetch {
     private let web: WebFetch?
 
     init(_ file: RemoteFile) {
-        (self.file, bucket) = (file, BucketRequest(file.path))
+        self.file = file
+        bucket = BucketRequest(file.path)
         web = bucket.flatMap { WebFetch(file, in: $0) }
     }
 

@@ -40,7 +40,8 @@ struct BucketRequest {
         guard let store = location.store, let unsigned = Self.unsignedOptions[store],
             !location.hasInvalidBucket
         else { return nil }
-        (path, bucketName) = (location.path, location.host)
+        path = location.path
+        bucketName = location.host
         self.store = store
         unsignedOption = unsigned
         guard !bucket.needsGDAL, let found = findLogin() else { return nil }

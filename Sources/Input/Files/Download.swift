@@ -71,11 +71,17 @@ package final class Download: Sendable {
         if let known = try found.get() { return known }
         do {
             let known = try open(file, count)
-            state.change { ($0.metadata, $0.isOpening) = (known, false) }
+            state.change {
+                $0.metadata = known
+                $0.isOpening = false
+            }
             return known
         } catch {
             let until = ContinuousClock.now + .seconds(isAhead && error.failure == .absent ? 60 : 1)
-            state.change { ($0.failure, $0.isOpening) = ((file, error, until), false) }
+            state.change {
+                $0.failure = (file, error, until)
+                $0.isOpening = false
+            }
             throw error
         }
     }
@@ -178,7 +184,8 @@ package final class Download: Sendable {
         var done = 0
         while done < target.count {
             guard try offset + target.count <= metadata(file).size else { throw .changed(file.address) }
-            let (place, rest) = (offset + done, UnsafeMutableRawBufferPointer(rebasing: target[done...]))
+            let place = offset + done
+            let rest = UnsafeMutableRawBufferPointer(rebasing: target[done...])
             if let piece = state.withLock({ $0.pieces.piece(at: place) }) {
                 let part = UnsafeMutableRawBufferPointer(
                     rebasing: rest.prefix(piece.bytes.upperBound - place))

@@ -19,12 +19,16 @@ final class DownloadedPiece: Sendable {
     private let data: Mutex<Data?>
 
     init(_ stored: DownloadFolder.Piece) {
-        (bytes, version, self.stored) = (stored.bytes, stored.version, stored)
+        bytes = stored.bytes
+        version = stored.version
+        self.stored = stored
         data = Mutex(nil)
     }
 
     init(_ data: Data, at offset: Int, version: String) {
-        (bytes, self.version, stored) = (offset..<offset + data.count, version, nil)
+        bytes = offset..<offset + data.count
+        self.version = version
+        stored = nil
         self.data = Mutex(data)
         Self.inMemory.withLock { all in
             all.pieces.append(self)
@@ -80,7 +84,8 @@ struct PieceMap {
     }
 
     mutating func missing(_ bytes: Range<Int>) -> RangeSet<Int> {
-        var (missing, place) = (RangeSet(bytes), index(bytes.lowerBound))
+        var missing = RangeSet(bytes)
+        var place = index(bytes.lowerBound)
         while place < parts.count, parts[place].bytes.lowerBound < bytes.upperBound {
             if parts[place].piece.isGone {
                 parts.remove(at: place)

@@ -10,7 +10,10 @@ struct GDALFetch {
     private let file: RemoteFile
     private let path: String
 
-    init(_ file: RemoteFile) { (self.file, path) = (file, Location(file.path).direct.path) }
+    init(_ file: RemoteFile) {
+        self.file = file
+        path = Location(file.path).direct.path
+    }
 
     /// - Parameter known: the file's metadata, or nil to request it again.
     func range(_ bytes: Range<Int>, known: RemoteFile.FileMetadata?) throws(RasterError)
@@ -101,9 +104,9 @@ struct GDALFetch {
             }
         // Get the status again, because GDAL takes the modification time from the latest response.
         guard isComplete, let status = FileStatus.of(path) else { return nil }
-        (metadata.size, metadata.modified, metadata.isFolder) = (
-            status.size, status.modified, status.isFolder
-        )
+        metadata.size = status.size
+        metadata.modified = status.modified
+        metadata.isFolder = status.isFolder
         return RemoteFile.RangeResponse(metadata: metadata, offset: bytes.lowerBound, data: data)
     }
 }

@@ -11,7 +11,10 @@ struct HTTPVariables {
 
     private let isBucket: Bool
 
-    init(path: String, isBucket: Bool = false) { (self.path, self.isBucket) = (path, isBucket) }
+    init(path: String, isBucket: Bool = false) {
+        self.path = path
+        self.isBucket = isBucket
+    }
 
     private subscript(name: String) -> String? {
         let value = VSIGetPathSpecificOption(path, name, nil).map { String(cString: $0) }
@@ -49,7 +52,8 @@ struct HTTPVariables {
 
     private func requestWithCredentials(_ url: String, isEncrypted: Bool, isSameServer: Bool) -> HTTPRequest {
         let credentials = NodeCredentials.current
-        var (request, options) = (HTTPRequest(url), HTTPOptions())
+        var request = HTTPRequest(url)
+        var options = HTTPOptions()
         options.proxy = (isEncrypted ? self["GDAL_HTTPS_PROXY"] : nil) ?? self["GDAL_HTTP_PROXY"]
         (options.proxyLogin, options.proxyLoginScheme) = (
             self["GDAL_HTTP_PROXYUSERPWD"], self["GDAL_PROXY_AUTH"]

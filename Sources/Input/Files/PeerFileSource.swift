@@ -13,7 +13,10 @@ public struct PeerFileStatus: Hashable, Sendable {
     public let version: UInt64
 
     public init(size: Int, modified: Int, isFolder: Bool, version: UInt64) {
-        (self.size, self.modified, self.isFolder, self.version) = (size, modified, isFolder, version)
+        self.size = size
+        self.modified = modified
+        self.isFolder = isFolder
+        self.version = version
     }
 }
 

@@ -14,7 +14,10 @@ package final class PluginFile {
     private(set) var position: vsi_l_offset = 0
     private(set) var isAtEnd = false
 
-    init(size: Int, _ reading: @escaping Reading) { (self.size, self.reading) = (size, reading) }
+    init(size: Int, _ reading: @escaping Reading) {
+        self.size = size
+        self.reading = reading
+    }
 
     /// Registers a virtual file system with GDAL for the paths that begin with `prefix`.
     ///

@@ -9,7 +9,8 @@ extension SourceAccess {
     /// - Parameter fallback: the reason to give if GDAL reports none.
     package func error<T>(at place: String, _ outcome: Captured<T>, _ fallback: String) -> RasterError {
         if let pluginError = outcome.pluginError { return pluginError }
-        let (failure, message) = (outcome.failure, outcome.message)
+        let failure = outcome.failure
+        let message = outcome.message
 
         let reason = message?.asReason(about: path) ?? fallback
         let remedy = ReadRemedy(path: path, remedy: remedy, failure: failure, message: message ?? "").text

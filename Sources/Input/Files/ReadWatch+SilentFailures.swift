@@ -45,7 +45,8 @@ extension ReadWatch.Fault {
         guard descriptor >= 0 else { return RasterError(code: errno, at: path) }
         defer { close(descriptor) }
         var buffer = [UInt8](repeating: 0, count: 1 << 20)
-        var (status, done) = (stat(), 0)
+        var status = stat()
+        var done = 0
         while fstat(descriptor, &status) == 0, done < status.st_size {
             let count = read(descriptor, &buffer, 1 << 20)
             guard count > 0 else { return count < 0 ? RasterError(code: errno, at: path) : nil }

@@ -9,7 +9,10 @@ public final class ReadWatch: Sendable {
         public let address: String
         public let path: String
 
-        package init(address: String, path: String) { (self.address, self.path) = (address, path) }
+        package init(address: String, path: String) {
+            self.address = address
+            self.path = path
+        }
     }
 
     /// A read that failed, or for which GDAL reported an error.
@@ -50,7 +53,8 @@ public final class ReadWatch: Sendable {
 
     /// Adds what the watch of another thread has seen.
     public func add(_ other: ReadWatch) {
-        let (faults, mayMissFailures) = (other.faults, other.mayMissFailures)
+        let faults = other.faults
+        let mayMissFailures = other.mayMissFailures
         state.withLock { state in
             state.faults += faults
             state.mayMissFailures = state.mayMissFailures || mayMissFailures

@@ -46,12 +46,15 @@ package struct RemoteFile: Sendable {
 
     /// Each version of a peer's file is a download of its own, so that their bytes are never mixed.
     init(_ path: String, from peer: PeerFetch) {
-        (self.path, access, self.peer) = (path, nil, peer)
+        self.path = path
+        access = nil
+        self.peer = peer
         key = "\(path) \(peer.status.version) \(peer.status.size)"
     }
 
     package init(_ path: String, _ access: SourceAccess? = SourceAccess.current) {
-        (self.path, self.access) = (path, access)
+        self.path = path
+        self.access = access
         // Only a path with a "?" (0x3F) can have a signature.
         key = strchr(path, 0x3F) == nil ? path : SourceFile(address: path).address
     }

@@ -75,7 +75,9 @@ public struct SceneFence: Codable, Hashable, Sendable {
     /// Resolves a path like `realpath`, and a missing one from its nearest existing folder. Returns nil if
     /// that is impossible.
     private static func resolved(_ path: String) -> String? {
-        var (known, rest, links) = (path[...], "", 0)
+        var known = path[...]
+        var rest = ""
+        var links = 0
         while true {
             if let real = Waits.reading(path, { realpath(String(known), nil) }) {
                 defer { free(real) }

@@ -81,7 +81,8 @@ package enum ServerFileSystem {
     /// Returns a file for GDAL that reads through `Downloads`.
     static func reader(of file: RemoteFile, _ metadata: RemoteFile.FileMetadata) -> PluginFile {
         let chunk = Download.chunk
-        var (lastRange, readAhead) = (0..<chunk, chunk)
+        var lastRange = 0..<chunk
+        var readAhead = chunk
         /// Doubles the read-ahead while the reads are sequential.
         func reach(_ missing: Range<Int>) -> Range<Int> {
             readAhead =

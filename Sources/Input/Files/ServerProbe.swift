@@ -30,9 +30,9 @@ package struct ServerProbe {
         web.reusesConnection = false
         guard let answer = try? web.range(0..<Self.length) else { return nil }
         let metadata = answer.metadata
-        (headers, size, modified) = (
-            metadata.headers, metadata.size, metadata.modified == 0 ? nil : metadata.modified
-        )
+        headers = metadata.headers
+        size = metadata.size
+        modified = metadata.modified == 0 ? nil : metadata.modified
         beginning =
             answer.data.count < min(Self.length, metadata.size)
             ? nil : Checksum.text(answer.data.prefix(Self.length))

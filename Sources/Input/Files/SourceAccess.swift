@@ -10,7 +10,10 @@ public struct PeerDisk: Codable, Hashable, Sendable {
     /// valid in one process only.
     public var source: UInt64?
 
-    public init(node: String, source: UInt64? = nil) { (self.node, self.source) = (node, source) }
+    public init(node: String, source: UInt64? = nil) {
+        self.node = node
+        self.source = source
+    }
 }
 
 /// Describes how this process reads a file: locally, from another node, or by a signed URL. `address` is the

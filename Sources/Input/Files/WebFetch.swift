@@ -28,13 +28,17 @@ struct WebFetch {
     /// Returns nil for a file that GDAL fetches.
     init?(_ file: RemoteFile) {
         guard let url = file.url else { return nil }
-        (self.file, self.url, variables) = (file, url, HTTPVariables(path: file.path))
+        self.file = file
+        self.url = url
+        variables = HTTPVariables(path: file.path)
     }
 
     /// Returns nil if the bucket has no URL.
     init?(_ file: RemoteFile, in bucket: BucketRequest) {
         guard let url = bucket.request()?.url.prefix(while: { $0 != "?" }) else { return nil }
-        (self.file, self.url, self.bucket) = (file, String(url), bucket)
+        self.file = file
+        self.url = String(url)
+        self.bucket = bucket
         variables = HTTPVariables(path: bucket.path, isBucket: true)
     }
 
@@ -72,7 +76,8 @@ struct WebFetch {
             metadata: metadata, data: answer.body, location: head.url == url ? nil : head.url)
         func length(_ head: HTTPHead) -> Int? { head.field("content-length").flatMap { Int($0) } }
         if head.status == 416 {
-            (result.metadata.size, result.data) = ((contentRange.last ?? nil) ?? 0, Data())
+            result.metadata.size = (contentRange.last ?? nil) ?? 0
+            result.data = Data()
         } else if head.status == 206 || contentRange.count == 3 {
             result.offset = (contentRange.first ?? nil) ?? bytes.lowerBound
             var size = contentRange.count == 3 ? contentRange[2] : nil
@@ -86,9 +91,8 @@ struct WebFetch {
             }
             result.metadata.size = size
         } else if answer.isTruncated {
-            (result.metadata.size, result.metadata.hasRanges) = (
-                max(length(head) ?? 0, answer.body.count + 1), false
-            )
+            result.metadata.size = max(length(head) ?? 0, answer.body.count + 1)
+            result.metadata.hasRanges = false
         } else if bytes.lowerBound > 0, head.field("content-type")?.hasPrefix("text/html") == true {
             throw file.error(
                 "its server returned a web page instead, probably a login page", remedy, .refused(status: 401)
@@ -128,7 +132,8 @@ struct WebFetch {
     private func retrying(_ spec: RequestSpec, _ hostKey: HostGate.HostKey, host: String) throws(Refusal)
         -> BufferedResponse
     {
-        var (fetch, retries) = (self, Retries(host: host, policy: variables.retryPolicy))
+        var fetch = self
+        var retries = Retries(host: host, policy: variables.retryPolicy)
         var isLastAttempt = false
         let recently = ContinuousClock.now - .seconds(300)
         while true {
@@ -164,9 +169,8 @@ struct WebFetch {
                 if error.isRateLimit { HostRequests.shared.backOff() }
                 Thread.sleep(forTimeInterval: pause)
                 // A host that limits our rate has a working connection, and a new one would add to its load.
-                (fetch.location, fetch.reusesConnection) = (
-                    nil, reusesConnection && error.isRateLimit && retries.failures < 3
-                )
+                fetch.location = nil
+                fetch.reusesConnection = reusesConnection && error.isRateLimit && retries.failures < 3
             }
         }
     }
@@ -181,7 +185,8 @@ struct WebFetch {
     ///
     /// - Parameter start: is nil for the file's own URL.
     private func follow(from start: String?, _ spec: RequestSpec) throws(Refusal) -> BufferedResponse {
-        var (target, mayChangeRegion) = (start, true)
+        var target = start
+        var mayChangeRegion = true
         for _ in 0..<12 {
             let signed = target == nil ? bucket?.request(query: query) : nil
             let next = target ?? signed?.url ?? url

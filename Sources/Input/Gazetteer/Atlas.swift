@@ -13,7 +13,8 @@ public struct Atlas: Sendable {
     public let notes: [String]
 
     /// These ranks replace a population: countries come first, and provinces equal a city of a million.
-    private static let (countryWeight, provinceWeight) = (1 << 40, 1_000_000)
+    private static let countryWeight = 1 << 40
+    private static let provinceWeight = 1_000_000
 
     /// Reads what is installed.
     public init() {

@@ -168,7 +168,8 @@ private final class BinnedFile {
             let south = 90 - Double(number / columns + 1) * bin
             for segment in first..<first + counts[number] {
                 guard headers.indices.contains(segment) else { throw damaged }
-                let (level, count) = (headers[segment] >> 6 & 7, headers[segment] >> 9)
+                let level = headers[segment] >> 6 & 7
+                let count = headers[segment] >> 9
                 let start = starts[segment]
                 guard start >= 0, count >= 0, start + count <= x.count else { throw damaged }
                 guard [1, 2, 3, 5].contains(level) else { continue }
@@ -196,7 +197,10 @@ private final class BinnedFile {
         let total = Int(GDALMDArrayGetTotalElementsCount(array))
         guard GDALMDArrayGetDimensionCount(array) == 1, (1...1 << 24).contains(total) else { throw damaged }
         var values = [Int32](repeating: 0, count: total)
-        var (start, count, step, stride) = (UInt64(0), total, Int64(1), Int64(1))
+        var start = UInt64(0)
+        var count = total
+        var step = Int64(1)
+        var stride = Int64(1)
         guard let type = GDALExtendedDataTypeCreate(GDT_Int32) else { throw damaged }
         defer { GDALExtendedDataTypeRelease(type) }
         let didRead = GDALRuntime.capturing {

@@ -10,7 +10,8 @@ extension Clip {
     /// If the clip's GeoJSON exceeds this size, polygons far from the scenes are dropped.
     private static let targetBytes = 16 << 20
     /// The vertex counts above which the GeoJSON exceeds `targetBytes` and `VectorFile.maxBytes`.
-    private static let (targetVertices, maxVertices) = (1_700_000, 6_800_000)
+    private static let targetVertices = 1_700_000
+    private static let maxVertices = 6_800_000
     private static let tooLarge = RasterError(
         "its polygons near the scenes exceed a job's size limit of \(VectorFile.maxBytes >> 20) MiB; "
             + "simplify them with ogr2ogr -simplify")

@@ -44,7 +44,10 @@ struct DbfEncoding: Equatable {
 
     /// Counts the multi-byte UTF-8 characters, and the non-ASCII bytes that are invalid UTF-8.
     private static func count(_ bytes: ArraySlice<UInt8>) -> (characters: Int, invalidBytes: Int) {
-        var (characters, invalidBytes, missingBytes, length) = (0, 0, 0, 0)
+        var characters = 0
+        var invalidBytes = 0
+        var missingBytes = 0
+        var length = 0
         for byte in bytes {
             let isContinuation = (0x80..<0xC0).contains(byte)
             if missingBytes > 0, isContinuation {

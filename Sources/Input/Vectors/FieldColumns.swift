@@ -16,15 +16,19 @@ public struct FieldColumns: Sendable {
 
     /// Takes the selection from a request's field options.
     public init(_ request: MosaicRequest) {
-        (id, kept) = (request.fieldID, request.keep ?? [])
-        (choice.layer, choice.coordinateColumns, choice.crs) = (
-            request.fieldLayer, request.fieldPlace, request.fieldCRS
-        )
+        id = request.fieldID
+        kept = request.keep ?? []
+        choice.layer = request.fieldLayer
+        choice.coordinateColumns = request.fieldPlace
+        choice.crs = request.fieldCRS
         choice.prefersPoints = request.radius != nil
     }
 
     /// Selects columns by name, ignoring case.
-    public init(id: String? = nil, kept: [String]? = []) { (self.id, self.kept) = (id, kept) }
+    public init(id: String? = nil, kept: [String]? = []) {
+        self.id = id
+        self.kept = kept
+    }
 
     /// Returns the requested columns among a layer's columns.
     func named(among columns: [String]) -> Set<String> {

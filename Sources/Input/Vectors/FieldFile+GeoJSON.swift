@@ -28,7 +28,8 @@ extension FieldFile {
 
     private func geoJSON(in target: CRS, _ others: [FieldColumn]) throws -> String {
         let transform = target == crs ? nil : try CoordinateTransform(from: crs, to: target)
-        let (encoder, columns) = (JSONEncoder(), [FieldColumn(name: nameProperty, values: names)] + others)
+        let encoder = JSONEncoder()
+        let columns = [FieldColumn(name: nameProperty, values: names)] + others
         func quoted(_ text: String) throws -> String {
             String(decoding: try encoder.encode(text), as: UTF8.self)
         }

@@ -82,9 +82,9 @@ public struct FieldFile {
         }
         var given = FeatureLayer()
         given.crs = columns.choice.crs
-        (crs, shapes, nameColumn) = (
-            try given.crs == nil ? layer.crs ?? .wgs84 : given.parsedCRS, layer.rows, named?.name
-        )
+        crs = try given.crs == nil ? layer.crs ?? .wgs84 : given.parsedCRS
+        shapes = layer.rows
+        nameColumn = named?.name
         names = named?.values ?? (1...layer.rows.count).map(String.init)
         kept = try columns.kept(of: layer).map { $0.name == named?.name ? layer.formattedAsNames($0) : $0 }
         self.warnings = warnings
@@ -222,7 +222,8 @@ extension FieldFile {
     ///
     /// - Throws: `RasterError` if PROJ has no transformation from the file's CRS.
     public func bounds(of numbers: some Sequence<Int>, in target: CRS) throws -> [Bounds?] {
-        let (place, isGeographic) = (try reprojection(in: target), try CoordinateSystem(target).isGeographic)
+        let place = try reprojection(in: target)
+        let isGeographic = try CoordinateSystem(target).isGeographic
         return numbers.map { number in
             let rings = shapes[number].outlines.map { place($0, true) }
             let all = rings + [place(shapes[number].points, false)]
@@ -234,7 +235,8 @@ extension FieldFile {
     /// Returns a function that reprojects rings or points to a CRS.
     private func reprojection(in target: CRS) throws -> (Ring, _ hasEdges: Bool) -> Ring {
         guard target != crs else { return { ring, _ in ring } }
-        let (transform, source) = (try CoordinateTransform(from: crs, to: target), try CoordinateSystem(crs))
+        let transform = try CoordinateTransform(from: crs, to: target)
+        let source = try CoordinateSystem(crs)
         let longest = Self.longestEdge * (source.isGeographic ? 1 : 100_000 / source.metresPerUnit)
         return { ring, hasEdges in
             var (x, y) = hasEdges ? ring.densified(upTo: longest) : (ring.x, ring.y)
@@ -250,7 +252,9 @@ extension FieldFile {
     ///   transformed.
     public func outlines(on grid: Grid, dot: Double? = nil) throws -> FieldOutlines {
         var outlines = try outlines(of: shapes.indices, on: grid, dot: dot) { names[$0] }
-        (outlines.warnings, outlines.nameColumn, outlines.kept) = (warnings, nameColumn ?? "", kept)
+        outlines.warnings = warnings
+        outlines.nameColumn = nameColumn ?? ""
+        outlines.kept = kept
         outlines.notes = notes
         return outlines
     }
@@ -266,9 +270,8 @@ extension FieldFile {
         throws -> FieldOutlines
     {
         var outlines = FieldOutlines(columns: grid.columns, rows: grid.rows)
-        let (place, isGeographic) = (
-            try reprojection(in: grid.crs), try CoordinateSystem(grid.crs).isGeographic
-        )
+        let place = try reprojection(in: grid.crs)
+        let isGeographic = try CoordinateSystem(grid.crs).isGeographic
         let wasProjected = try !CoordinateSystem(crs).isGeographic
         for number in numbers {
             let parts = shapes[number].polygons.map { $0.map { place($0, true) } }
@@ -314,7 +317,8 @@ extension FieldFile {
             return [polygon]
         }
         let rings = wasProjected ? polygon.map { $0.shifted(near: box.centre.x) } : polygon
-        let (bounds, middle) = (grid.bounds, grid.bounds.centre.x)
+        let bounds = grid.bounds
+        let middle = grid.bounds.centre.x
         let turn = ((middle - box.centre.x) / 360).rounded() * 360
         func moved(_ turn: Double) -> [Ring] { rings.map { Ring(x: $0.x.map { $0 + turn }, y: $0.y) } }
         let (west, east) = (max(bounds.left, middle - 180), min(bounds.right, middle + 180))

@@ -59,7 +59,8 @@ private struct GroundPlane {
 
     /// Returns the shrunken polygons, or nil if GEOS fails.
     func inset(_ rings: [Ring], by metres: Double) -> [[Ring]]? {
-        let (outer, inner) = (PolygonList(), PolygonList())
+        let outer = PolygonList()
+        let inner = PolygonList()
         outer.append(
             rings.map { ring in
                 let corners = zip(ring.x, ring.y).map { ($0 - centre.x, $1 - centre.y) }

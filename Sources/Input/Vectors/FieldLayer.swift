@@ -21,7 +21,8 @@ public struct FieldLimit: Codable, Equatable, Sendable {
     /// - Throws: `RasterError` past the limit.
     fileprivate mutating func take(corners: Int, of limit: FieldLimit) throws {
         try VectorSource.reserve(400 + 32 * corners)
-        (rows, self.corners) = (rows - 1, self.corners - corners)
+        rows -= 1
+        self.corners -= corners
         guard rows < 0 || self.corners < 0 else { return }
         throw RasterError(
             "it has more than \(limit.rows) rows or \(limit.corners) vertices, the most that a node reads; "
@@ -139,9 +140,11 @@ struct FieldLayer {
 
     private init(_ layer: FeatureLayer, of file: FeatureFile, limit: FieldLimit) throws {
         let kind = file.kind
-        (placeColumns, places) = (file.coordinateColumns, layer.features.map(\.place))
+        placeColumns = file.coordinateColumns
+        places = layer.features.map(\.place)
         kinds = layer.kinds.compactMapValues(FieldColumn.Kind.init)
-        (name, crs) = (layer.crs ?? "degrees", try layer.parsedCRS)
+        name = layer.crs ?? "degrees"
+        crs = try layer.parsedCRS
         var remaining = limit
         for (row, feature) in layer.features.enumerated() {
             let polygons = PolygonList()
@@ -228,7 +231,9 @@ struct FieldLayer {
         for column in all { kinds[column.name] = column.kind }
         let needed = choice.named(among: columns)
         var keptColumns = all.indices.filter { choice.id == nil || needed.contains(all[$0].name) }
-        var (seen, found, ids) = (all.map { _ in Set<String>() }, all.map { _ in [String]() }, [String]())
+        var seen = all.map { _ in Set<String>() }
+        var found = all.map { _ in [String]() }
+        var ids = [String]()
         let driver = String(cString: GDALGetDriverShortName(GDALGetDatasetDriver(file.handle)))
         let keyName = driver == "GeoJSON" ? "id" : String(cString: OGR_L_GetFIDColumn(layer))
         var areIDsRowNumbers = true
@@ -246,7 +251,8 @@ struct FieldLayer {
             if !keyName.isEmpty { ids.append("\(OGR_F_GetFID(feature))") }
             add(polygons, points)
             keptColumns.removeAll { place in
-                let (column, value) = (all[place], all[place].text(feature))
+                let column = all[place]
+                let value = all[place].text(feature)
                 found[place].append(value)
                 if column.hasFraction(feature) { fractional.insert(column.name) }
                 guard !needed.contains(column.name) else { return false }

@@ -8,7 +8,8 @@ import Projection
 extension Ring {
     /// Approximates a circle on the WGS 84 ellipsoid by 64 vertices, in degrees, with the same area.
     init(around longitude: Double, _ latitude: Double, radius: Double) {
-        let (degree, step) = (Ellipsoid.metresPerDegree(at: latitude), 2 * Double.pi / 64)
+        let degree = Ellipsoid.metresPerDegree(at: latitude)
+        let step = 2 * Double.pi / 64
         let vertexRadius = radius * (step / sin(step)).squareRoot()
         let angles = (0...64).map { Double($0 % 64) * step }
         self.init(
@@ -47,7 +48,8 @@ extension Ring {
     func cut(to range: ClosedRange<Double>) -> Ring {
         var part = Ring(x: [], y: [])
         for index in x.indices {
-            let (before, ends) = (max(0, index - 1), [range.lowerBound, range.upperBound])
+            let before = max(0, index - 1)
+            let ends = [range.lowerBound, range.upperBound]
             for end in x[before] < x[index] ? ends : ends.reversed()
             where (x[before] < end) != (x[index] < end) {
                 let fraction = (end - x[before]) / (x[index] - x[before])
@@ -66,7 +68,8 @@ extension Ring {
         guard x.count > 3 else { return nil }
         let ring = Ring(x: x + [x[0]], y: y + [y[0]])
         let steps = x.indices.map { hypot(ring.x[$0 + 1] - x[$0], ring.y[$0 + 1] - y[$0]) }
-        let (length, area) = (steps.reduce(0, +), abs(FieldOutlines.Ring(x: ring.x, y: ring.y).signedArea))
+        let length = steps.reduce(0, +)
+        let area = abs(FieldOutlines.Ring(x: ring.x, y: ring.y).signedArea)
         return steps[x.count - 1] <= fraction * length && area > length * length / 1000 ? ring : nil
     }
 

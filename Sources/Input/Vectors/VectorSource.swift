@@ -110,7 +110,8 @@ struct VectorSource {
         switch unpacked {
         case .text(let text, let messages):
             try Self.reserve(Self.bytesPerTextByte * text.count)
-            (content, warnings) = (.text(text), messages)
+            content = .text(text)
+            warnings = messages
         case .maps(let all):
             content = .files(
                 try all.map { name, parts in
@@ -208,7 +209,8 @@ extension VectorFile {
             "If another program has the GeoPackage open, its latest changes are missing. Close it there, and "
                 + "upload it again.")
         var bytes = bytes
-        (bytes[18], bytes[19]) = (1, 1)
+        bytes[18] = 1
+        bytes[19] = 1
         return bytes
     }
 

@@ -10,7 +10,9 @@ public struct BlobHead: Hashable, Sendable {
     public let counters: TaskCounters
 
     init(digest: ContentHash, length: Int, counters: TaskCounters) {
-        (self.digest, self.length, self.counters) = (digest, length, counters)
+        self.digest = digest
+        self.length = length
+        self.counters = counters
     }
 
     /// Parses the start of a blob's file. Returns nil if the header is invalid.

@@ -172,7 +172,8 @@ public final class BlobStore: Sendable {
     public func remove(_ key: ContentHash) { unlink(path(of: key)) }
 
     private func head(of file: Int32, key: ContentHash, path: String) -> Entry? {
-        var (bytes, status) = ([UInt8](repeating: 0, count: Entry.headBytes), stat())
+        var bytes = [UInt8](repeating: 0, count: Entry.headBytes)
+        var status = stat()
         guard pread(file, &bytes, bytes.count, 0) == bytes.count, let head = BlobHead(bytes),
             fstat(file, &status) == 0, status.st_size == head.length + Entry.headBytes
         else { return nil }
@@ -255,7 +256,9 @@ extension BlobStore {
         let (pinned, lockFile) = state.withLock { (Set($0.pinned.keys), $0.lockFile) }
         let otherProcessesStart = StoreLockFile.oldest(in: folder, besides: lockFile) ?? .infinity
         let now = Date().timeIntervalSince1970
-        var (freedBytes, keptBytes, isFull) = (0, 0, false)
+        var freedBytes = 0
+        var keptBytes = 0
+        var isFull = false
         for item in list().sorted(by: { $0.lastUse > $1.lastUse }) {
             if let key = item.key {
                 if pinned.contains(key) || item.lastUse >= otherProcessesStart { continue }

@@ -144,7 +144,8 @@ extension DownloadFolder.Piece {
         var done = 0
         while done < target.count {
             let position = offset - bytes.lowerBound + done
-            let (offsetInChunk, rest) = (position % chunk, target.count - done)
+            let offsetInChunk = position % chunk
+            let rest = target.count - done
             let isAligned = offsetInChunk == 0 && rest >= chunk
             let count = isAligned ? rest - rest % chunk : min(rest, chunk - offsetInChunk)
             let part = UnsafeMutableRawBufferPointer(rebasing: target[done..<done + count])

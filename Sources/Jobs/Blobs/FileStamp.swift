@@ -16,9 +16,9 @@ struct FileStamp: Equatable {
         var status = stat()
         guard fstat(file, &status) == 0 else { return nil }
         (device, inode) = (UInt64(status.st_dev), UInt64(status.st_ino))
-        (bytes, seconds, nanoseconds) = (
-            Int64(status.st_size), status.st_mtim.tv_sec, status.st_mtim.tv_nsec
-        )
+        bytes = Int64(status.st_size)
+        seconds = status.st_mtim.tv_sec
+        nanoseconds = status.st_mtim.tv_nsec
     }
 
     /// Sets the file's time to now and reads its stamp. Returns nil if that fails or loses precision.

@@ -18,7 +18,9 @@ public struct TaskCounters: Codable, Hashable, Sendable {
     public var sourceTag: UInt8 = 0
 
     public init(bytesRead: Int = 0, assumedNodata: Int = 0, runTag: UInt32 = 0) {
-        (self.bytesRead, self.assumedNodata, self.runTag) = (bytesRead, assumedNodata, runTag)
+        self.bytesRead = bytesRead
+        self.assumedNodata = assumedNodata
+        self.runTag = runTag
     }
 
     /// Returns a one-byte hash that identifies a server or node within a plan, or 0 for the empty name.

@@ -22,6 +22,9 @@ public struct CheckedCopy: Codable, Equatable, Sendable {
     public var reason: String?
 
     package init(node: String, _ state: State, files: [String] = [], reason: String? = nil) {
-        (self.node, self.state, self.files, self.reason) = (node, state, files, reason)
+        self.node = node
+        self.state = state
+        self.files = files
+        self.reason = reason
     }
 }

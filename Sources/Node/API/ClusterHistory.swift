@@ -21,8 +21,12 @@ public struct ClusterHistory: Codable, Equatable, Sendable {
         public let text: String
 
         package init(number: Int, time: Double, kind: Kind, node: String, job: String?, text: String) {
-            (self.number, self.time, self.kind) = (number, time, kind)
-            (self.node, self.job, self.text) = (node, job, text)
+            self.number = number
+            self.time = time
+            self.kind = kind
+            self.node = node
+            self.job = job
+            self.text = text
         }
     }
 
@@ -31,5 +35,8 @@ public struct ClusterHistory: Codable, Equatable, Sendable {
     /// The latest events, oldest first.
     public let events: [Event]
 
-    package init(now: Double, events: [Event]) { (self.now, self.events) = (now, events) }
+    package init(now: Double, events: [Event]) {
+        self.now = now
+        self.events = events
+    }
 }

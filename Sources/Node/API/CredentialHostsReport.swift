@@ -5,5 +5,8 @@ public struct CredentialHostsReport: Codable, Equatable, Sendable {
     /// The hosts that jobs have named, which all nodes share.
     public let jobs: [String]
 
-    package init(settings: [String], jobs: [String]) { (self.settings, self.jobs) = (settings, jobs) }
+    package init(settings: [String], jobs: [String]) {
+        self.settings = settings
+        self.jobs = jobs
+    }
 }

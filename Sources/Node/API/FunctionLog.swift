@@ -6,7 +6,10 @@ public struct FunctionLog: Codable, Equatable, Sendable {
         public let name: String
         public let text: String
 
-        package init(name: String, text: String) { (self.name, self.text) = (name, text) }
+        package init(name: String, text: String) {
+            self.name = name
+            self.text = text
+        }
     }
 
     public let nodes: [Part]
@@ -14,6 +17,7 @@ public struct FunctionLog: Codable, Equatable, Sendable {
     public let unanswered: [String]?
 
     package init(nodes: [Part], unanswered: [String]? = nil) {
-        (self.nodes, self.unanswered) = (nodes, unanswered)
+        self.nodes = nodes
+        self.unanswered = unanswered
     }
 }

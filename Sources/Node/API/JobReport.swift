@@ -102,7 +102,9 @@ public struct JobsReport: Codable, Equatable, Sendable {
     public var numberMatched: Int?
 
     package init(jobs: [JobReport], links: [String]? = nil, numberMatched: Int? = nil) {
-        (self.jobs, self.links, self.numberMatched) = (jobs, links, numberMatched)
+        self.jobs = jobs
+        self.links = links
+        self.numberMatched = numberMatched
     }
 }
 
@@ -113,7 +115,10 @@ public struct SheetsReport: Codable, Equatable, Sendable {
     /// Left, bottom, right and top of the whole mosaic, in units of its CRS.
     public var bounds: [Double]?
 
-    package init(sheets: [SheetReport], bounds: [Double]?) { (self.sheets, self.bounds) = (sheets, bounds) }
+    package init(sheets: [SheetReport], bounds: [Double]?) {
+        self.sheets = sheets
+        self.bounds = bounds
+    }
 }
 
 /// One of the sheets into which a large mosaic is cut.
@@ -129,8 +134,11 @@ public struct SheetReport: Codable, Equatable, Sendable {
     public var message: String?
 
     package init(jobID: String, column: Int, row: Int, state: String, message: String? = nil) {
-        (self.jobID, self.column, self.row) = (jobID, column, row)
-        (self.state, self.message) = (state, message)
+        self.jobID = jobID
+        self.column = column
+        self.row = row
+        self.state = state
+        self.message = message
     }
 
     /// Whether the sheet has outputs, or is recomputing them.
@@ -165,7 +173,9 @@ public struct CopyReport: Codable, Equatable, Sendable {
     public var reason: String?
 
     package init(state: String, address: String, reason: String? = nil) {
-        (self.state, self.address, self.reason) = (state, address, reason)
+        self.state = state
+        self.address = address
+        self.reason = reason
     }
 }
 
@@ -183,7 +193,10 @@ public struct OutputReport: Codable, Equatable, Sendable {
     public var holders: [String]?
 
     package init(href: String, type: String, size: Int?, checksum: String?) {
-        (self.href, self.type, self.size, self.checksum) = (href, type, size, checksum)
+        self.href = href
+        self.type = type
+        self.size = size
+        self.checksum = checksum
     }
 
     enum CodingKeys: String, CodingKey {

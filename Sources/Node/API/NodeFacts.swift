@@ -35,7 +35,10 @@ public struct NodeFacts: Codable, Equatable, Sendable {
         public let seconds: Int
         public var threads = 1
 
-        package init(source: String, seconds: Int) { (self.source, self.seconds) = (source, seconds) }
+        package init(source: String, seconds: Int) {
+            self.source = source
+            self.seconds = seconds
+        }
     }
 
     public let node: String

@@ -5,7 +5,10 @@ public struct Resilience: Codable, Equatable, Sendable {
     /// The answer and its reason, in full sentences.
     public let text: String
 
-    package init(canLoseNode: Bool, text: String) { (self.canLoseNode, self.text) = (canLoseNode, text) }
+    package init(canLoseNode: Bool, text: String) {
+        self.canLoseNode = canLoseNode
+        self.text = text
+    }
 }
 
 /// What one member coordinates and stores. Each sheet and each partition of a series counts as a result.
@@ -15,7 +18,10 @@ public struct Responsibilities: Codable, Equatable, Sendable {
         public let job: String
         public let title: String
 
-        package init(job: String, title: String) { (self.job, self.title) = (job, title) }
+        package init(job: String, title: String) {
+            self.job = job
+            self.title = title
+        }
     }
 
     /// The first five of the running jobs that the member coordinates.

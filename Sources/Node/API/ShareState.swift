@@ -16,6 +16,8 @@ public struct ShareState: Codable, Equatable, Sendable {
 
     /// Creates a state; `since` and `message` describe an outage.
     public init(_ standing: Reachability, since: String? = nil, message: String? = nil) {
-        (self.standing, self.since, self.message) = (standing, since, message)
+        self.standing = standing
+        self.since = since
+        self.message = message
     }
 }

@@ -10,7 +10,9 @@ public struct TokenReport: Codable, Equatable, Sendable {
 
     package init(name: String, role: String, token: String? = nil, functions: Bool = false) {
         self.functions = functions ? true : nil
-        (self.name, self.role, self.token) = (name, role, token)
+        self.name = name
+        self.role = role
+        self.token = token
     }
 }
 

@@ -7,7 +7,9 @@ public struct UnconfirmedNode: Codable, Equatable, Sendable {
     public let message: String
 
     package init(node: String, name: String?, message: String) {
-        (self.node, self.name, self.message) = (node, name, message)
+        self.node = node
+        self.name = name
+        self.message = message
     }
 }
 

@@ -8,7 +8,9 @@ public struct WarningReport: Codable, Equatable, Sendable {
     public var text: String
 
     package init(code: String, scenes: [String], text: String) {
-        (self.code, self.scenes, self.text) = (code, scenes, text)
+        self.code = code
+        self.scenes = scenes
+        self.text = text
     }
 }
 

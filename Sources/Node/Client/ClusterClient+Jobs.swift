@@ -30,7 +30,9 @@ extension ClusterClient {
         call.method = "POST"
         call.body = Data("{\"inputs\":".utf8) + request + Data(",\"jobID\":\"\(id)\"}".utf8)
         call.fields["Prefer"] = "respond-async"
-        (call.isSlow, call.retriesUntilConfirmed, call.mayNeedNewerNode) = (true, true, true)
+        call.isSlow = true
+        call.retriesUntilConfirmed = true
+        call.mayNeedNewerNode = true
         let (body, node): (Data, NodeURL)
         do { (body, node) = try await data(call) } catch ClientError.refused(400, let detail) {
             throw ClientError.refused(status: 400, detail: detail + (await otherVersions() ?? ""))
@@ -68,7 +70,8 @@ extension ClusterClient {
     public func jobs(_ query: [String: String] = [:]) async throws -> (jobs: [JobReport], json: Data) {
         let parameters = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(Self.percentEncoded($0.value))" }
         var call = Call(parameters.isEmpty ? "/jobs" : "/jobs?" + parameters.joined(separator: "&"))
-        (call.triesAllNodes, call.limit) = (true, 1 << 30)
+        call.triesAllNodes = true
+        call.limit = 1 << 30
         let (list, json) = try await answer(JobsReport.self, call)
         return (list.jobs, json)
     }
@@ -94,9 +97,8 @@ extension ClusterClient {
                 let (body, node) = try await data(call)
                 let tasks = try Self.read(Grid.self, body, of: node).tasks
                 guard !tasks.isEmpty else { continue }
-                (jobs[index].tasksDone, jobs[index].tasksTotal) = (
-                    tasks.count(where: { $0.state == "done" }), tasks.count
-                )
+                jobs[index].tasksDone = tasks.count(where: { $0.state == "done" })
+                jobs[index].tasksTotal = tasks.count
             } catch { continue }
         }
         return jobs
@@ -112,14 +114,16 @@ extension ClusterClient {
     /// Stops a job.
     public func cancel(_ id: String) async throws -> (job: JobReport, json: Data) {
         var call = Call("/jobs/\(id)")
-        (call.method, call.isSlow) = ("DELETE", true)
+        call.method = "DELETE"
+        call.isSlow = true
         return try await report(call)
     }
 
     /// Starts the next run of a job that ended without being complete.
     public func resume(_ id: String) async throws -> (job: JobReport, json: Data) {
         var call = Call("/jobs/\(id)/resume")
-        (call.method, call.isSlow) = ("POST", true)
+        call.method = "POST"
+        call.isSlow = true
         return try await report(call)
     }
 
@@ -128,7 +132,8 @@ extension ClusterClient {
     /// - Parameter forced: whether to delete the job even if it is running.
     public func delete(_ id: String, forced: Bool) async throws -> DeletionReport {
         var call = Call("/jobs/\(id)/delete?forced=\(forced)")
-        (call.method, call.isSlow) = ("POST", true)
+        call.method = "POST"
+        call.isSlow = true
         return try await value(DeletionReport.self, call)
     }
 

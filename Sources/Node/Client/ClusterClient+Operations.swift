@@ -24,7 +24,8 @@ extension ClusterClient {
     /// Makes a key the active encryption key. Waits some seconds until all live nodes have it.
     public func useKey(_ id: String) async throws -> (keys: [KeyReport], json: Data) {
         var call = Call("/keys/\(Self.percentEncoded(id))/use")
-        (call.method, call.isSlow) = ("POST", true)
+        call.method = "POST"
+        call.isSlow = true
         return try await keys(call)
     }
 
@@ -33,7 +34,8 @@ extension ClusterClient {
     /// - Parameter forced: retires it even while a member lacks the active key.
     public func retireKey(_ id: String, forced: Bool) async throws -> (keys: [KeyReport], json: Data) {
         var call = Call("/keys/\(Self.percentEncoded(id))?forced=\(forced)")
-        (call.method, call.isSlow) = ("DELETE", true)
+        call.method = "DELETE"
+        call.isSlow = true
         return try await keys(call)
     }
 
@@ -55,7 +57,8 @@ extension ClusterClient {
                     + "with a node, or use https")
         }
         var call = Call(path)
-        (call.method, call.isSlow) = ("POST", true)
+        call.method = "POST"
+        call.isSlow = true
         call.body = Data("{\"secret\":\"\(secret)\"}".utf8)
         return call
     }
@@ -63,9 +66,8 @@ extension ClusterClient {
     /// - Returns: the new token.
     public func issueToken(_ name: String, role: String, functions: Bool = false) async throws -> String {
         var call = Call.anywhere("/tokens")
-        (call.method, call.body) = (
-            "POST", try JSONEncoder().encode(TokenReport(name: name, role: role, functions: functions))
-        )
+        call.method = "POST"
+        call.body = try JSONEncoder().encode(TokenReport(name: name, role: role, functions: functions))
         guard let token = try await value(TokenReport.self, call).token else {
             throw ClientError.notUnderstood("\(node)", reason: "it did not return the token")
         }
@@ -94,14 +96,16 @@ extension ClusterClient {
     public func drain(_ node: String, forced: Bool) async throws -> Bool {
         struct Answer: Decodable { let state: String }
         var call = Call("/members/\(Self.percentEncoded(node))/drain?forced=\(forced)")
-        (call.method, call.isSlow) = ("POST", true)
+        call.method = "POST"
+        call.isSlow = true
         return try await value(Answer.self, call).state == "removed"
     }
 
     /// Cancels the draining of a node.
     public func cancelDrain(of node: String) async throws {
         var call = Call("/members/\(Self.percentEncoded(node))/drain")
-        (call.method, call.isSlow) = ("DELETE", true)
+        call.method = "DELETE"
+        call.isSlow = true
         _ = try await data(call)
     }
 
@@ -139,7 +143,9 @@ extension ClusterClient {
         _ path: String, triesAllNodes: Bool = false, _ take: (Data, NodeURL) throws -> Void
     ) async throws -> NodeURL {
         var call = Call(path)
-        (call.method, call.isSlow, call.triesAllNodes) = ("POST", true, triesAllNodes)
+        call.method = "POST"
+        call.isSlow = true
+        call.triesAllNodes = triesAllNodes
         let answer = try await send(call)
         var rest = Data()
         do {
@@ -205,7 +211,8 @@ public struct VerificationReport: Codable, Equatable, Sendable {
         }
         let head = try ClusterClient.read(Head.self, line, of: node)
         if let drawn = head.drawn, let total = head.total {
-            (self.drawn, self.total) = (drawn, total)
+            self.drawn = drawn
+            self.total = total
             return nil
         }
         let task = try ClusterClient.read(VerifiedTask.self, line, of: node)

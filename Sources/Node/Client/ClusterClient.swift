@@ -57,7 +57,8 @@ public final class ClusterClient: Sendable {
         /// Returns a `GET` that is tried on all nodes, with a timeout that lets each consult its peers.
         public static func anywhere(_ path: String) -> Call {
             var call = Call(path)
-            (call.isSlow, call.triesAllNodes) = (true, true)
+            call.isSlow = true
+            call.triesAllNodes = true
             return call
         }
     }
@@ -99,7 +100,10 @@ public final class ClusterClient: Sendable {
     ) {
         self.warn = warn
         precondition(!nodes.isEmpty, "a client without nodes")
-        (self.nodes, self.token, self.timeouts, self.version) = (nodes, token, timeouts, version)
+        self.nodes = nodes
+        self.token = token
+        self.timeouts = timeouts
+        self.version = version
     }
 
     /// The node that is asked next.

@@ -15,7 +15,9 @@ struct FileTransfer {
     private let partialPath: String
 
     init(_ client: ClusterClient, _ output: OutputReport, to path: String) {
-        (self.client, self.output, self.path) = (client, output, path)
+        self.client = client
+        self.output = output
+        self.path = path
         let slash = path.lastIndex(of: "/") ?? path.startIndex
         // The name contains the checksum, so a partial download of different content is never resumed.
         let stamp = output.checksum.map { String($0.suffix(12)) } ?? "unknown"

@@ -26,7 +26,10 @@ public struct JobFetch: Sendable {
         public let wasHere: Bool
 
         public init(name: String, path: String, bytes: Int, wasHere: Bool) {
-            (self.name, self.path, self.bytes, self.wasHere) = (name, path, bytes, wasHere)
+            self.name = name
+            self.path = path
+            self.bytes = bytes
+            self.wasHere = wasHere
         }
     }
 
@@ -52,7 +55,9 @@ public struct JobFetch: Sendable {
     ///   - job: the job's full id.
     ///   - folder: made when it is missing.
     public init(_ client: ClusterClient, job: String, into folder: String) {
-        (self.client, self.job, self.folder) = (client, job, folder)
+        self.client = client
+        self.job = job
+        self.folder = folder
     }
 
     /// Returns when all files are here.
@@ -141,7 +146,8 @@ public struct JobFetch: Sendable {
                 )
             }
             var known = other
-            (known.checksum, known.size) = (checksum, asset.size ?? other.size)
+            known.checksum = checksum
+            known.size = asset.size ?? other.size
             offered[name] = known
         }
     }

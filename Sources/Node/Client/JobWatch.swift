@@ -23,7 +23,10 @@ public struct JobWatch: Sendable {
     var timeout = 300.0
 
     /// - Parameter job: the job's full id.
-    public init(_ client: ClusterClient, job: String) { (self.client, self.job) = (client, job) }
+    public init(_ client: ClusterClient, job: String) {
+        self.client = client
+        self.job = job
+    }
 
     /// Waits until the job has ended, and returns its final status.
     ///
@@ -123,7 +126,8 @@ public struct JobWatch: Sendable {
 
     private func poll(_ last: inout JobReport, _ report: (Update) -> Void) async throws {
         var latest = try await client.job(job).job
-        (latest.tasksDone, latest.tasksTotal) = (last.tasksDone, last.tasksTotal)
+        latest.tasksDone = last.tasksDone
+        latest.tasksTotal = last.tasksTotal
         latest.secondsLeft = last.secondsLeft
         if latest != last { report(.status(latest)) }
         last = latest
@@ -138,10 +142,15 @@ extension JobReport {
         guard
             let latest = try? JSONDecoder().decode(JobStateEvent.self, from: Data(json.utf8))
         else { return false }
-        (state, phase, run, coordinator) = (latest.state, latest.phase, latest.run, latest.coordinator)
-        (message, cause) = (latest.note.isEmpty ? nil : latest.note, latest.cause)
+        state = latest.state
+        phase = latest.phase
+        run = latest.run
+        coordinator = latest.coordinator
+        message = latest.note.isEmpty ? nil : latest.note
+        cause = latest.cause
         if let count = latest.count, count > 0 {
-            (tasksTotal, tasksDone) = (count, latest.done)
+            tasksTotal = count
+            tasksDone = latest.done
             secondsLeft = latest.secondsLeft
         }
         return true

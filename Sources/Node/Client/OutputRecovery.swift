@@ -16,7 +16,10 @@ public struct OutputRecovery: Sendable {
     var period = 1.0
 
     /// - Parameter job: the job's full id.
-    public init(_ client: ClusterClient, job: String) { (self.client, self.job) = (client, job) }
+    public init(_ client: ClusterClient, job: String) {
+        self.client = client
+        self.job = job
+    }
 
     /// - Parameter notify: receives a message when this takes a while.
     /// - Returns: the job's latest status.

@@ -34,7 +34,10 @@ struct ServerSentEvents {
     /// Handles a complete line. An empty line ends an event, which is then returned.
     private mutating func end(of line: String) -> Event? {
         guard !line.isEmpty else {
-            defer { (event, hasData) = (Event(), false) }
+            defer {
+                event = Event()
+                hasData = false
+            }
             return hasData ? event : nil
         }
         guard let colon = line.firstIndex(of: ":") else { return nil }

@@ -15,7 +15,9 @@ public final class Journal: Sendable {
         public let finished: Double?
 
         public init(id: [UInt8], header: [UInt8], finished: Double?) {
-            (self.id, self.header, self.finished) = (id, header, finished)
+            self.id = id
+            self.header = header
+            self.finished = finished
         }
     }
 
@@ -24,7 +26,10 @@ public final class Journal: Sendable {
         public let task: Int
         public let digest: [UInt8]
 
-        public init(task: Int, digest: [UInt8]) { (self.task, self.digest) = (task, digest) }
+        public init(task: Int, digest: [UInt8]) {
+            self.task = task
+            self.digest = digest
+        }
     }
 
     /// A log message about damage that was repaired on opening, or nil if the file was intact.
@@ -45,7 +50,8 @@ public final class Journal: Sendable {
         let reserve = DiskReserve(path: URL(filePath: path).deletingPathExtension().path + ".reserve")
         self.reserve = reserve
         do {
-            (database, recovery) = (try reserve.spending { try Self.open(path) }, nil)
+            database = try reserve.spending { try Self.open(path) }
+            recovery = nil
         } catch let error as DatabaseError where Self.isDamage(error) {
             (database, recovery) = try Self.rescue(path, error)
         } catch {

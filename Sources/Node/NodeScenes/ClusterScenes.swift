@@ -41,13 +41,19 @@ package final class ClusterScenes: Sendable {
     package init(
         localID: NodeID, disk: DiskScenes, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID]?
     ) {
-        (self.localID, self.disk, self.peers, self.members) = (localID, disk, peers, members)
+        self.localID = localID
+        self.disk = disk
+        self.peers = peers
+        self.members = members
     }
 
     /// Returns this node's list for a peer, omitting the scenes if the peer already has this version.
     package func localList(after number: UInt64?) -> SceneList {
         var list = disk.current
-        if list.number == number { (list.scenes, list.problems) = (nil, nil) }
+        if list.number == number {
+            list.scenes = nil
+            list.problems = nil
+        }
         return list
     }
 
@@ -55,7 +61,8 @@ package final class ClusterScenes: Sendable {
     package func all(now: ContinuousClock.Instant = .now) -> NodesScenes {
         guard let others = members()?.filter({ $0 != localID }).sorted() else {
             var own = NodesScenes()
-            (own.isWhole, own.pending) = (false, ["\(localID)"])
+            own.isWhole = false
+            own.pending = ["\(localID)"]
             own.notes = ["node \(localID) is too busy to list the scenes of the cluster; try again"]
             return own
         }
@@ -164,8 +171,12 @@ extension ClusterScenes {
 extension FoundScene {
     /// Returns whether two scenes are identical apart from their location. A modified copy is not.
     fileprivate func isCopy(of other: FoundScene) -> Bool {
-        var (one, two) = (self, other)
-        (one.address, one.nodes, two.address, two.nodes) = (nil, nil, nil, nil)
+        var one = self
+        var two = other
+        one.address = nil
+        one.nodes = nil
+        two.address = nil
+        two.nodes = nil
         return one == two
     }
 }

@@ -35,8 +35,11 @@ package final class ClusterServices: FileSigner {
         localID: NodeID, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID],
         search: SceneSearching?, signer: (any FileSigner)?, catalogues: (any SceneCatalogues)? = nil
     ) {
-        (self.localID, self.peers, self.members) = (localID, peers, members)
-        (self.signer, self.catalogues) = (signer, catalogues)
+        self.localID = localID
+        self.peers = peers
+        self.members = members
+        self.signer = signer
+        self.catalogues = catalogues
         names = Set(catalogues?.states.map(\.name) ?? [])
         self.search =
             search ?? { _, _, _ in

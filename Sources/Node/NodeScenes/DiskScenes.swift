@@ -28,7 +28,8 @@ package final class DiskScenes: Sendable {
     /// - Parameter name: the node's display name.
     package init(_ scanner: consuming sending SceneScanner, name: String?, logger: Logger) {
         self.scanner = Mutex(scanner)
-        (self.name, self.logger) = (name, logger)
+        self.name = name
+        self.logger = logger
         list = Mutex(SceneList(number: 2, name: name, scenes: [], problems: [], isWhole: false))
     }
 
@@ -66,7 +67,8 @@ package final class DiskScenes: Sendable {
         publish(scanner, isWhole: false)
         while true {
             var published = ContinuousClock.now
-            var (last, checkingSeconds) = (SceneScanner.processorSeconds, 0.0)
+            var last = SceneScanner.processorSeconds
+            var checkingSeconds = 0.0
             let isDone = scanner.round { seconds in
                 if seconds == nil { checkingSeconds += SceneScanner.processorSeconds - last }
                 defer { last = SceneScanner.processorSeconds }

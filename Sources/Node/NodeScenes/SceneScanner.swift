@@ -82,7 +82,8 @@ package final class SceneScanner {
                 let new = read(path)
                 seconds = Self.processorSeconds - began
                 if new != known { unsaved.insert(path) }
-                (places[path], place) = (new, new)
+                places[path] = new
+                place = new
             }
             for name in place?.inner ?? [] { waiting.append(path == "/" ? "/\(name)" : "\(path)/\(name)") }
             guard shouldContinue(seconds) else { return false }
@@ -104,7 +105,10 @@ package final class SceneScanner {
         let encoder = JSONEncoder()
         var changed: [String: Data] = [:]
         for path in unsaved { if let place = places[path] { changed[path] = try encoder.encode(place) } }
-        defer { (unsaved, removedPaths) = ([], []) }
+        defer {
+            unsaved = []
+            removedPaths = []
+        }
         try index.write(changed, removing: removedPaths)
     }
 

@@ -46,7 +46,10 @@ package final class BulkClient: PeerFiles, Sendable {
         tally: NodeCounters, meter: LinkMeter, connectTimeout: Duration = .seconds(10),
         dial: @escaping @Sendable (NodeID) -> Void
     ) {
-        (self.tally, self.meter, self.connectTimeout, self.dial) = (tally, meter, connectTimeout, dial)
+        self.tally = tally
+        self.meter = meter
+        self.connectTimeout = connectTimeout
+        self.dial = dial
     }
 
     package func copy(
@@ -58,7 +61,8 @@ package final class BulkClient: PeerFiles, Sendable {
         var providers = nodes
         var lastProgress = ContinuousClock.now
         while true {
-            let (node, before) = (providers[0], download.position)
+            let node = providers[0]
+            let before = download.position
             do {
                 try downloadRest(&download, with: node, isLast: providers.count == 1, take)
                 tally.received(request, bytes: download.position - download.start)
@@ -86,7 +90,8 @@ package final class BulkClient: PeerFiles, Sendable {
         _ take: (UnsafeRawBufferPointer) throws -> Void
     ) throws {
         let multiplexer = try multiplexer(with: node, retries: isLast)
-        let (asked, before) = (ContinuousClock.now, download.position)
+        let asked = ContinuousClock.now
+        let before = download.position
         let request = download.next
         let stream = try multiplexer.ask(request)
         defer { multiplexer.forget(stream) }
@@ -230,7 +235,11 @@ package final class BulkClient: PeerFiles, Sendable {
     /// Closes all links, and fails all pending and future requests.
     package func shutDown() {
         let (open, pendingDial) = state.withLock { state in
-            defer { (state.links, state.dialling, state.isClosed) = ([:], [:], true) }
+            defer {
+                state.links = [:]
+                state.dialling = [:]
+                state.isClosed = true
+            }
             return (Array(state.links.values), state.dialling)
         }
         for multiplexer in open { multiplexer.close() }

@@ -57,7 +57,10 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     /// Backpressure starts at this many buffered bytes.
     private static let maxWaiting = 16 << 20
 
-    init(_ link: BulkLink, frames: FrameBufferPool) { (self.link, self.frames) = (link, frames) }
+    init(_ link: BulkLink, frames: FrameBufferPool) {
+        self.link = link
+        self.frames = frames
+    }
 
     var isOver: Bool { state.withLock { $0.hasEnded } }
 

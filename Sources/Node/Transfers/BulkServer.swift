@@ -28,8 +28,13 @@ package final class BulkServer: BulkReceiver, Sendable {
         _ link: BulkLink, items: LocalItems, instructions: @escaping PeerInstructions, tally: NodeCounters,
         threads: TransferQueue, uplink: UplinkWatch, logger: Logger
     ) {
-        (self.link, self.items, self.instructions, self.tally) = (link, items, instructions, tally)
-        (self.threads, self.uplink, self.logger) = (threads, uplink, logger)
+        self.link = link
+        self.items = items
+        self.instructions = instructions
+        self.tally = tally
+        self.threads = threads
+        self.uplink = uplink
+        self.logger = logger
     }
 
     package func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {

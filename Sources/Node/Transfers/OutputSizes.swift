@@ -20,7 +20,9 @@ package final class OutputSizes: Sendable {
     private let state = Mutex(State())
 
     package init(localID: NodeID, outputs: OutputStore, peers: any PeerFiles) {
-        (self.localID, self.outputs, self.peers) = (localID, outputs, peers)
+        self.localID = localID
+        self.outputs = outputs
+        self.peers = peers
     }
 
     package subscript(outputs: Digest) -> Int? { state.withLock { $0.sizes[outputs] } }

@@ -54,7 +54,9 @@ package final class PeerScenes: PeerFileSource {
 
     /// - Parameter roots: the local scene roots, for paths whose provider is this node.
     package init(localID: NodeID, roots: SceneRoots, peers: any PeerFiles) {
-        (self.localID, self.roots, self.peers) = (localID, roots, peers)
+        self.localID = localID
+        self.roots = roots
+        self.peers = peers
     }
 
     /// Returns a failure of one of the nodes since `start`, with its original message rather than GDAL's.

@@ -37,7 +37,8 @@ package final class ResultSources: Sendable {
 
     /// Separates lost results from results that are only unreachable.
     package func failure(_ missing: MissingBlobs) -> PartitionFailure {
-        let (nodes, tasks) = (unreachable.withLock { $0 }, TaskSet(missing.tasks.map(TaskID.init)))
+        let nodes = unreachable.withLock { $0 }
+        let tasks = TaskSet(missing.tasks.map(TaskID.init))
         let onUnreachableNodes = providers.filter { nodes.contains($0.node) }.reduce(TaskSet()) {
             $0.union($1.tasks)
         }

@@ -21,10 +21,18 @@ struct ResumableDownload {
     init(_ request: BulkRequest, limit: Int) {
         self.limit = limit
         switch request {
-        case .rest(let item, let offset): (self.request, start, end) = (item, offset, nil)
+        case .rest(let item, let offset):
+            self.request = item
+            start = offset
+            end = nil
         case .part(let item, let offset, let count):
-            (self.request, start, end) = (item, offset, offset + count)
-        default: (self.request, start, end) = (request, 0, nil)
+            self.request = item
+            start = offset
+            end = offset + count
+        default:
+            self.request = request
+            start = 0
+            end = nil
         }
         position = start
     }

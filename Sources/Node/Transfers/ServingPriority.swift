@@ -51,7 +51,8 @@ package final class ServingPriority: Sendable {
     /// does not count as stuck.
     package func giveWay() {
         for _ in 0..<4 {
-            let (time, bytes) = ((.now - start) / .seconds(1), served())
+            let time = (.now - start) / .seconds(1)
+            let bytes = served()
             guard bytes > 0,
                 rule.withLock({ $0.pauses(at: time, cpu: TaskMeter.processSeconds, served: bytes) })
             else { return }

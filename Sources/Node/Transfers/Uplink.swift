@@ -22,7 +22,8 @@ struct UplinkLoad {
 
     private static let minPeers = 2
     /// The fractions of time spent waiting at which saturation begins and below which it ends.
-    private static let (saturatedFraction, freeFraction) = (0.9, 0.5)
+    private static let saturatedFraction = 0.9
+    private static let freeFraction = 0.5
 
     private var previousDelays: [ObjectIdentifier: Double] = [:]
     private(set) var isFull = false
@@ -63,7 +64,9 @@ package final class UplinkWatch: Sendable {
     package init(
         pause: Duration = .milliseconds(500), logger: Logger, tell: @escaping @Sendable (Bool) -> Void
     ) {
-        (self.pause, self.logger, self.tell) = (pause, logger, tell)
+        self.pause = pause
+        self.logger = logger
+        self.tell = tell
     }
 
     package var isFull: Bool { state.withLock { $0.reportedFull } }
@@ -81,7 +84,8 @@ package final class UplinkWatch: Sendable {
     /// Stops sampling. It must be awaited before the links' threads end.
     package func shutDown() async {
         let last = state.withLock { state in
-            (state.isOver, state.links) = (true, [:])
+            state.isOver = true
+            state.links = [:]
             return state.sampler
         }
         last?.cancel()

@@ -17,7 +17,8 @@ public final class BlobPixels: MosaicPixels {
         public init(
             length: Int, read: @escaping (_ offset: Int, UnsafeMutableRawBufferPointer) throws -> Void
         ) {
-            (self.length, self.read) = (length, read)
+            self.length = length
+            self.read = read
         }
 
         /// A blob of `length` bytes at `offset` of a file. Returns nil if the store has removed the file.
@@ -54,7 +55,9 @@ public final class BlobPixels: MosaicPixels {
     ///   - index: the output's position in the plan.
     ///   - locate: finds a task's blob; nil while there is none.
     public init(plan: MosaicPlan, index: Int, locate: @escaping (Int) -> BlobAccess?) {
-        (self.plan, self.index, self.locate) = (plan, index, locate)
+        self.plan = plan
+        self.index = index
+        self.locate = locate
         grid = plan.grid
         isTrueColour = plan.layers[index].isTrueColour
         isStretched = plan.layers[index].isStretched == true

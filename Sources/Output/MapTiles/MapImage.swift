@@ -144,7 +144,8 @@ extension MapImage {
 
     /// Returns the RGBA planes. Byte samples are used unchanged, and other types are stretched.
     private static func colours(of dataset: GDALDatasetH, _ frame: Frame) throws -> [UInt8] {
-        let (count, bands) = (frame.columns * frame.rows, Int(GDALGetRasterCount(dataset)))
+        let count = frame.columns * frame.rows
+        let bands = Int(GDALGetRasterCount(dataset))
         var values = [Float](repeating: 0, count: count)
         func read(_ band: Int) throws {
             let (width, height) = (Int32(frame.columns), Int32(frame.rows))

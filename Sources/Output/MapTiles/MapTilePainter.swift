@@ -89,7 +89,8 @@ public final class MapTilePainter {
 
         /// The number of mosaic pixels per tile pixel at the tile's centre.
         var scale: Double {
-            let (side, middle) = (MapTilePainter.cells + 1, MapTilePainter.cells / 2)
+            let side = MapTilePainter.cells + 1
+            let middle = MapTilePainter.cells / 2
             let at = middle * side + middle
             let across = hypot(x[at + 1] - x[at - 1], y[at + 1] - y[at - 1])
             let down = hypot(x[at + side] - x[at - side], y[at + side] - y[at - side])
@@ -162,11 +163,13 @@ public final class MapTilePainter {
     private func sampleNearest(
         from source: UnsafePointer<Float>, _ window: PixelWindow, _ factor: Double, _ mesh: Mesh
     ) {
-        let (side, cells) = (Self.side, Self.cells)
+        let side = Self.side
+        let cells = Self.cells
         let step = side / cells
         values.withUnsafeMutableBufferPointer { values in
             for row in 0..<side {
-                let (cellRow, v) = (row / step, (Double(row % step) + 0.5) / Double(step))
+                let cellRow = row / step
+                let v = (Double(row % step) + 0.5) / Double(step)
                 for cellColumn in 0..<cells {
                     let at = cellRow * (cells + 1) + cellColumn
                     let below = at + cells + 1

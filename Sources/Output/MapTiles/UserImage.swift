@@ -99,7 +99,9 @@ struct ImagePixels {
     var planes: [UInt8]
 
     init(columns: Int, rows: Int, planes: [UInt8]) {
-        (self.columns, self.rows, self.planes) = (columns, rows, planes)
+        self.columns = columns
+        self.rows = rows
+        self.planes = planes
     }
 
     /// Reads a whole dataset at a size.
@@ -114,7 +116,8 @@ struct ImagePixels {
         if GDALGetRasterDataType(band) != GDALByte { options += ["-scale", "0", "65535", "0", "255"] }
         let memory = try Translation.run(dataset, options)
         defer { GDALClose(memory) }
-        (self.columns, self.rows) = (columns, rows)
+        self.columns = columns
+        self.rows = rows
         planes = [UInt8](repeating: 255, count: columns * rows * 4)
         let count = Int(GDALGetRasterCount(memory))
         // One to four bands mean grey, grey with alpha, RGB and RGBA.
@@ -123,7 +126,9 @@ struct ImagePixels {
     }
 
     private mutating func read(_ dataset: GDALDatasetH, band: Int, into plane: Int) throws {
-        let (width, height, count) = (Int32(columns), Int32(rows), columns * rows)
+        let width = Int32(columns)
+        let height = Int32(rows)
+        let count = columns * rows
         let outcome = planes.withUnsafeMutableBytes { target in
             GDALRuntime.capturing {
                 GDALRasterIO(

@@ -19,7 +19,10 @@ public struct ValueHistogram: Codable, Hashable, Sendable {
             Double(values[Int((Double(values.count - 1) * fraction).rounded())])
         }
         guard !values.isEmpty else {
-            (low, high, counts, usual) = (0, 0, [], [])
+            low = 0
+            high = 0
+            counts = []
+            usual = []
             return
         }
         let (first, last) = (quantile(0.001), quantile(0.999))

@@ -34,7 +34,8 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         let path = isFolder ? String(text.dropFirst(Self.folderPrefix.count)) : location.name
         var names = path.split(separator: "/").map(String.init)
         guard !names.isEmpty else { throw RasterError("it has no bucket, container or folder") }
-        var (bucket, account) = (isFolder ? "" : names.removeFirst(), String?.none)
+        var bucket = isFolder ? "" : names.removeFirst()
+        var account = String?.none
         if [.azure, .dataLake].contains(store),
             let match = bucket.wholeMatch(of: /([^@]+)@([a-z0-9]+)\.(?:dfs|blob)\.core\.windows\.net/)
         {
@@ -47,7 +48,10 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
                 "names of buckets and folders may contain letters, digits and . _ - = + ~ only; "
                     + "set credentials in the environment")
         }
-        (self.store, self.bucket, self.account, folders) = (store, bucket, account, names)
+        self.store = store
+        self.bucket = bucket
+        self.account = account
+        folders = names
     }
 
     private static func isName(_ text: String) -> Bool {

@@ -101,7 +101,8 @@ private struct StoreHelp {
                 "GOOGLE_APPLICATION_CREDENTIALS, or GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY"
             permission = "the role Storage Object User"
         case nil:
-            (bucketTerm, variables) = ("folder", "the node's user")
+            bucketTerm = "folder"
+            variables = "the node's user"
             permission = "write permission for the node's user"
         }
     }

@@ -18,7 +18,8 @@ public struct ClassAreas: Encodable, Sendable {
         let level =
             (0..<pixels.deepestLevel).first { pixels.window(ofLevel: $0).count <= Self.maxPixels }
             ?? pixels.deepestLevel
-        let (whole, edge) = (pixels.window(ofLevel: level), Grid.blockEdge)
+        let whole = pixels.window(ofLevel: level)
+        let edge = Grid.blockEdge
         var coarse = grid
         coarse.pixelWidth *= Double(1 << level)
         coarse.pixelHeight *= Double(1 << level)

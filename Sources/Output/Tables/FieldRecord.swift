@@ -26,8 +26,14 @@ public struct FieldRecord: Hashable, Sendable {
         length: Int, weight: Double, mean: Double, deviations: Double, masked: Double, noData: Double,
         minimum: Float, maximum: Float
     ) {
-        (self.length, self.weight, self.mean, self.deviations) = (length, weight, mean, deviations)
-        (self.masked, self.noData, self.minimum, self.maximum) = (masked, noData, minimum, maximum)
+        self.length = length
+        self.weight = weight
+        self.mean = mean
+        self.deviations = deviations
+        self.masked = masked
+        self.noData = noData
+        self.minimum = minimum
+        self.maximum = maximum
     }
 
     /// A field without a pixel.
@@ -69,11 +75,14 @@ public struct FieldRecord: Hashable, Sendable {
         a.noData += b.noData
         guard b.weight > 0 else { return }
         guard a.weight > 0 else {
-            (a.weight, a.mean, a.deviations) = (b.weight, b.mean, b.deviations)
+            a.weight = b.weight
+            a.mean = b.mean
+            a.deviations = b.deviations
             (a.minimum, a.maximum) = (b.minimum, b.maximum)
             return
         }
-        let (sum, difference) = (a.weight + b.weight, b.mean - a.mean)
+        let sum = a.weight + b.weight
+        let difference = b.mean - a.mean
         a.deviations += b.deviations + difference * difference * (a.weight * b.weight / sum)
         a.mean += difference * (b.weight / sum)
         a.weight = sum

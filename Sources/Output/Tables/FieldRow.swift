@@ -13,7 +13,8 @@ package struct FieldRow {
 
     /// - Parameter area: the area of the field, in pixels.
     package init(_ sum: FieldSum, area: Double) {
-        (self.sum, self.area) = (sum, area)
+        self.sum = sum
+        self.area = area
         let rest = area - sum.record.weight - sum.record.masked - sum.record.noData
         // A smaller remainder is only the rounding error of the coverage fractions.
         noScene = rest > (area < 0.01 ? 4 * FieldOutlines.minCoverage(ofArea: area) : 1e-6 * area) ? rest : 0
@@ -75,9 +76,11 @@ package enum TableCell {
     package static func titles(of kept: [FieldColumn], beside reserved: [String]) -> [String] {
         var taken = Set(reserved)
         return kept.map { column in
-            var (title, number) = (column.name, 0)
+            var title = column.name
+            var number = 0
             while !taken.insert(title).inserted {
-                (title, number) = ("\(column.name)_\(number + 1)", number + 1)
+                title = "\(column.name)_\(number + 1)"
+                number += 1
             }
             return title
         }
@@ -97,21 +100,29 @@ package enum TableCell {
         text.append(UInt8(ascii: ","))
         guard !number.isNaN else { return }
         guard number != 0 else { return text.append(UInt8(ascii: "0")) }
-        var (scale, places) = (1e7, 7)
-        while abs(number) * scale < 1e5, places < 15 { (scale, places) = (scale * 10, places + 1) }
+        var scale = 1e7
+        var places = 7
+        while abs(number) * scale < 1e5, places < 15 {
+            scale *= 10
+            places += 1
+        }
         guard abs(number) < 1e11 else {
             text += "\(Float(number))".utf8
             return
         }
         var digits = Int((abs(number) * scale).rounded())
         guard digits != 0 else { return text.append(UInt8(ascii: "0")) }
-        while places > 0, digits % 10 == 0 { (digits, places) = (digits / 10, places - 1) }
+        while places > 0, digits % 10 == 0 {
+            digits /= 10
+            places -= 1
+        }
         if number < 0 { text.append(UInt8(ascii: "-")) }
         let start = text.count
         // Digits are written in reverse order, with at least one before the decimal point.
         while digits > 0 || places >= 0 {
             text.append(UInt8(ascii: "0") + UInt8(digits % 10))
-            (digits, places) = (digits / 10, places - 1)
+            digits /= 10
+            places -= 1
             if places == 0 { text.append(UInt8(ascii: ".")) }
         }
         text[start...].reverse()

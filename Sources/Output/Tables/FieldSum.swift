@@ -52,7 +52,8 @@ public struct FieldSum {
 
     /// Merges two sorted histograms. Entries of equal value keep their order, with those of `a` first.
     private static func merged(_ a: [Entry], _ b: [Entry]) -> [Entry] {
-        var (merged, place) = ([Entry](), 0)
+        var merged = [Entry]()
+        var place = 0
         merged.reserveCapacity(a.count + b.count)
         for entry in a {
             while place < b.count, b[place].value < entry.value {
@@ -71,7 +72,9 @@ public struct FieldSum {
     public func quantiles(_ shares: [Double]) -> [Double] {
         let count = Double(entries.reduce(0) { $0 + Int($1.count) })
         let total = entries.reduce(0) { $0 + $1.weight }
-        var (found, weightBelow, pixelsBelow) = ([Double](), 0.0, 0.0)
+        var found = [Double]()
+        var weightBelow = 0.0
+        var pixelsBelow = 0.0
         var last = (value: Double(entries[0].value), place: 0.0)
         for entry in entries {
             let weight = entry.weight / Double(entry.count)

@@ -63,7 +63,8 @@ public struct RunOptions: Sendable {
 
     /// These options with the guests, sheets and partitions that the fault schedules call for.
     var withScheduledSetup: RunOptions {
-        var (options, chance) = (self, SeededGenerator(seed: seed ^ 0x7368_6565_7473))
+        var options = self
+        var chance = SeededGenerator(seed: seed ^ 0x7368_6565_7473)
         if kinds.contains(.guests) { options.hosts = hosts ?? FaultGenerator.hosts(among: nodes) }
         for number in jobs.indices where kinds.contains(.homes) && !kinds.contains(.sheets) {
             options.jobs[number].periods = min(jobs[number].tasks.count, 1 + chance.below(6))

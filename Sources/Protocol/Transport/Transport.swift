@@ -37,7 +37,10 @@ public final class Transport: Sendable {
 
         /// Options with the defaults for the rest.
         public init(identity: NodeIdentity, start: StartID, keys: SealingKeys, listen: Address) {
-            (self.identity, self.start, self.keys, self.listen) = (identity, start, keys, listen)
+            self.identity = identity
+            self.start = start
+            self.keys = keys
+            self.listen = listen
         }
     }
 
@@ -108,7 +111,10 @@ public final class Transport: Sendable {
                 }
                 do {
                     let datagrams = try await bindDatagrams(host, port)
-                    state.withLock { ($0.listener, $0.datagrams) = (listener, datagrams) }
+                    state.withLock {
+                        $0.listener = listener
+                        $0.datagrams = datagrams
+                    }
                     return port
                 } catch {
                     try await listener.close()

@@ -72,7 +72,10 @@ public struct SceneStatus: Hashable, Sendable {
 
     /// The status of a file or folder.
     public init(isFolder: Bool, size: Int, modified: Int64, version: UInt64) {
-        (self.isFolder, self.size, self.modified, self.version) = (isFolder, size, modified, version)
+        self.isFolder = isFolder
+        self.size = size
+        self.modified = modified
+        self.version = version
     }
 }
 
@@ -84,5 +87,8 @@ public struct SceneEntry: Hashable, Sendable {
     public let isFolder: Bool
 
     /// An entry with this name.
-    public init(name: String, isFolder: Bool) { (self.name, self.isFolder) = (name, isFolder) }
+    public init(name: String, isFolder: Bool) {
+        self.name = name
+        self.isFolder = isFolder
+    }
 }

@@ -55,7 +55,9 @@ public struct MapTileName: Hashable, Sendable {
         guard (0...Self.maxZoom).contains(zoom), (0..<1 << zoom).contains(column),
             (0..<1 << zoom).contains(row)
         else { return nil }
-        (self.zoom, self.column, self.row) = (zoom, column, row)
+        self.zoom = zoom
+        self.column = column
+        self.row = row
     }
 }
 
@@ -71,7 +73,9 @@ public struct MapColours: Hashable, Sendable {
     /// Returns nil if the range is empty or not finite.
     public init?(low: Double, high: Double, colormap: String) {
         guard low.isFinite, high.isFinite, (Float(high) - Float(low)).isNormal, low < high else { return nil }
-        (self.low, self.high, self.colormap) = (low, high, colormap)
+        self.low = low
+        self.high = high
+        self.colormap = colormap
     }
 }
 
@@ -87,7 +91,10 @@ public struct MapBox: Hashable, Sendable {
         guard west >= -540, west < east, east <= 540, south >= -90, south < north, north <= 90 else {
             return nil
         }
-        (self.west, self.south, self.east, self.north) = (west, south, east, north)
+        self.west = west
+        self.south = south
+        self.east = east
+        self.north = north
     }
 }
 
@@ -185,7 +192,8 @@ extension PeerQuestion {
             self = .history(
                 try Field.job(proto.history.prefix(16), "history"), given: Array(proto.history.dropFirst(16)))
         case .node where proto.hasValues:
-            let (values, index) = (proto.values, Int(proto.values.index))
+            let values = proto.values
+            let index = Int(proto.values.index)
             guard
                 let box = MapBox(
                     west: values.west, south: values.south, east: values.east, north: values.north)
@@ -198,7 +206,11 @@ extension PeerQuestion {
 
 extension MapColours {
     fileprivate var proto: ProtoMapColours {
-        .with { ($0.low, $0.high, $0.colormap) = (low, high, colormap) }
+        .with {
+            $0.low = low
+            $0.high = high
+            $0.colormap = colormap
+        }
     }
 
     fileprivate init(_ proto: ProtoMapColours) throws(WireError) {

@@ -123,7 +123,8 @@ public enum WireBulk {
         let proto = try Field.read(ProtoBulkReply.self, bytes, "bulk reply")
         switch try Field.requiredCase(proto.says, "bulk reply") {
         case .length(let length):
-            let (length, offset) = (try Field.int(length, "length"), try Field.int(proto.offset, "offset"))
+            let length = try Field.int(length, "length")
+            let offset = try Field.int(proto.offset, "offset")
             guard offset <= Int.max - length else { throw .refused("length", "\(length) bytes at \(offset)") }
             return offset > 0 ? .restFollows(length: length, from: offset) : .follows(length: length)
         case .absent: return .absent

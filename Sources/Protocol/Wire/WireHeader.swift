@@ -63,7 +63,8 @@ extension ProtoJobHeader {
         }
         if let origin = header.origin {
             sheet = .with {
-                ($0.whole, $0.number) = (Data(origin.parent), UInt32(clamping: origin.number))
+                $0.whole = Data(origin.parent)
+                $0.number = UInt32(clamping: origin.number)
                 $0.run = origin.run.number
                 if let key = origin.key.encoded { $0.key = Data(key) }
             }
@@ -257,7 +258,12 @@ extension ProtoJobTableMessage {
                         $0.answer = answer
                     })
             case .slices(let bucket, let digests, let answer):
-                .slices(.with { ($0.bucket, $0.digests, $0.answer) = (UInt32(bucket), digests, answer) })
+                .slices(
+                    .with {
+                        $0.bucket = UInt32(bucket)
+                        $0.digests = digests
+                        $0.answer = answer
+                    })
             case .headers(let headers):
                 .headers(
                     .with {

@@ -82,15 +82,19 @@ extension ProtoReplicaRound {
 extension ProtoTakeSheet {
     init(_ job: JobID, _ sheet: PlannedSheet, _ plan: Digest) {
         self.init()
-        (self.job, self.plan) = (Data(job), Data(plan))
-        (number, key) = (UInt32(clamping: sheet.number), Data(sheet.key))
+        self.job = Data(job)
+        self.plan = Data(plan)
+        number = UInt32(clamping: sheet.number)
+        key = Data(sheet.key)
     }
 }
 
 extension ProtoPromise {
     init(_ files: Digest, _ drain: UInt64, _ missing: [Digest]) {
         self.init()
-        (self.files, self.drain, self.missing) = (Data(files), drain, missing.map { Data($0) })
+        self.files = Data(files)
+        self.drain = drain
+        self.missing = missing.map { Data($0) }
     }
 }
 

@@ -33,13 +33,17 @@ extension ProtoKeyTable {
         useAuthor = table.use.author.short
         denied = table.denied.map(\.short)
         hosts = table.hosts.changes.sorted { $0.key < $1.key }.map { host, changes in
-            .with { ($0.host, $0.changes) = (host, changes) }
+            .with {
+                $0.host = host
+                $0.changes = changes
+            }
         }
         tokens = table.tokens.map { token in
             .with {
-                ($0.hash, $0.name, $0.role, $0.revoked) = (
-                    Data(token.hash), token.name, token.role.rawValue, token.isRevoked
-                )
+                $0.hash = Data(token.hash)
+                $0.name = token.name
+                $0.role = token.role.rawValue
+                $0.revoked = token.isRevoked
                 $0.functions = token.runsFunctions
             }
         }

@@ -13,7 +13,8 @@ extension ProtoPartitionOrder {
         (plan, missing) = (Data(order.plan), Data(order.missing))
         (number, count) = (UInt32(clamping: order.number), UInt32(clamping: order.count))
         let sorted = order.sources.sorted { $0.key < $1.key }
-        (sources, held) = (sorted.map(\.key.short), sorted.map { Data($0.value) })
+        sources = sorted.map(\.key.short)
+        held = sorted.map { Data($0.value) }
         if let node = order.replica { replica = node.short }
         isolated = order.isIsolated
     }
@@ -44,9 +45,9 @@ extension ProtoPartitionReport {
         self.key = Data(key.encoded)
         guard let failure else { return }
         fatal = failure.isFatal
-        (self.failure, lost, unreachable) = (
-            failure.reason.truncatedForWire, Data(failure.lost), Data(failure.unreachable)
-        )
+        self.failure = failure.reason.truncatedForWire
+        lost = Data(failure.lost)
+        unreachable = Data(failure.unreachable)
     }
 
     func decoded() throws(WireError) -> JobMessage.Report {

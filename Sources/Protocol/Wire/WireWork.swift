@@ -34,7 +34,10 @@ extension ProtoHeartbeat {
         holdSequence = beat.holdSequence
         secondsPerCost = beat.secondsPerCost
         saturated = beat.isSaturated
-        if let cause = ProtoCause(beat.wait) { (wait, waitCause) = (beat.wait.text.truncatedForWire, cause) }
+        if let cause = ProtoCause(beat.wait) {
+            wait = beat.wait.text.truncatedForWire
+            waitCause = cause
+        }
     }
 }
 

@@ -9,7 +9,10 @@ public struct StoredCopy: Equatable, Sendable {
     /// The folder's public URL, which needs no signature; nil if there is none.
     public let url: String?
 
-    public init(address: String, url: String?) { (self.address, self.url) = (address, url) }
+    public init(address: String, url: String?) {
+        self.address = address
+        self.url = url
+    }
 }
 
 /// Looks up the copies of mosaics in object storage.
@@ -20,7 +23,8 @@ public struct StoredCopies: Sendable {
     let copy: @Sendable (JobID) -> StoredCopy?
 
     public init(start: String, copy: @escaping @Sendable (JobID) -> StoredCopy?) {
-        (self.start, self.copy) = (start, copy)
+        self.start = start
+        self.copy = copy
     }
 }
 

@@ -30,8 +30,12 @@ public actor ShareService {
             address: PostgresAddress, node: String, name: String, url: String? = nil, rules: RequestRules,
             overlayCatalogue: String
         ) {
-            (self.address, self.node, self.name, self.url) = (address, node, name, url)
-            (self.rules, self.overlayCatalogue) = (rules, overlayCatalogue)
+            self.address = address
+            self.node = node
+            self.name = name
+            self.url = url
+            self.rules = rules
+            self.overlayCatalogue = overlayCatalogue
         }
     }
 
@@ -63,7 +67,10 @@ public actor ShareService {
     public init(
         _ options: Options, jobService: any JobService, entries: (any EntryStore)? = nil, logger: Logger
     ) {
-        (self.options, self.jobService, self.entries, self.logger) = (options, jobService, entries, logger)
+        self.options = options
+        self.jobService = jobService
+        self.entries = entries
+        self.logger = logger
         queue = RequestQueue(node: options.node, name: options.name)
         database = DatabaseThread(options.address, name: "arbutus \(options.name)") { session in
             try ShareSchema.migrate(session)
@@ -125,7 +132,9 @@ public actor ShareService {
         if isNotified || isFollowUp {
             pollAgain(after: isNotified ? Self.firstFollowUp : (followUp?.pause ?? .zero) * 2)
         }
-        let (activeIDs, queue, catalogue) = (Array(requestTasks.keys), queue, options.overlayCatalogue)
+        let activeIDs = Array(requestTasks.keys)
+        let queue = queue
+        let catalogue = options.overlayCatalogue
         let isRegular = .now >= nextPoll
         if isRegular { nextPoll = .now + Self.interval }
         do {

@@ -30,8 +30,10 @@ public struct ShareStatus: Codable, Equatable, Sendable {
 
     init(_ session: PostgresSession) throws {
         let number = session.serverVersion
-        (server, place) = ("PostgreSQL \(number / 10_000).\(number % 10_000)", session.place)
-        (user, isEncrypted) = (session.user, session.isEncrypted)
+        server = "PostgreSQL \(number / 10_000).\(number % 10_000)"
+        place = session.place
+        user = session.user
+        isEncrypted = session.isEncrypted
         version = try ShareSchema.version(in: session)
         if try session.run("SELECT pg_is_in_recovery() AS copy")[0].flag("copy") {
             problems.append(

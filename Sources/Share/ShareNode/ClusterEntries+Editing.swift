@@ -73,7 +73,10 @@ extension ClusterEntries {
         var records: [EntryRecord] = []
         for var entry in new {
             var idExists = state.withLock { $0.known[entry.id] != nil }
-            if again, idExists { (entry.id, idExists) = (UUID(), false) }
+            if again, idExists {
+                entry.id = UUID()
+                idExists = false
+            }
             var record = record(entry, id: entry.id, over: [])
             // Decreasing creation times keep the file's order in the list, which shows the newest first.
             if !idExists { record.created = min(record.created, now) - records.count }

@@ -27,10 +27,12 @@ extension ClusterEntries {
         if let attached = draft.overlay {
             let existing = former.first { $0.overlay?.file.digest == attached.digest }
             if let existing, draft.corners == nil {
-                (overlay, draft.shape) = (existing.overlay, existing.shape)
+                overlay = existing.overlay
+                draft.shape = existing.shape
             } else {
                 let (made, area) = try self.overlay(attached, draft.corners)
-                (overlay, draft.shape) = (made, Entry.Shape(area))
+                overlay = made
+                draft.shape = Entry.Shape(area)
             }
         }
         var entry = draft.entry(id: id)

@@ -166,7 +166,10 @@ extension ClusterEntries {
         }
         fetchMissingReplicas()
         guard isDue else { return }
-        reconciliation.withLock { ($0.last, $0.unresponsive) = (.now, []) }
+        reconciliation.withLock {
+            $0.last = .now
+            $0.unresponsive = []
+        }
         do { try compactJournal() } catch { logger.warning("\(error)") }
         clean()
     }

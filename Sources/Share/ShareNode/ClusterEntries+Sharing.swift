@@ -36,7 +36,8 @@ extension ClusterEntries {
     /// - Returns: the name of the new version.
     public func importEdit(_ record: EntryRecord, over former: String?) throws -> String {
         var record = record
-        let (id, named) = (record.id, former.map { [$0] } ?? [])
+        let id = record.id
+        let named = former.map { [$0] } ?? []
         let (shown, follows) = state.withLock {
             ($0.index.visibleVersions(id), $0.index.follows(of: id, named: named))
         }

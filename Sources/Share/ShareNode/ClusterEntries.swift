@@ -43,7 +43,8 @@ public final class ClusterEntries: NodeExtension {
             if index.has(line.version.name) { lines[line.version.name] = line }
             let id = line.version.record.id
             known[id] = KnownEntry(index.visibleVersions(id))
-            (order, files) = (nil, nil)
+            order = nil
+            files = nil
         }
 
         mutating func sorted() -> [UUID] {
@@ -115,8 +116,13 @@ public final class ClusterEntries: NodeExtension {
     ///
     /// - Throws: an error if the folder cannot be used.
     package init(_ node: ExtensionContext, limits: Limits) throws {
-        let (nodeID, members, folder) = (node.localID, node.members, node.folder + "/entries")
-        (self.localID, self.limits, peers, logger) = (nodeID, limits, node.peers, node.logger)
+        let nodeID = node.localID
+        let members = node.members
+        let folder = node.folder + "/entries"
+        self.localID = nodeID
+        self.limits = limits
+        peers = node.peers
+        logger = node.logger
         self.members = { members().filter { $0 != nodeID } }
         files = try EntryFiles(folder)
         uploads = try UploadStore(folder + "/uploads", beside: files, limits: limits)

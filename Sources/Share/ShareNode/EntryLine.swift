@@ -29,12 +29,14 @@ struct EntryLine: Sendable {
 
     /// Parses a line; nil if it is truncated, corrupt, or in the format of a later release.
     init?(_ line: ArraySlice<UInt8>) {
-        let (head, json) = (line.prefix(Self.nameBytes), line.dropFirst(Self.nameBytes + 1))
+        let head = line.prefix(Self.nameBytes)
+        let json = line.dropFirst(Self.nameBytes + 1)
         let name = String(decoding: head, as: UTF8.self)
         guard line.count <= Self.limit, !json.isEmpty, ContentHash(of: Array(json)).description == name,
             let record = try? EntryRecord(Array(json))
         else { return nil }
-        (bytes, version) = (Array(line), EntryIndex.Version(name: name, record: record))
+        bytes = Array(line)
+        version = EntryIndex.Version(name: name, record: record)
     }
 
     /// Wraps the JSON of a version that another cluster wrote; nil if it is invalid.
@@ -72,5 +74,8 @@ public struct EntryRefusal: Error, Equatable, Sendable, CustomStringConvertible 
     public let kind: Kind
     public let description: String
 
-    init(_ description: String, _ kind: Kind = .wrong) { (self.description, self.kind) = (description, kind) }
+    init(_ description: String, _ kind: Kind = .wrong) {
+        self.description = description
+        self.kind = kind
+    }
 }

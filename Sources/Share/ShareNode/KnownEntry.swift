@@ -22,8 +22,11 @@ public struct KnownEntry: Sendable {
     /// - Parameter shown: current versions, at least one, none of them a deletion.
     init?(_ shown: [EntryIndex.Version]) {
         guard let version = shown.first, let entry = version.record.entry else { return nil }
-        (self.version, self.entry, others) = (version, entry, Array(shown.dropFirst()))
-        (kind, area) = (entry.kind, Area(around: entry.shape))
+        self.version = version
+        self.entry = entry
+        others = Array(shown.dropFirst())
+        kind = entry.kind
+        area = Area(around: entry.shape)
         if let date = entry.date, let range = try? DateRange(date),
             let start = range.start, let end = range.end
         {

@@ -31,7 +31,9 @@ public final class UploadStore: Sendable {
 
     /// - Parameter attached: the files attached to entries, which count against the same quota.
     init(_ folder: String, beside attached: EntryFiles, limits: ClusterEntries.Limits) throws {
-        (self.folder, self.attached, self.limits) = (folder, attached, limits)
+        self.folder = folder
+        self.attached = attached
+        self.limits = limits
         received = try EntryFiles(folder)
     }
 
@@ -114,7 +116,8 @@ public final class UploadStore: Sendable {
         }
         let digest = try PartialFile(path(id)).finish()
         try received.take(path(id), as: digest)
-        (upload.file, upload.type) = (digest.description, type.rawValue)
+        upload.file = digest.description
+        upload.type = type.rawValue
         try save(upload, as: id)
         _ = writers.withLock { $0.removeValue(forKey: id) }
         return upload
@@ -172,7 +175,9 @@ public final class UploadWriter: Sendable {
     init(
         _ path: String, at offset: Int, length: Int, isCurrent: @escaping @Sendable () -> Bool
     ) throws {
-        (self.path, self.length, self.isCurrent) = (path, length, isCurrent)
+        self.path = path
+        self.length = length
+        self.isCurrent = isCurrent
         writeOffset = Mutex(offset)
         file = open(path, O_WRONLY | O_CLOEXEC)
         // The upload may already be complete, if only the response was lost.

@@ -32,12 +32,14 @@ extension WebServer {
             return Self.answer(known)
         }
         router.put("entries/:id") { request, context in
-            let (id, versions) = (try Self.entryID(context), try Self.versions(request))
+            let id = try Self.entryID(context)
+            let versions = try Self.versions(request)
             let draft = try await self.draft(request)
             return Self.answer(try await self.withEntryStore { try $0.replace(id, versions, with: draft) })
         }
         router.delete("entries/:id") { request, context in
-            let (id, versions) = (try Self.entryID(context), try Self.versions(request))
+            let id = try Self.entryID(context)
+            let versions = try Self.versions(request)
             guard let survivor = try await self.withEntryStore({ try $0.delete(id, versions) }) else {
                 return Response(status: .noContent)
             }

@@ -4,7 +4,10 @@ import COpenSSL
 public struct Certificate: Sendable {
     public let text, key: String
 
-    public init(text: String, key: String) { (self.text, self.key) = (text, key) }
+    public init(text: String, key: String) {
+        self.text = text
+        self.key = key
+    }
 
     /// Returns whether the certificate is valid for a host name or an IP address.
     public func covers(_ host: String) -> Bool {
@@ -56,7 +59,8 @@ public struct Certificate: Sendable {
     )
         -> Certificate?
     {
-        let (subject, key) = (X509_new(), openssl_new_p256_key())
+        let subject = X509_new()
+        let key = openssl_new_p256_key()
         let issuer = read(authority?.text) { PEM_read_bio_X509($0, nil, nil, nil) }
         let issuerKey = read(authority?.key) { PEM_read_bio_PrivateKey($0, nil, nil, nil) }
         defer {

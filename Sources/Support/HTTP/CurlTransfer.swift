@@ -58,7 +58,8 @@ final class CurlTransfer: Sendable {
             origin.isEncrypted && options.verifies
             ? try TrustedCertificates.bundle(file: options.authorityFile, folder: options.authorityFolder)
             : nil
-        (keepsCookies, self.wholeLimit) = (options.keepsCookies, wholeLimit)
+        keepsCookies = options.keepsCookies
+        self.wholeLimit = wholeLimit
         guard let handle = curl_easy_init() else { preconditionFailure("libcurl is out of memory") }
         deadline = .now + .seconds(request.timeouts.answer)
         var fields = request.fields
@@ -171,7 +172,10 @@ final class CurlTransfer: Sendable {
     private func receiveHeader(line: String) {
         let line = Self.trimmed(line[...].utf8)
         if line.hasPrefix("HTTP/") {
-            return state.withLock { ($0.status, $0.fields) = (line, []) }
+            return state.withLock {
+                $0.status = line
+                $0.fields = []
+            }
         }
         guard line.isEmpty else {
             guard let colon = line.utf8.firstIndex(of: UInt8(ascii: ":")) else { return }
@@ -256,7 +260,10 @@ final class CurlTransfer: Sendable {
         curl_slist_free_all(headerList)
         let (headReader, pieceReader) = state.withLock { state in
             state.end = .some(error)
-            defer { (state.headReader, state.pieceReader) = (nil, nil) }
+            defer {
+                state.headReader = nil
+                state.pieceReader = nil
+            }
             return (state.headReader, state.pieceReader)
         }
         headReader?.resume(throwing: error ?? HTTPError(.broken, "the response has no headers"))

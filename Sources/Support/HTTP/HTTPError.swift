@@ -35,10 +35,15 @@ public struct HTTPError: Error, Equatable, Sendable, CustomStringConvertible {
     private var advice: String?
 
     /// An error with its reason in words.
-    public init(_ kind: Kind, _ reason: String) { (self.kind, self.reason) = (kind, reason) }
+    public init(_ kind: Kind, _ reason: String) {
+        self.kind = kind
+        self.reason = reason
+    }
 
     private init(untrusted reason: String, _ advice: String?) {
-        (kind, self.reason, self.advice) = (.untrusted, reason, advice)
+        kind = .untrusted
+        self.reason = reason
+        self.advice = advice
     }
 
     /// The file of trusted certificates is unreadable or invalid.

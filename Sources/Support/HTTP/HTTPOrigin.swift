@@ -15,7 +15,9 @@ public struct HTTPOrigin: Hashable, Sendable {
             let host = server.host, !host.isEmpty, let scheme = server.scheme?.lowercased(),
             ["http", "https"].contains(scheme)
         else { return nil }
-        (isEncrypted, self.host, port) = (scheme == "https", host.lowercased(), server.port)
+        isEncrypted = scheme == "https"
+        self.host = host.lowercased()
+        port = server.port
     }
 
     /// The host, with the port if the URL has one.

@@ -29,9 +29,11 @@ public final class HostOutages: Sendable {
         hosts.withLock { hosts in
             if hosts.count > 10_000 { hosts = [:] }
             var host = hosts[name]?.lastAnswer == nil ? Host() : hosts[name, default: Host()]
-            (host.lastAnswer, host.outage) = (now, nil)
+            host.lastAnswer = now
+            host.outage = nil
             // Other faults may concern single files, so a response for another file does not clear them.
-            (host.gaveUp[.noConnection], host.gaveUp[.unknownHost]) = (nil, nil)
+            host.gaveUp[.noConnection] = nil
+            host.gaveUp[.unknownHost] = nil
             hosts[name] = host
         }
     }

@@ -9,7 +9,9 @@ public struct Retries: Sendable {
 
     /// - Parameter host: the name of a server or a bucket, as messages show it.
     public init(host: String, policy: RetryPolicy = RetryPolicy(), outages: HostOutages = .shared) {
-        (self.host, self.policy, self.outages) = (host, policy, outages)
+        self.host = host
+        self.policy = policy
+        self.outages = outages
     }
 
     /// Records that the host has given a final response.
@@ -29,7 +31,8 @@ public struct Retries: Sendable {
         at now: ContinuousClock.Instant = .now
     ) -> Double? {
         let first = firstFailure ?? now
-        (firstFailure, failures) = (first, failures + 1)
+        firstFailure = first
+        failures += 1
         let left = outages.recordFailure(of: host, fault, during: first...now, policy)
         let pause = policy.pause(afterAttempt: failures, fault, secondsLeft: left, requested: requested ?? 0)
         if let pause, left > 0, now - first + .seconds(pause) > .seconds(2) || fault == .timeout {

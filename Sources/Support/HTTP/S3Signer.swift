@@ -12,7 +12,10 @@ public struct S3Signer: Sendable {
     public var fields: [String: String] = [:]
 
     /// Takes the access key's id and its secret.
-    public init(key: String, secret: String) { (self.key, self.secret) = (key, secret) }
+    public init(key: String, secret: String) {
+        self.key = key
+        self.secret = secret
+    }
 
     /// Returns the header fields for a request, or nil for an invalid URL.
     ///

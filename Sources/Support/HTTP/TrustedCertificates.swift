@@ -38,7 +38,8 @@ public enum TrustedCertificates {
                 }
             }
             guard !all.isEmpty else { return nil }
-            let (text, descriptor) = (all.sorted().joined(), curl_memory_file())
+            let text = all.sorted().joined()
+            let descriptor = curl_memory_file()
             guard write(descriptor, text, text.utf8.count) == text.utf8.count else {
                 close(descriptor)
                 throw .noTrust
@@ -62,7 +63,8 @@ public enum TrustedCertificates {
     private static func certificates(in file: String) -> [String] {
         let text = String(decoding: FileManager.default.contents(atPath: file) ?? Data(), as: UTF8.self)
         return text.withCString { first in
-            var (found, next) = ([String](), first)
+            var found = [String]()
+            var next = first
             while let start = strstr(next, "-----BEGIN "), let last = strstr(start, "-----END ") {
                 let count = last - start + Int(strcspn(last, "\r\n"))
                 if strstr(last, "CERTIFICATE-----").map({ $0 < start + count }) == true {

@@ -55,7 +55,8 @@ package final class BufferPool: Sendable {
                 state.held -= page.bytes.count
                 free(page.bytes.baseAddress)
             }
-            (state.pageBytesLeft, state.freeSlices) = (0, [:])
+            state.pageBytesLeft = 0
+            state.freeSlices = [:]
         }
     }
 
@@ -80,7 +81,8 @@ package final class BufferPool: Sendable {
     /// use, so this suits many buffers of few sizes. Returns nil for a large buffer, or if no further page
     /// fits.
     package func takeSlice(_ byteCount: Int) -> UnsafeMutableRawBufferPointer? {
-        let (page, size) = (2 * Int(ARB_LARGE_PAGE), (byteCount + 63) / 64 * 64)
+        let page = 2 * Int(ARB_LARGE_PAGE)
+        let size = (byteCount + 63) / 64 * 64
         guard size <= page / 8 else { return nil }
         return state.withLock { state -> Buffer? in
             state.slicesInUse += 1

@@ -9,7 +9,8 @@ public enum ProcFile {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return "" }
         defer { close(file) }
-        var (bytes, piece) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 16))
+        var bytes = [UInt8]()
+        var piece = [UInt8](repeating: 0, count: 1 << 16)
         while true {
             let count = read(file, &piece, piece.count)
             if count < 0 && errno == EINTR { continue }

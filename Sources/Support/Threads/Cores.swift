@@ -24,7 +24,8 @@ public final class Cores: Sendable {
 
     /// - Parameter hasLowPriority: lowers the priority of the helper threads.
     public init(_ count: Int, hasLowPriority: Bool = false) {
-        (self.count, self.hasLowPriority) = (count, hasLowPriority)
+        self.count = count
+        self.hasLowPriority = hasLowPriority
     }
 
     deinit { _ = state.withLock { $0.threads?.close() } }

@@ -29,7 +29,10 @@ public final class WorkThreads<Item: Sendable>: Sendable {
         _ name: String, count: Int, hasLowPriority: Bool = false, replacesBlocked: Bool = false,
         work: @escaping @Sendable (_ next: () -> Item?) -> Void
     ) {
-        (self.name, concurrency, self.hasLowPriority, self.work) = (name, max(1, count), hasLowPriority, work)
+        self.name = name
+        concurrency = max(1, count)
+        self.hasLowPriority = hasLowPriority
+        self.work = work
         maxThreads = replacesBlocked ? 16 * concurrency + 32 : concurrency
         startThreads()
     }

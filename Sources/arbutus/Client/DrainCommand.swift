@@ -33,7 +33,9 @@ struct DrainCommand: ParsableCommand {
     }
 
     mutating func run() throws {
-        let (text, forced, cancels) = (node, force, cancel)
+        let text = node
+        let forced = force
+        let cancels = cancel
         let message = try cluster.run { client in
             let id = try await client.nodeID(from: text)
             if cancels {

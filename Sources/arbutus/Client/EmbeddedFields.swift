@@ -13,7 +13,8 @@ extension MosaicRequest {
     ///
     /// - Throws: an error if a model is invalid or an expression calls it wrongly.
     mutating func embedModels() throws {
-        var (known, bytesLeft) = ([String: PlannedModel](), 8 << 20)
+        var known = [String: PlannedModel]()
+        var bytesLeft = 8 << 20
         for (name, path) in (models ?? [:]).sorted(by: { $0.key < $1.key }) {
             var info = stat()
             guard path.hasPrefix("/"), stat(path, &info) == 0 else { continue }
@@ -39,8 +40,11 @@ extension MosaicRequest {
         let file: FieldFile
         do {
             file = try FieldFile.read(SourceAccess(path), FieldColumns(self))
-            (fields, fieldID) = (try file.geoJSON(), file.nameProperty)
-            (fieldLayer, fieldPlace, fieldCRS) = (nil, nil, nil)
+            fields = try file.geoJSON()
+            fieldID = file.nameProperty
+            fieldLayer = nil
+            fieldPlace = nil
+            fieldCRS = nil
         } catch let error as RasterError {
             throw RequestError("cannot use the fields \(path.onOneLine): \(error)")
         }

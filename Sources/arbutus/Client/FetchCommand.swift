@@ -34,7 +34,10 @@ struct FetchCommand: ParsableCommand {
 
     mutating func run() throws {
         guard !out.isEmpty else { throw RequestError("fetch needs an output folder: --out DIR") }
-        let (text, folder, area, isQuiet) = (job.id, out, try area.area(), json)
+        let text = job.id
+        let folder = out
+        let area = try area.area()
+        let isQuiet = json
         let printer = FetchPrinter(.automatic(json: json))
         defer { printer.finish() }
         let previousOutputs = PreviousOutputs(in: folder)

@@ -198,7 +198,8 @@ enum JobListing {
 
     /// Lists the parts of a job that no live node can serve, and says how to get them back.
     private static func offlineLines(_ job: JobReport, _ names: NodeNames) -> [String] {
-        let (listed, count) = (job.storage?.offline ?? [], job.storage?.partsOffline ?? 0)
+        let listed = job.storage?.offline ?? []
+        let count = job.storage?.partsOffline ?? 0
         guard count > 0 || job.lacksReplicas else { return [] }
         var lines = listed.map {
             $0.name

@@ -61,7 +61,8 @@ struct KeyRetire: ParsableCommand {
     var force = false
 
     mutating func run() throws {
-        let (key, forced) = (id, force)
+        let key = id
+        let forced = force
         let keys = try cluster.run { try await $0.retireKey(key, forced: forced).keys }
         Terminal.say(KeyListing.text(keys))
     }
@@ -87,7 +88,8 @@ struct KeyDeny: ParsableCommand {
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
     mutating func run() throws {
-        let (text, secret) = (node, try SecretFile.hexadecimal(file))
+        let text = node
+        let secret = try SecretFile.hexadecimal(file)
         let (id, keys) = try cluster.run { client in
             let id = try await client.nodeID(from: text)
             return (id, try await client.deny(id, secret: secret).keys)

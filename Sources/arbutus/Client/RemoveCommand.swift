@@ -23,7 +23,8 @@ struct RemoveCommand: ParsableCommand {
     var json = false
 
     mutating func run() throws {
-        let (texts, forced) = (ids, force)
+        let texts = ids
+        let forced = force
         let deleted = try cluster.run { client in
             // Nothing is deleted when one of the ids is wrong.
             var jobs: [String] = []

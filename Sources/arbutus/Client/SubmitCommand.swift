@@ -61,8 +61,11 @@ struct SubmitCommand: RequestCommand {
         try wanted.embedFunctionFiles()
         guard let host = try request.interpreter.host(for: wanted, slots: 1) else { return wanted }
         var call = ClusterClient.Call.anywhere("/processes/mosaic/sample")
-        (call.method, call.body) = ("POST", Data(try JSONText.of(["inputs": wanted.withoutFunction]).utf8))
-        (call.isSlow, call.mayNeedNewerNode, call.limit) = (true, true, MachineSize.memory / 4)
+        call.method = "POST"
+        call.body = Data(try JSONText.of(["inputs": wanted.withoutFunction]).utf8)
+        call.isSlow = true
+        call.mayNeedNewerNode = true
+        call.limit = MachineSize.memory / 4
         let sample = try cluster.run { [call] client in try await client.data(call).0 }
         let (probed, warnings) = try host.probed(wanted, on: Array(sample), memory: MachineSize.memory)
         for warning in warnings { Terminal.say("arbutus: warning: " + Terminal.userMessage(warning.text)) }

@@ -28,7 +28,9 @@ struct VerifyCommand: ParsableCommand {
     var json = false
 
     mutating func run() throws {
-        let (text, fraction, isQuiet) = (job.id, try Self.share(share), json)
+        let text = job.id
+        let fraction = try Self.share(share)
+        let isQuiet = json
         let (report, lacksCopies) = try cluster.run { client in
             let id = try await client.jobID(from: text)
             let names = await NodeNames(using: client)
@@ -81,7 +83,8 @@ struct VerifyCommand: ParsableCommand {
 
     /// Formats the result for one replica, such as `copy on vm1: whole`.
     static func line(_ copy: CheckedCopy, of job: String, _ names: NodeNames = NodeNames()) -> String {
-        let (files, reason) = (copy.files.joined(separator: ", "), copy.reason ?? "no reason given")
+        let files = copy.files.joined(separator: ", ")
+        let reason = copy.reason ?? "no reason given"
         let finding =
             switch copy.state {
             case .whole: "whole"

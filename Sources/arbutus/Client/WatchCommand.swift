@@ -85,7 +85,8 @@ final class WatchPrinter: Sendable {
             state.lastLine = line
             state.shownAt = .now
             if case .status(let job) = update {
-                (state.phase, state.isRunning) = (job.phase, job.ending == nil)
+                state.phase = job.phase
+                state.isRunning = job.ending == nil
             }
         }
     }

@@ -53,7 +53,8 @@ struct ChunkCommand: RequestCommand {
         guard wanted.function != nil || save != nil else {
             throw RequestError("chunk needs a function: `function=FILE.py:NAME`")
         }
-        let (limits, point) = (try machine.limits(), try at.map(ExplainCommand.place))
+        let limits = try machine.limits()
+        let point = try at.map(ExplainCommand.place)
         try machine.configureRetries()
         let host = try request.interpreter.host(for: wanted, slots: 1)
         let found = try request.search.resolveSearch(wanted, on: cluster)

@@ -95,9 +95,11 @@ struct ForecastOptions: ParsableArguments {
         guard (1...1024).contains(cores) else {
             throw RequestError("invalid value \(cores) for --cores: use 1 to 1024")
         }
-        (options.cores, options.slots) = (cores, link == nil ? cores : cores + 1)
+        options.cores = cores
+        options.slots = link == nil ? cores : cores + 1
         options.link = try link.map(Self.capacity)
-        (options.warm, options.dataCosts) = (true, DataCosts())
+        options.warm = true
+        options.dataCosts = DataCosts()
         options.joinSpan = .milliseconds(5)
         options.network.latency = Span(nanoseconds: 100_000)
         options.network.jitter = Span(nanoseconds: 50_000)
@@ -201,7 +203,8 @@ extension SimulateCommand {
         guard (1...5000).contains(nodes ?? 1) else {
             throw RequestError("invalid value \(nodes ?? 1) for --nodes: use 1 to 5000")
         }
-        (options.nodes, options.seed) = (nodes ?? 1, seed)
+        options.nodes = nodes ?? 1
+        options.seed = seed
         try forecast.apply(to: &options, tasks: tasks)
         if !json {
             try Terminal.print(forecast.command(options, tasks: tasks, schedule: schedule, extra: extra))
@@ -240,8 +243,10 @@ struct SheetForecast: Codable {
     var violation: String?
 
     init(_ outcome: SheetOutcome) {
-        (makespanSeconds, computingSeconds) = (outcome.makespan?.seconds, outcome.ideal.seconds)
-        (diskBytes, receivedBytes) = (outcome.disks, outcome.received.map { Int($0) })
+        makespanSeconds = outcome.makespan?.seconds
+        computingSeconds = outcome.ideal.seconds
+        diskBytes = outcome.disks
+        receivedBytes = outcome.received.map { Int($0) }
         violation = outcome.violation.map { "\($0.invariant) after \($0.at.seconds) s: \($0.what)" }
     }
 
@@ -287,12 +292,17 @@ struct JobForecast: Codable {
     var violation: String?
 
     init(_ outcome: JobOutcome, options: Simulation.Options) {
-        (seed, nodes, tasks) = (options.seed, options.nodes, outcome.tasks)
+        seed = options.seed
+        nodes = options.nodes
+        tasks = outcome.tasks
         speeds = (0..<options.nodes).map { options.speeds[$0 % options.speeds.count] }
         makespanSeconds = outcome.makespan?.seconds
         computingSeconds = outcome.computing?.seconds
-        (workSeconds, efficiency, steals) = (outcome.work, outcome.efficiency, outcome.steals)
-        (rescuedTwice, duplicates) = (outcome.rescueShare, outcome.duplicateShare)
+        workSeconds = outcome.work
+        efficiency = outcome.efficiency
+        steals = outcome.steals
+        rescuedTwice = outcome.rescueShare
+        duplicates = outcome.duplicateShare
         detections = outcome.detections.map(\.span.seconds).sorted()
         sentBytes = outcome.sent.map { Int($0) }
         receivedBytes = outcome.received.map { Int($0) }

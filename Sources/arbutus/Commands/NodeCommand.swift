@@ -194,7 +194,8 @@ struct NodeCommand: ParsableCommand {
         _ settings: NodeSettings, _ setup: NodeSetup, token: String?
     ) throws -> NodeRunner {
         let tls = try Self.tls(settings, setup.logger)
-        let (node, logger) = (try ClusterNode(setup), setup.logger)
+        let node = try ClusterNode(setup)
+        let logger = setup.logger
         // Silence the web framework's start and stop messages, because the node logs the relevant ones.
         var webLogger = logger
         webLogger.logLevel = settings.logLevel <= .debug ? settings.logLevel : .critical

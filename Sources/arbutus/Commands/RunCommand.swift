@@ -84,7 +84,8 @@ struct RunCommand: RequestCommand {
             throw RequestError("--listen needs --together; add --together, or leave out --listen")
         }
         Downloads.cache(in: try machine.place.folder())
-        let (began, receivedBefore) = (ContinuousClock.now, Downloads.bytesReceived)
+        let began = ContinuousClock.now
+        let receivedBefore = Downloads.bytesReceived
         let found = try request.search.resolveSearch(wanted, on: cluster)
         let (input, sources) = try JobPlanner(found.request, signer: found.signer).planned(
             threads: limits.threads, showing: output.style)

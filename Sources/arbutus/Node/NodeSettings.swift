@@ -13,7 +13,10 @@ struct HostPort: Equatable, CustomStringConvertible {
     var host: String
     var port: UInt16
 
-    init(host: String, port: UInt16) { (self.host, self.port) = (host, port) }
+    init(host: String, port: UInt16) {
+        self.host = host
+        self.port = port
+    }
 
     /// Parses `vm1:7480`, `0.0.0.0:7480` or `[::1]:7480`, and returns nil for any other form.
     ///
@@ -172,7 +175,8 @@ struct NodeSettings: Equatable {
         python = try table.path("work.python")
         (outputs, store) = try OutputSettings.read(table, data: data)
         (keepJobs, retrySeconds) = try (JobSettings.keep(table), Self.retrySeconds(table))
-        (services, credentialHosts) = (table.services.list, try Self.credentialHosts(table))
+        services = table.services.list
+        credentialHosts = try Self.credentialHosts(table)
         share = try ShareExtension(table, catalogues: services.services.map(\.name))
         let level = try table.text("log.level") ?? "info"
         guard let known = Logger.Level(rawValue: level.lowercased()) else {

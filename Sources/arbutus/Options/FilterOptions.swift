@@ -57,9 +57,11 @@ struct FilterOptions: ParsableArguments {
     /// - Throws: `RequestError` for a value that cannot be understood.
     func apply(to request: inout MosaicRequest) throws {
         var query = SceneQuery(stac: "")
-        (query.datetime, query.maxCloud) = (request.datetime, request.maxCloud)
+        query.datetime = request.datetime
+        query.maxCloud = request.maxCloud
         try apply(to: &query)
-        (request.datetime, request.maxCloud) = (query.datetime, query.maxCloud)
+        request.datetime = query.datetime
+        request.maxCloud = query.maxCloud
     }
 
     /// Overrides a query's values with the options that were given.

@@ -44,7 +44,8 @@ struct FunctionHost: Sendable {
     private let program: PlannedFunction.Program
 
     init(_ request: MosaicRequest, _ pool: PythonPool) throws {
-        (self.pool, program) = (pool, try FunctionFiles.program(of: request, readsPaths: true))
+        self.pool = pool
+        program = try FunctionFiles.program(of: request, readsPaths: true)
         session = FunctionSession(program, in: pool, log: Self.show)
     }
 

@@ -61,12 +61,14 @@ struct MistypedCommand: Error, CustomStringConvertible {
 
     /// - Throws: `MistypedCommand` if `arguments` name no subcommand of `root`.
     static func check(_ arguments: [String], of root: any ParsableCommand.Type) throws {
-        var (command, path) = (root, root._commandName)
+        var command = root
+        var path = root._commandName
         for word in arguments {
             let known = command.configuration.subcommands.filter { $0.configuration.shouldDisplay }
             guard !known.isEmpty, !word.hasPrefix("-"), word != "help" else { return }
             if let next = command.configuration.subcommands.first(where: { $0._commandName == word }) {
-                (command, path) = (next, "\(path) \(word)")
+                command = next
+                path = "\(path) \(word)"
                 continue
             }
             let near = known.map { ($0._commandName, NameSuggestions.distance($0._commandName, word)) }.min {

@@ -129,7 +129,10 @@ extension RequestOptions {
         try search.apply(to: &request)
         try rules.apply(to: &request)
         // A function that is named here replaces the code and the outputs that the request file has.
-        if function.given["function"] != nil { (request.functionCode, request.functionProbe) = (nil, nil) }
+        if function.given["function"] != nil {
+            request.functionCode = nil
+            request.functionProbe = nil
+        }
         try function.apply(to: &request)
         request.functionFiles = request.functionFiles?.mapValues { HomeFolder.path($0) }
         try outputs.apply(to: &request)

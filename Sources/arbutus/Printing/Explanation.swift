@@ -72,9 +72,13 @@ struct Explanation: Codable {
         let centre = plan.grid.bounds(of: pixel).centre
         self.longitude = longitude
         self.latitude = latitude
-        (column, row, x, y) = (pixel.x, pixel.y, centre.x, centre.y)
+        column = pixel.x
+        row = pixel.y
+        x = centre.x
+        y = centre.y
         crs = plan.grid.crs.name
-        (select, condition) = (plan.rules.select, plan.rules.condition?.text)
+        select = plan.rules.select
+        condition = plan.rules.condition?.text
         indices = plan.layers.map(\.name)
         mosaics =
             plan.isSeries

@@ -14,7 +14,9 @@ struct LogfmtHandler: LogHandler {
 
     /// - Parameter node: the node's name, which appears in every line.
     init(node: String, level: Logger.Level, write: @escaping @Sendable (String) -> Void) {
-        (self.node, logLevel, self.write) = (node, level, write)
+        self.node = node
+        logLevel = level
+        self.write = write
     }
 
     /// Creates the queue that writes a node's log to stderr.

@@ -22,9 +22,8 @@ enum PixelTable {
             ("nodata", .nodata), ("no scene", .outside), ("undefined", .undefined), ("failed", .readFailed),
         ]
         let rare = named.filter { _, reason in outputs.contains { $0.counts[reason] > 0 } }
-        let (rareColumns, mergedRareColumn) = (
-            rare.map { percentage($0, [$1]) }, rare.isEmpty ? [] : [percentage("other", rare.map(\.1))]
-        )
+        let rareColumns = rare.map { percentage($0, [$1]) }
+        let mergedRareColumn = rare.isEmpty ? [] : [percentage("other", rare.map(\.1))]
         let pixels: Column = ("pixels", { Quantity.pixels($0.counts.total) })
         let mean: Column = ("mean", { $0.mean.map(value) ?? "–" })
         let range: Column = (

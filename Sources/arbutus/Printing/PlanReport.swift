@@ -70,7 +70,8 @@ struct PlanReport: Codable {
         estimate = JobEstimate(job, finished: finished, threads: threads)
         scenes = plan.scenes.map(\.withoutSecrets)
         extents = plan.extents
-        (readAs, warnings) = (plan.recognitionCounts, plan.warnings)
+        readAs = plan.recognitionCounts
+        warnings = plan.warnings
     }
 
     /// The report as tables.

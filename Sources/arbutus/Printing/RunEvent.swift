@@ -36,10 +36,17 @@ struct ProgressValues: Encodable {
     var waiting: String?
 
     /// Creates the initial progress, before any scene is found.
-    init() { (phase, done, total, percent) = ("finding", 0, 0, 0) }
+    init() {
+        phase = "finding"
+        done = 0
+        total = 0
+        percent = 0
+    }
 
     init(_ progress: PlanningProgress) {
-        (phase, done, total) = ("\(progress.step)", progress.done, progress.total)
+        phase = "\(progress.step)"
+        done = progress.done
+        total = progress.total
         percent = 100 * done / max(1, total)
     }
 

@@ -13,7 +13,8 @@ struct RunOutput {
         guard !(json && jsonLines) else {
             throw RequestError("--json and --json-lines both write to stdout; use one")
         }
-        (self.json, self.jsonLines) = (json, jsonLines)
+        self.json = json
+        self.jsonLines = jsonLines
     }
 
     var style: ProgressPrinter.Style { jsonLines ? .events : .automatic(json: json) }

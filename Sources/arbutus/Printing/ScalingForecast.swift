@@ -13,7 +13,8 @@ struct ScalingForecast: Codable {
     /// Returns nil if one of the two jobs did not end in time.
     init?(_ seconds: Double?, oneNode: Span?, _ options: Simulation.Options) {
         guard let seconds, let oneNode else { return nil }
-        (oneNodeSeconds, speedUp) = (oneNode.seconds, oneNode.seconds / seconds)
+        oneNodeSeconds = oneNode.seconds
+        speedUp = oneNode.seconds / seconds
         efficiency = speedUp * (options.nodeSpeeds.max() ?? 1) / options.nodeSpeeds.reduce(0, +)
     }
 
@@ -32,7 +33,9 @@ extension Simulation.Options {
     var onFastestNode: Self {
         var alone = self
         (alone.nodes, alone.speeds, alone.checks) = (1, [nodeSpeeds.max() ?? 1], false)
-        (alone.kinds, alone.extra, alone.faultSpan) = ([], [], .seconds(2))
+        alone.kinds = []
+        alone.extra = []
+        alone.faultSpan = .seconds(2)
         return alone
     }
 }

@@ -27,7 +27,8 @@ struct Table: Equatable {
         let varying = alignments.indices.filter { column in
             column == 0 || rows.dropFirst().contains { $0[column] != rows[1][column] }
         }
-        var (shared, rest) = (Table([.left, .left]), Table(varying.map { alignments[$0] }))
+        var shared = Table([.left, .left])
+        var rest = Table(varying.map { alignments[$0] })
         for column in alignments.indices where !varying.contains(column) {
             shared.add(rows[0][column], rows[1][column])
         }

@@ -32,7 +32,9 @@ struct ScenesCommand: ParsableCommand {
         try filter.apply(to: &query)
         var request = MosaicRequest()
         // This request is never run. It only serves to validate the area and the query.
-        (request.area, request.search, request.found) = (try box.area(), query, [])
+        request.area = try box.area()
+        request.search = query
+        request.found = []
         try request.validate()
         var listing = try cluster.scenes(in: request.area)
         listing.scenes = try ListedSearch(listing.scenes).list(query, in: request.area)

@@ -100,8 +100,12 @@ struct ServiceSettings: Equatable {
         switch key {
         case "url": services[index].url = text
         case "collections": services[index].collections = texts
-        case "tokens": (services[index].access, services[index].files) = (.containerTokens, text)
-        case "storage": (services[index].access, services[index].files) = (.storageKeys, text)
+        case "tokens":
+            services[index].access = .containerTokens
+            services[index].files = text
+        case "storage":
+            services[index].access = .storageKeys
+            services[index].files = text
         case "token_hosts": services[index].tokenHosts = texts
         case "token_as":
             guard let form = TokenForm(text) else {

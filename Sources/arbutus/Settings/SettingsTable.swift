@@ -8,7 +8,10 @@ struct SettingsError: Error, Equatable, CustomStringConvertible {
     /// The key whose value is invalid, if the error concerns one key.
     let key: String?
 
-    init(_ description: String, key: String? = nil) { (self.description, self.key) = (description, key) }
+    init(_ description: String, key: String? = nil) {
+        self.description = description
+        self.key = key
+    }
 }
 
 /// Holds unparsed settings by dotted key (`cluster.listen`), each with its origin. Flags override `ARBUTUS_*`

@@ -71,7 +71,9 @@ extension ClusterClient {
         var filter = ["name": name, "creator": creator, "shared": "\(isShared)"]
         if again { filter["again"] = "true" }
         var call = Call("/entries/import" + Self.query(filter))
-        (call.method, call.body, call.isSlow) = ("POST", file, true)
+        call.method = "POST"
+        call.body = file
+        call.isSlow = true
         call.fields["Content-Type"] = "application/octet-stream"
         return try await value(EntryImport.self, call)
     }
@@ -81,7 +83,9 @@ extension ClusterClient {
     /// - Parameter feature: GeoJSON with an id, which makes a retry idempotent.
     func addEntry(_ feature: Data) async throws -> EntryReport {
         var call = Call("/entries")
-        (call.method, call.body, call.isSlow) = ("POST", feature, true)
+        call.method = "POST"
+        call.body = feature
+        call.isSlow = true
         return try await value(EntryReport.self, call)
     }
 
@@ -112,7 +116,8 @@ extension ClusterClient {
         while true {
             try file.seek(toOffset: offset)
             var piece = Call(uploadPath)
-            (piece.method, piece.isSlow) = ("PATCH", true)
+            piece.method = "PATCH"
+            piece.isSlow = true
             piece.body = try file.read(upToCount: Self.pieceBytes) ?? Data()
             piece.fields = ["Upload-Offset": "\(offset)", "Content-Type": "application/offset+octet-stream"]
             let answer = try await send(piece)

@@ -28,7 +28,8 @@ enum ShapefileParts {
         let contents = try names.map { try Data(contentsOf: folder.appending(path: $0)) }
         let files = zip(names, contents).map { ZipArchive.File(name: $0, bytes: $1.count) }
         let archive = ZipArchive(files, time: Date())
-        var (packed, sums) = (Data(), [UInt32]())
+        var packed = Data()
+        var sums = [UInt32]()
         for (file, content) in zip(files, contents) {
             var sum = CRC32()
             content.withUnsafeBytes { sum.add($0) }

@@ -115,7 +115,10 @@ struct SharePutCommand: ParsableCommand {
             try ArgumentText.numbers($0, option: "--corners", form: "LAT,LON,LAT,LON")
         }
         let user = ProcessInfo.processInfo.environment["USER"] ?? ""
-        let (creator, isShared, name, again) = (String((creator ?? user).prefix(25)), !mine, name, again)
+        let creator = String((creator ?? user).prefix(25))
+        let isShared = !mine
+        let name = name
+        let again = again
         for path in files where !ShapefileParts.isSidecar(path, files) {
             guard let file = FileHandle(forReadingAtPath: path) else {
                 throw RequestError("cannot read \(path); check the path")

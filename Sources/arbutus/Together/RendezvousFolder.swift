@@ -159,7 +159,8 @@ struct RendezvousFolder: Sendable {
         guard info.st_mode & S_IFMT == S_IFDIR else {
             throw SettingsError("--together: \(folder) is a file; name a folder shared by all processes")
         }
-        let (isOwner, isSticky) = (info.st_uid == geteuid(), info.st_mode & S_ISVTX != 0)
+        let isOwner = info.st_uid == geteuid()
+        let isSticky = info.st_mode & S_ISVTX != 0
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         if isOwner, !isSticky, names.allSatisfy({ $0.wholeMatch(of: /job-[0-9a-f]{16}/) != nil }),
             chmod(folder, 0o700) == 0

@@ -56,7 +56,8 @@ final class SharedJob: SingleJobDelegate {
     private let resultLock = NSLock()
 
     init(_ options: Options, in folder: RendezvousFolder) {
-        (self.options, self.folder) = (options, folder)
+        self.options = options
+        self.folder = folder
     }
 
     /// How the round ended, and whether this process ended it; nil until then.
@@ -71,7 +72,8 @@ final class SharedJob: SingleJobDelegate {
     /// - Throws: `RuntimeError` if the folder cannot be written.
     func register(as name: String, at address: String) throws {
         try member.withLock { member in
-            (member.name, member.facts.address) = (name, address)
+            member.name = name
+            member.facts.address = address
             try folder.write(member.facts, as: name)
         }
     }
@@ -214,7 +216,8 @@ final class SharedJob: SingleJobDelegate {
 
     /// Adds the counters of all processes to a summary that covers only the assembly.
     private func addCounters(to summary: inout JobSummary) {
-        let (met, local) = (state.withLock { $0.met }, member.withLock { $0.facts })
+        let met = state.withLock { $0.met }
+        let local = member.withLock { $0.facts }
         let others = folder.names.filter { met.contains(RendezvousFolder.node(in: $0)) }.compactMap(
             folder.member)
         let rendered = others.reduce(local.tasks) { $0.union($1.tasks) }

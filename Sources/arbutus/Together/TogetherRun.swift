@@ -73,9 +73,12 @@ struct TogetherRun {
         var setup = NodeSetup(
             data: data.path, listen: Address("\(host):0"), seeds: [], secret: try folder.key(),
             limits: options.limits, outputs: data.path + "/mosaics", logger: logger)
-        (setup.isTemporary, setup.delegate, setup.signer) = (true, job, signer)
+        setup.isTemporary = true
+        setup.delegate = job
+        setup.signer = signer
         // The store is shared and unlimited, so that a stopped process leaves all results for the next.
-        (setup.blobs, setup.storeLimit) = (options.store, .max)
+        setup.blobs = options.store
+        setup.storeLimit = .max
         // Each process tells the others its packages, and only those that agree share a function's tasks.
         setup.python = options.functions?.pool.setup
         try setup.python?.readEnvironment()
@@ -105,7 +108,11 @@ struct TogetherRun {
         at host: String,
         _ printer: ProgressPrinter
     ) throws {
-        (self.request, self.job, self.node, self.folder, self.printer) = (request, job, node, folder, printer)
+        self.request = request
+        self.job = job
+        self.node = node
+        self.folder = folder
+        self.printer = printer
         // The nodes of a round have no other job.
         id = JobID(high: 1, low: 0)
         let port: Int

@@ -20,16 +20,22 @@ final class WriterLease: Sendable {
     /// - Returns: nil if `stop` returns true first.
     /// - Throws: `RuntimeError` when the folder cannot be written.
     init?(in folder: String, patience: Duration = timeout, stop: () -> Bool) throws {
-        var (leaseNumber, lastHeartbeat, unchangedSince) = (0, Data?.none, ContinuousClock.now)
+        var leaseNumber = 0
+        var lastHeartbeat = Data?.none
+        var unchangedSince = ContinuousClock.now
         while true {
             guard !stop() else { return nil }
             while access("\(folder)/writer-\(leaseNumber + 1)", F_OK) == 0 {
-                (leaseNumber, unchangedSince) = (leaseNumber + 1, .now)
+                leaseNumber += 1
+                unchangedSince = .now
             }
             let heartbeat =
                 leaseNumber == 0
                 ? Self.free : FileManager.default.contents(atPath: "\(folder)/writer-\(leaseNumber)/pulse")
-            if heartbeat != lastHeartbeat { (lastHeartbeat, unchangedSince) = (heartbeat, .now) }
+            if heartbeat != lastHeartbeat {
+                lastHeartbeat = heartbeat
+                unchangedSince = .now
+            }
             if heartbeat == Self.free || .now - unchangedSince >= patience,
                 try RendezvousFolder.createOnce(
                     "\(folder)/writer-\(leaseNumber + 1)", holding: "pulse", Data("0".utf8))
@@ -38,9 +44,8 @@ final class WriterLease: Sendable {
             }
             Thread.sleep(forTimeInterval: 0.1)
         }
-        (heartbeatPath, successorPath) = (
-            "\(folder)/writer-\(leaseNumber + 1)/pulse", "\(folder)/writer-\(leaseNumber + 2)"
-        )
+        heartbeatPath = "\(folder)/writer-\(leaseNumber + 1)/pulse"
+        successorPath = "\(folder)/writer-\(leaseNumber + 2)"
         scheduleHeartbeat(1)
     }
 
@@ -48,7 +53,8 @@ final class WriterLease: Sendable {
     var isLost: Bool {
         state.withLock { state in
             if .now - state.checkedAt >= .milliseconds(200) {
-                (state.isLost, state.checkedAt) = (state.isLost || access(successorPath, F_OK) == 0, .now)
+                state.isLost = state.isLost || access(successorPath, F_OK) == 0
+                state.checkedAt = .now
             }
             return state.isLost
         }

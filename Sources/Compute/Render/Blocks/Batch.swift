@@ -49,9 +49,13 @@ final class Batch: Sendable {
         finishedWindows: [PixelWindow], auxiliaryLayers names: [String],
         _ memory: TaskMemory, _ context: RenderContext, pool: BufferPool
     ) {
-        (self.blocks, self.rows, self.sparse) = (blocks, rows, sparse)
-        (self.task, self.finishedWindows) = (task, finishedWindows)
-        (self.memory, self.context) = (memory, context)
+        self.blocks = blocks
+        self.rows = rows
+        self.sparse = sparse
+        self.task = task
+        self.finishedWindows = finishedWindows
+        self.memory = memory
+        self.context = context
         self.pool = pool
         let loaded = Result { try context.models() }
         models = (try? loaded.get()) ?? [:]
@@ -89,7 +93,8 @@ final class Batch: Sendable {
 
     /// Returns the pixels of a block to compute. The range starts at a multiple of `ARB_GROUP`.
     func pixels(of block: Int) -> Range<Int> {
-        let (rows, width) = (rows ?? 0..<blocks[block].height, blocks[block].width)
+        let rows = rows ?? 0..<blocks[block].height
+        let width = blocks[block].width
         return rows.lowerBound * width / Int(ARB_GROUP) * Int(ARB_GROUP)..<rows.upperBound * width
     }
 

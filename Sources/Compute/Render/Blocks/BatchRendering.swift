@@ -17,7 +17,8 @@ struct BatchRendering: Sendable {
 
     /// - Parameter ahead: prefetches the remote data that the sweeps will read.
     init(_ batch: Batch, _ task: TaskGraph, ahead: ReadAhead?) {
-        (self.batch, self.task) = (batch, task)
+        self.batch = batch
+        self.task = task
         self.ahead = batch.context.plan.readsBySweep(batch.task) ? ahead : nil
         let keys = task.steps.map {
             StepCache.Key(zone: batch.task.zone, blocks: batch.blocks, rows: batch.rows, step: $0.cacheKey)
@@ -127,7 +128,8 @@ struct BatchRendering: Sendable {
     private func step(
         by sweep: Sweep, finished: @escaping @Sendable (Int) -> Void, _ shouldContinue: (Double) -> Bool
     ) -> StepValues? {
-        let (rendering, nodes) = (SweepRendering(sweep, over: batch), task.stepNodes)
+        let rendering = SweepRendering(sweep, over: batch)
+        let nodes = task.stepNodes
         guard let sweepResults = rendering.run(finished: finished, shouldContinue: shouldContinue) else {
             return nil
         }

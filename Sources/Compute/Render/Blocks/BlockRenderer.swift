@@ -27,10 +27,12 @@ final class BlockRenderer {
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     init(_ context: RenderContext, ahead: ReadAhead? = nil) throws {
         let plan = context.plan
-        (self.context, self.ahead) = (context, ahead)
+        self.context = context
+        self.ahead = ahead
         clip = try plan.rules.clip.map { try ClipMask(geoJSON: $0, grid: plan.grid) }
         // The pool holds two overview levels, a row of blocks of palette indices, and one block's planes.
-        let (task, edge) = (plan.taskEdge, Grid.blockEdge)
+        let task = plan.taskEdge
+        let edge = Grid.blockEdge
         let planes = max(plan.layers.count, context.graph.choices.planeCount)
         // A time series revisits all blocks of a window for each period.
         let pixels = context.steps == nil ? edge * edge : min(task * task, 4 * edge * edge)
@@ -66,7 +68,8 @@ final class BlockRenderer {
 
     /// The graph of a task, with the scenes that touch some of its blocks.
     func graph(of task: MosaicTask, over blocks: [PixelWindow]) -> (graph: TaskGraph, memory: TaskMemory) {
-        let (extents, bounds) = (context.plan.extents, blocks.map(context.plan.grid.bounds))
+        let extents = context.plan.extents
+        let bounds = blocks.map(context.plan.grid.bounds)
         let scenes = task.scenes.filter { bounds.contains(where: extents[$0].intersects) }
         if let lastGraph, lastGraph.task == task, lastGraph.scenes == scenes {
             return (lastGraph.graph, lastGraph.memory)

@@ -15,7 +15,8 @@ struct FoldPlanes: Sendable {
     private let spans: [Range<Int>]
 
     init(_ fold: Sweep.Fold, count: Int, sparse: SparsePixels?, from pool: BufferPool) {
-        (self.fold, spans) = (fold, sparse?.spans ?? [0..<count])
+        self.fold = fold
+        spans = sparse?.spans ?? [0..<count]
         results = fold.operands.map { _ in PooledPlane(count: count, from: pool) }
         state = PooledPlane(count: count * fold.running.stateBytes / 4, from: pool)
         for span in spans {

@@ -35,7 +35,8 @@ final class PrefetchPlanner {
     ///   - scenes: a subset of the task's scenes, or nil for all.
     ///   - depth: how many scenes a block is expected to read if the first valid value wins.
     func step(of number: Int, scenes: [Int]? = nil, depth: Int) -> ReadStep {
-        let (plan, task) = (observer.plan, observer.plan.tasks[number])
+        let plan = observer.plan
+        let task = observer.plan.tasks[number]
         let blocks = plan.blocks(of: task).filter { block in
             guard let clip, let kept = try? clip.plane(block) else { return true }
             return kept.contains(1)

@@ -155,7 +155,8 @@ public final class ReadAhead: Sendable {
             guard let planner = try? PrefetchPlanner(context) else { return }
             Self.prefetch(steps.indices, session, context.sources) { [(planner, steps[$0])] }
         }
-        (thread.name, thread.stackSize) = ("arbutus scout", 4 << 20)
+        thread.name = "arbutus scout"
+        thread.stackSize = 4 << 20
         thread.start()
         return session
     }
@@ -172,7 +173,8 @@ public final class ReadAhead: Sendable {
         _ steps: Range<Int>, _ session: PrefetchSession, _ sources: any SourceOpener,
         reads: (Int) -> [(planner: PrefetchPlanner, step: ReadStep)]
     ) {
-        var (pendingRanges, batchBytes) = ([StepRange](), bytesAtOnce.first)
+        var pendingRanges = [StepRange]()
+        var batchBytes = bytesAtOnce.first
         /// - Returns: the bytes of the step.
         func add(_ number: Int, _ found: (PrefetchPlanner, ReadStep) -> [ServerRange]) -> Int {
             guard session.isWanted(number) else { return 0 }
@@ -180,8 +182,10 @@ public final class ReadAhead: Sendable {
             pendingRanges += parts.map { ($0, number) }
             return parts.reduce(0) { $0 + $1.count }
         }
-        var (nextToOpen, nextToClassify) = (steps.lowerBound, steps.lowerBound + 1)
-        var (bytes, maxStepBytes) = (0, 1)
+        var nextToOpen = steps.lowerBound
+        var nextToClassify = steps.lowerBound + 1
+        var bytes = 0
+        var maxStepBytes = 1
         for number in steps where !session.hasEnded {
             while nextToOpen < min(number + 2 * stepsAhead, steps.upperBound) {
                 if session.isWanted(nextToOpen) {
@@ -190,7 +194,8 @@ public final class ReadAhead: Sendable {
                 nextToOpen += 1
             }
             let stepBytes = add(number) { $0.parts(of: $1) }
-            (bytes, maxStepBytes) = (bytes + stepBytes, max(maxStepBytes, stepBytes))
+            bytes += stepBytes
+            maxStepBytes = max(maxStepBytes, stepBytes)
             // A classification that is fetched too early would be evicted by the bands before it.
             let ahead = max(2, min(stepsAhead, ServerReads.maxAhead / maxStepBytes))
             while nextToClassify < min(number + ahead, steps.upperBound) {
@@ -199,13 +204,16 @@ public final class ReadAhead: Sendable {
             }
             guard bytes >= batchBytes || number == steps.upperBound - 1 else { continue }
             for part in batches(of: pendingRanges) { session.fetch(part) }
-            (pendingRanges, bytes, batchBytes) = ([], 0, min(2 * batchBytes, bytesAtOnce.most))
+            pendingRanges = []
+            bytes = 0
+            batchBytes = min(2 * batchBytes, bytesAtOnce.most)
         }
     }
 
     /// Splits the ranges, in order, into batches that leave half of the prefetch limit to others.
     private static func batches(of parts: [StepRange]) -> [[StepRange]] {
-        var (batches, bytes) = ([[StepRange]](), Int.max / 2)
+        var batches = [[StepRange]]()
+        var bytes = Int.max / 2
         for part in parts {
             if bytes + part.part.count > ServerReads.maxAhead / 2 {
                 batches.append([])

@@ -22,7 +22,9 @@ public struct RenderResources: Sendable {
         cores: Cores = Cores(1), series: SeriesMemory = SeriesMemory(), seriesBytes: Int = 0,
         spillFolder: String? = nil
     ) {
-        (self.cores, self.series, self.seriesBytes) = (cores, series, seriesBytes)
+        self.cores = cores
+        self.series = series
+        self.seriesBytes = seriesBytes
         self.spillFolder = spillFolder ?? NSTemporaryDirectory()
         spill = SpillFile(in: self.spillFolder)
     }
@@ -73,19 +75,32 @@ public final class RenderContext: Sendable {
         resources: RenderResources = RenderResources(), shortcuts: Shortcuts = .all,
         readsMaskedPixels: Bool = false
     ) {
-        (jobPlan, input) = (plan, FunctionInput(of: plan))
+        jobPlan = plan
+        input = FunctionInput(of: plan)
         let plan = input?.plan ?? plan
-        (self.plan, self.cache, self.sources) = (plan, cache, sources)
-        (self.resources, self.readsMaskedPixels, parent) = (resources, readsMaskedPixels, nil)
-        (graph, self.shortcuts) = (PlanGraph(plan), shortcuts)
+        self.plan = plan
+        self.cache = cache
+        self.sources = sources
+        self.resources = resources
+        self.readsMaskedPixels = readsMaskedPixels
+        parent = nil
+        graph = PlanGraph(plan)
+        self.shortcuts = shortcuts
         steps = plan.sharesSteps && shortcuts.contains(.sharedSteps) ? StepCache() : nil
     }
 
     private init(_ parent: RenderContext, zone: Int) {
-        (plan, cache, sources) = (parent.plan.zone(zone), parent.cache, parent.sources)
-        (resources, readsMaskedPixels, self.parent) = (parent.resources, parent.readsMaskedPixels, parent)
-        (jobPlan, input) = (parent.jobPlan, parent.input)
-        (graph, shortcuts, steps) = (parent.graph, parent.shortcuts, parent.steps)
+        plan = parent.plan.zone(zone)
+        cache = parent.cache
+        sources = parent.sources
+        resources = parent.resources
+        readsMaskedPixels = parent.readsMaskedPixels
+        self.parent = parent
+        jobPlan = parent.jobPlan
+        input = parent.input
+        graph = parent.graph
+        shortcuts = parent.shortcuts
+        steps = parent.steps
     }
 
     /// Returns the context for the tasks of a zone, or this context for nil.
@@ -128,7 +143,8 @@ public final class RenderContext: Sendable {
     func withObserver<T>(_ body: (SceneObserver) throws -> T) rethrows -> T {
         let waiting = idleObservers.withLock { Idle(observers: $0.observers.popLast().map { [$0] } ?? []) }
         let observer = waiting.observers.first ?? SceneObserver(plan: plan, cache: cache, sources: sources)
-        (observer.readsMaskedPixels, observer.shortcuts) = (readsMaskedPixels, shortcuts)
+        observer.readsMaskedPixels = readsMaskedPixels
+        observer.shortcuts = shortcuts
         observer.models = (parent ?? self).planModels
         let used = Idle(observers: [observer])
         defer { idleObservers.withLock { $0.observers += used.observers } }

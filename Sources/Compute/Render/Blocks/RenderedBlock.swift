@@ -26,8 +26,12 @@ struct FinishedPlane {
         values: UnsafeMutablePointer<Float>, depth: Int, reasons: UnsafeMutablePointer<UInt8>,
         scenes: UnsafeMutablePointer<UInt16>?, count: Int, pool: BufferPool
     ) {
-        (self.values, self.depth, self.reasons, self.scenes) = (values, depth, reasons, scenes)
-        (self.count, self.pool) = (count, pool)
+        self.values = values
+        self.depth = depth
+        self.reasons = reasons
+        self.scenes = scenes
+        self.count = count
+        self.pool = pool
     }
 
     /// Allocates `count` uninitialised pixels.
@@ -80,8 +84,10 @@ extension FinishedPlane {
         self.sparse = sparse
         let nodeValues = output.planes.map { UnsafePointer(nodes[$0]?.values) }
         for span in sparse?.spans ?? [0..<count] {
-            let (first, size) = (span.lowerBound, span.count)
-            let (planes, reasons) = (nodeValues.map { $0?.advanced(by: first) }, reasons + first)
+            let first = span.lowerBound
+            let size = span.count
+            let planes = nodeValues.map { $0?.advanced(by: first) }
+            let reasons = reasons + first
             reasons.update(from: inputReasons[0].values + first, count: size)
             if output.isComposite {
                 for (plane, input) in zip(planes, inputReasons) {

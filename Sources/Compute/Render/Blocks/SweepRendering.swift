@@ -48,7 +48,8 @@ final class SweepRendering: Sendable {
     private let sourceReads = Mutex(SourceReads())
 
     init(_ sweep: Sweep, over batch: Batch) {
-        (self.sweep, self.batch) = (sweep, batch)
+        self.sweep = sweep
+        self.batch = batch
         blocks = zip(batch.blocks, batch.sparse).map { block, sparse in
             Monitor(
                 Block(
@@ -105,7 +106,8 @@ final class SweepRendering: Sendable {
     }
 
     private func composite(_ number: Int, by observer: SceneObserver) {
-        let (run, plan) = (sweep.runs[number], batch.context.plan)
+        let run = sweep.runs[number]
+        let plan = batch.context.plan
         let passStage = sweep.stage(of: run)
         var count = 0
         for (block, state) in blocks.enumerated()
@@ -140,7 +142,8 @@ final class SweepRendering: Sendable {
     private func observe(
         _ scenes: [(scene: TaskScene, row: Int)], over block: Int, by observer: SceneObserver
     ) -> [Int: UnsafePointer<Float>] {
-        let (window, scratch) = (batch.blocks[block], observer.scratch)
+        let window = batch.blocks[block]
+        let scratch = observer.scratch
         var merged: [Int: UnsafeMutablePointer<Float>] = [:]
         var filledByPass: [Int: UnsafeMutablePointer<UInt8>] = [:]
         for (number, input) in sweep.graph.inputs.enumerated() where scenes.count > 1 && input.countsPasses {

@@ -22,7 +22,9 @@ final class AuxiliaryPlanes {
     private var cached: [(window: PixelWindow, planes: [String: Plane])] = []
 
     init(_ plan: MosaicPlan, sampler: BandSampler) {
-        (rules, outputGrid, self.sampler) = (plan.rules, plan.grid, sampler)
+        rules = plan.rules
+        outputGrid = plan.grid
+        self.sampler = sampler
     }
 
     /// Returns the values of each layer, with NaN for nodata. They stay valid until the window is evicted.
@@ -40,7 +42,8 @@ final class AuxiliaryPlanes {
     private func sample(_ band: Band, _ window: PixelWindow) throws -> Plane {
         let savedSettings = (sampler.fillsCorners, sampler.stripRows)
         defer { (sampler.fillsCorners, sampler.stripRows) = savedSettings }
-        (sampler.fillsCorners, sampler.stripRows) = (false, Grid.blockEdge)
+        sampler.fillsCorners = false
+        sampler.stripRows = Grid.blockEdge
         // Integers may be class codes, which must not be averaged.
         let ratio = try sampler.ratio(to: band.grid)
         let isAveraged = band.isClasses == false && ratio >= AdjoiningTiles.minRatio

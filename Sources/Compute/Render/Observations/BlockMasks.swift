@@ -34,7 +34,8 @@ struct BlockMasks {
     private let masks: [CloudMask?]
 
     init(_ rules: RenderRules, of choices: SceneChoices, sampler: BandSampler) {
-        (self.rules, self.sampler) = (rules, sampler)
+        self.rules = rules
+        self.sampler = sampler
         masks = choices.all.map {
             Set($0.bands).isSubset(of: rules.maskBands ?? [])
                 ? nil : CloudMask(rules.mask, canMaskSnow: $0.canMaskSnow)

@@ -33,7 +33,9 @@ struct DirectDifference {
             first.band.grid == second.band.grid
                 || [first, second].allSatisfy({ $0.band.grid.window.contains($0.window) })
         else { return nil }
-        (self.first, self.second, windows) = (first.band, second.band, (first.window, second.window))
+        self.first = first.band
+        self.second = second.band
+        windows = (first.window, second.window)
     }
 
     /// Writes the value of each pixel, with NaN for nodata, and its `Reason` code.
@@ -47,7 +49,9 @@ struct DirectDifference {
     ) throws {
         // The scale cancels; only bands of different scale are brought to reflectance first.
         let isScaled = first.radiometry.scale != second.radiometry.scale
-        let (a, b, width) = (windows.first, windows.second, windows.first.width)
+        let a = windows.first
+        let b = windows.second
+        let width = windows.first.width
         let inside = a.intersection(first.grid.window)
         if inside != a {
             values.update(repeating: .nan, count: a.count)

@@ -99,7 +99,8 @@ enum IndexKernel {
         defer { stack.deallocate() }
         let hasBranches = program.operations.contains(.choose)
         for start in stride(from: 0, to: count, by: chunk) {
-            let (size, reasons) = (min(chunk, count - start), reason + start)
+            let size = min(chunk, count - start)
+            let reasons = reason + start
             var top = 0
             for operation in program.operations {
                 top += 1 - operation.operands
@@ -132,7 +133,8 @@ enum IndexKernel {
             // A nodata band in the branch that a condition does not take must not invalidate the pixel.
             for pixel in 0..<size where reasons[pixel] == Reason.nodata.rawValue && stack[pixel].isFinite {
                 guard inputs.contains(where: { !$0.plane[start + pixel].isNaN }) else { continue }
-                (out[start + pixel], reasons[pixel]) = (stack[pixel], Reason.valid.rawValue)
+                out[start + pixel] = stack[pixel]
+                reasons[pixel] = Reason.valid.rawValue
             }
         }
     }

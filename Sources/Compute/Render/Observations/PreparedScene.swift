@@ -21,7 +21,8 @@ struct PreparedScene {
         _ number: Int, of plan: MosaicPlan, bands names: [String], _ choices: SceneChoices,
         _ sampler: BandSampler
     ) throws {
-        let (scene, rules) = (plan.scenes[number], plan.rules)
+        let scene = plan.scenes[number]
+        let rules = plan.rules
         var bands: [String: SampledBand] = [:]
         for name in names {
             guard let band = scene.bands[name] else { continue }
@@ -52,10 +53,10 @@ struct PreparedScene {
         }
         let mask = rules.maskBuffer > 0 || !coarse.isEmpty ? scene.classification : nil
         let maskRatio = try mask.map { try sampler.ratio(to: $0.grid) } ?? 0
-        (self.bands, radiometry) = (bands, bands.mapValues(\.band.radiometry))
-        (averaged, maskReach) = (
-            maskRatio < AdjoiningTiles.minRatio ? [] : Set(coarse), rules.maskBuffer * maskRatio
-        )
+        self.bands = bands
+        radiometry = bands.mapValues(\.band.radiometry)
+        averaged = maskRatio < AdjoiningTiles.minRatio ? [] : Set(coarse)
+        maskReach = rules.maskBuffer * maskRatio
         date = DateNumbers(secondsSince1970: scene.acquired, season: rules.season)
     }
 }

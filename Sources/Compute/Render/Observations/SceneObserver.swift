@@ -77,10 +77,12 @@ final class SceneObserver {
     private let sources: any SourceOpener
 
     init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener) {
-        (self.plan, self.sources) = (plan, sources)
+        self.plan = plan
+        self.sources = sources
         reader = SourceReader(cache: cache, sources: sources, plan: plan)
         sampler = BandSampler(job: plan.grid, reader: reader, scratch: scratch)
-        (choices, usedBands) = (plan.choices, plan.usedBands)
+        choices = plan.choices
+        usedBands = plan.usedBands
         masks = BlockMasks(plan.rules, of: choices, sampler: sampler)
         auxiliaryLayers = AuxiliaryPlanes(plan, sampler: sampler)
     }
@@ -242,7 +244,8 @@ final class SceneObserver {
         let choice = choices.all[view.target.choice]
         if let problem = choice.reads.lazy.compactMap({ sampled.readErrors[$0] }).first { throw problem }
         let setting = try sampled.setting.get()
-        let (names, planes) = (choice.bands, bands(of: choice, scene, sampled, window.count))
+        let names = choice.bands
+        let planes = bands(of: choice, scene, sampled, window.count)
         let (values, reasons) = compute(
             choice, planes, without: sampled.planes, scene.radiometry, setting, window.count)
         if let mask { arb_hide(mask.plane, reasons, window.count) }
@@ -258,9 +261,8 @@ final class SceneObserver {
         view.target.blank(values, reasons, into: first, count: window.count)
         var resultPlanes = [first] + (1..<choice.planes.count).map { values + $0 * window.count }
         for (place, name) in names.enumerated() where view.target.input.pick == .bySpectrum {
-            let (rule, plane) = (
-                scene.radiometry[name]!, scratch.floats(.spectrum(place), atLeast: window.count)
-            )
+            let rule = scene.radiometry[name]!
+            let plane = scratch.floats(.spectrum(place), atLeast: window.count)
             arb_reflectance(
                 planes[name]!, Float(rule.offset), Float(rule.scale), rule.lowerBound(plan.rules.clamp),
                 plane, window.count)

@@ -9,7 +9,8 @@ final class PooledPlane<Value: BitwiseCopyable>: @unchecked Sendable {
 
     /// - Parameter value: the initial value of all pixels, or nil to leave them uninitialised.
     init(count: Int, of value: Value? = nil, from pool: BufferPool) {
-        (self.count, self.pool) = (count, pool)
+        self.count = count
+        self.pool = pool
         values = pool.plane(count: count)
         if let value { values.initialize(repeating: value, count: count) }
     }

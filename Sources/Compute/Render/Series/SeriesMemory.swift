@@ -61,7 +61,8 @@ public final class SeriesMemory: Sendable {
         while true {
             let loan = state.wait(atMost: .milliseconds(100)) { state -> Int? in
                 if state.queue.first == ticket, state.lentBytes == 0 || state.lentBytes + bytes <= limit {
-                    (state.lentBytes, state.lastProgress) = (state.lentBytes + bytes, .now)
+                    state.lentBytes += bytes
+                    state.lastProgress = .now
                     return bytes
                 }
                 return state.lentBytes > 0 && .now - state.lastProgress > timeout ? 0 : nil

@@ -80,8 +80,10 @@ final class SeriesStore: Sendable {
     ///   - ownBytes: the worker's allowance, which does not count against the limit.
     ///   - limit: the most bytes of all series in `memory` together.
     init(bytes: Int, ownBytes: Int, limit: Int, _ memory: SeriesMemory, _ spill: SpillFile) {
-        (self.memory, self.spill) = (memory, spill)
-        (self.ownBytes, self.limit) = (ownBytes, limit)
+        self.memory = memory
+        self.spill = spill
+        self.ownBytes = ownBytes
+        self.limit = limit
         chunkBytes = min(Self.maxChunkBytes, 1 << (Int.bitWidth - (max(4096, bytes) - 1).leadingZeroBitCount))
         exceedsCPUCache = bytes > SeriesMemory.sliceBytes
     }

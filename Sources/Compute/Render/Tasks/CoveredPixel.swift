@@ -37,7 +37,8 @@ extension FieldOutlines {
     /// Returns a field's pixels in a task's window, row by row. Slivers under 1 % of a pixel, or of the field
     /// if that is smaller, are omitted as artefacts of rounded vertices.
     public func pixels(of field: Int, in window: PixelWindow) -> [CoveredPixel] {
-        let (box, minFraction) = (self.window(of: field).intersection(window), min(1, areas[field]) / 100)
+        let box = self.window(of: field).intersection(window)
+        let minFraction = min(1, areas[field]) / 100
         guard !box.isEmpty else { return [] }
         // `cover` needs one extra column in each row.
         var fractions = [Double](repeating: 0, count: (box.width + 1) * box.height)

@@ -36,7 +36,8 @@ public enum FieldProbe {
             RenderContext(
                 plan: probed, cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing))
         let tasks = plan.tasks(ofMosaic: mosaic).map { plan.tasks[$0] }.filter { $0.zone ?? 0 == zone }
-        let (edge, window) = (Grid.blockEdge, fields.window(of: field))
+        let edge = Grid.blockEdge
+        let window = fields.window(of: field)
         var pixels: [FieldPixel] = []
         for top in stride(from: window.y / edge * edge, to: window.endY, by: edge) {
             for left in stride(from: window.x / edge * edge, to: window.endX, by: edge) {

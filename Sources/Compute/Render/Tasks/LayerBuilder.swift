@@ -41,7 +41,9 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
         private let memory: BufferPool
 
         init(columns: Int, rows: Int, memory: BufferPool) {
-            (self.columns, self.rows, self.memory) = (columns, rows, memory)
+            self.columns = columns
+            self.rows = rows
+            self.memory = memory
             pixels = memory.plane(count: columns * rows)
             pixels.initialize(repeating: .missing, count: columns * rows)
         }
@@ -53,8 +55,11 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
     init(
         layer: OutputLayer, coder: Coder, columns: Int, rows: Int, taskEdge: Int, memory: BufferPool
     ) {
-        (self.memory, self.layer, self.coder) = (memory, layer, coder)
-        (self.columns, self.rows) = (columns, rows)
+        self.memory = memory
+        self.layer = layer
+        self.coder = coder
+        self.columns = columns
+        self.rows = rows
         levelCount = Blob.levelCount(taskEdge: taskEdge)
         overview = Plane(columns: (columns + 1) / 2, rows: (rows + 1) / 2, memory: memory)
         palette = memory.plane(count: columns * Grid.blockEdge * Coder.imagePixelBytes)

@@ -44,7 +44,8 @@ extension ColourBlockCoder: LayerCoder {
     func pixels(of plane: FinishedPlane, _ layer: OutputLayer) -> UnsafePointer<ColourPixel> {
         precondition(
             plane.depth == 3 && plane.count <= block.count, "\(plane.depth) planes of \(plane.count)")
-        let (values, count) = (plane.values, plane.count)
+        let values = plane.values
+        let count = plane.count
         let scale = ColourScale(layer)
         for pixel in 0..<count {
             block[pixel] = scale.pixel(values[pixel], values[count + pixel], values[2 * count + pixel])

@@ -92,9 +92,8 @@ public enum OutputSample {
             // The scenes form `maxDates` equal groups, and the middle one represents each.
             let representative = plan.scenes[
                 (2 * (number * maxDates / plan.scenes.count) + 1) * plan.scenes.count / (2 * maxDates)]
-            (thinnedPlan.scenes[number].bands, thinnedPlan.scenes[number].classification) = (
-                representative.bands, representative.classification
-            )
+            thinnedPlan.scenes[number].bands = representative.bands
+            thinnedPlan.scenes[number].classification = representative.classification
         }
         return thinnedPlan
     }

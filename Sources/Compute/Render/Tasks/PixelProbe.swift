@@ -67,7 +67,9 @@ public final class PixelProbe {
         }
         mosaicRenderer = try renderer(probedPlan)
         probedPlan = probedPlan.withSceneInputsAsOutputs()
-        (probedPlan.rules.select, probedPlan.rules.guide, probedPlan.rules.clip) = (.first, nil, nil)
+        probedPlan.rules.select = .first
+        probedPlan.rules.guide = nil
+        probedPlan.rules.clip = nil
         sceneRenderer = try renderer(probedPlan)
     }
 
@@ -132,7 +134,8 @@ public final class PixelProbe {
     )
         -> (verdicts: [PixelVerdict], failures: [RasterError])
     {
-        let (edge, grid) = (Grid.blockEdge, plan.grid)
+        let edge = Grid.blockEdge
+        let grid = plan.grid
         let (x, y) = (pixel.x / edge * edge, pixel.y / edge * edge)
         let whole = PixelWindow(
             x: x, y: y, width: min(edge, grid.columns - x), height: min(edge, grid.rows - y))

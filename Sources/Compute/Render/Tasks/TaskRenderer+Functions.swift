@@ -105,11 +105,13 @@ extension TaskRenderer {
         to output: (UnsafeRawBufferPointer) throws -> Void
     ) throws -> (steps: [[UInt8]], all: [UInt8]) {
         try ChunkMessage(chunk, of: function).bytes.withUnsafeBytes(output)
-        let (window, inner, depth) = (chunk.window, chunk.inner, function.inputPlanes / function.steps.count)
+        let window = chunk.window
+        let inner = chunk.inner
+        let depth = function.inputPlanes / function.steps.count
         let outside = [UInt8](repeating: Reason.outside.rawValue, count: inner.count)
-        var (values, steps, all) = (
-            [Float](repeating: .nan, count: depth * window.count), [[UInt8]](), outside
-        )
+        var values = [Float](repeating: .nan, count: depth * window.count)
+        var steps = [[UInt8]]()
+        var all = outside
         var fillCount = 0
         for (place, number) in chunk.steps.enumerated() {
             var reasons = outside
@@ -206,10 +208,8 @@ extension RenderedBlock {
         _ part: PixelWindow, into values: inout [Float], of window: PixelWindow,
         merging reasons: inout [UInt8], of inner: PixelWindow
     ) {
-        let (common, sources) = (
-            part.intersection(inner),
-            planes.flatMap { plane in (0..<plane.depth).map { plane.values + $0 * plane.count } }
-        )
+        let common = part.intersection(inner)
+        let sources = planes.flatMap { plane in (0..<plane.depth).map { plane.values + $0 * plane.count } }
         values.withUnsafeMutableBufferPointer { values in
             for (number, source) in sources.enumerated() {
                 let target =

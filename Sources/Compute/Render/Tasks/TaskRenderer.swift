@@ -43,7 +43,9 @@ public final class TaskRenderer {
     /// - Parameter ahead: prefetches remote data for tasks with many scenes.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public init(_ context: RenderContext, ahead: ReadAhead? = nil) throws {
-        (planContext, self.ahead, zone) = (context, ahead, context.plan.tasks.first?.zone)
+        planContext = context
+        self.ahead = ahead
+        zone = context.plan.tasks.first?.zone
         blocks = try BlockRenderer(context.zone(zone), ahead: ahead)
         aggregator =
             context.jobPlan.makesTables ? ZonalAggregator(layerCount: context.jobPlan.layers.count) : nil
@@ -86,10 +88,13 @@ public final class TaskRenderer {
         of task: MosaicTask, progress: (Double) -> Void, isCancelled: () -> Bool,
         _ body: (_ next: () -> RenderedBlock?) throws -> T
     ) rethrows -> (T, changed: [RasterError]) {
-        let (context, plan) = (blocks.context, blocks.context.plan)
+        let context = blocks.context
+        let plan = blocks.context.plan
         let blockWindows = plan.blocks(of: task)
-        let (resources, isDeep) = (context.resources, TaskDepth.isDeep(task.scenes) || plan.sharesSteps)
-        var (batches, borrowedBytes) = (blockWindows.map { [$0] }, 0)
+        let resources = context.resources
+        let isDeep = TaskDepth.isDeep(task.scenes) || plan.sharesSteps
+        var batches = blockWindows.map { [$0] }
+        var borrowedBytes = 0
         defer { resources.series.giveBack(&borrowedBytes) }
         if plan.readsBySweep(task) {
             let memory = blocks.graph(of: task, over: blockWindows).memory
@@ -101,7 +106,8 @@ public final class TaskRenderer {
         } else {
             blocks.decodeAhead(blockWindows, scenes: task.scenes, isCancelled: isCancelled)
         }
-        var (ready, batchNumber) = (ArraySlice<RenderedBlock>(), 0)
+        var ready = ArraySlice<RenderedBlock>()
+        var batchNumber = 0
         defer { for image in ready { image.recycle() } }
         func next(_ progress: (Double) -> Void, _ isCancelled: () -> Bool) -> RenderedBlock? {
             guard !isCancelled() else { return nil }
@@ -128,7 +134,8 @@ public final class TaskRenderer {
         }
         let reads = blocks.takeReads()
         assumedFillCount = reads.fill.values.reduce(0, +)
-        (bytesRead, filesOpened) = (bytesRead + reads.bytes, filesOpened + reads.opened)
+        bytesRead += reads.bytes
+        filesOpened += reads.opened
         return (result, reads.changedFiles)
     }
 
@@ -200,7 +207,9 @@ public final class TaskRenderer {
     }
 
     func builder(of layer: OutputLayer, _ window: PixelWindow) -> any TaskLayer {
-        let (columns, rows, edge) = (window.width, window.height, plan.taskEdge)
+        let columns = window.width
+        let rows = window.height
+        let edge = plan.taskEdge
         return layer.isTrueColour
             ? LayerBuilder(
                 layer: layer, coder: colourCoder, columns: columns, rows: rows, taskEdge: edge,

@@ -102,7 +102,8 @@ final class ZonalAggregator {
         _ context: RenderContext
     ) throws {
         // The grid of a function's input may begin before that of the job.
-        let (window, inner) = (task.window, context.input?.chunks[task.number].inner ?? task.window)
+        let window = task.window
+        let inner = context.input?.chunks[task.number].inner ?? task.window
         let start =
             classes.pointer(for: window.count) + (block.y - window.y) * window.width + block.x - window.x
         for row in 0..<block.height {
@@ -116,7 +117,8 @@ final class ZonalAggregator {
                         name]
             else { return }
             for row in 0..<block.height {
-                let (target, first) = (start + row * window.width, row * block.width)
+                let target = start + row * window.width
+                let first = row * block.width
                 target.update(from: values + first, count: block.width)
                 if let plane { arb_blank(target, plane.reasons + first, target, block.width) }
             }
@@ -140,7 +142,9 @@ final class ZonalAggregator {
     private func classes(of field: Int, of fields: FieldOutlines, _ box: PixelWindow, in window: PixelWindow)
         -> [Float]
     {
-        var (found, last, acceptsMore) = (Set<Float>(), Float.nan, true)
+        var found = Set<Float>()
+        var last = Float.nan
+        var acceptsMore = true
         var hasGaps = false
         let values = classes.pointer(for: window.count)
         strips(of: field, of: fields, box) { strip, shares in
@@ -221,7 +225,8 @@ private final class FieldPlane {
 
     /// Resets the plane for a new task's window.
     func begin(_ window: PixelWindow, _ rules: AreaRules?) {
-        (self.window, self.rules) = (window, rules)
+        self.window = window
+        self.rules = rules
         records.truncate()
     }
 
@@ -321,7 +326,8 @@ private final class FieldPlane {
         if let wholeArea, whole.add(record, values) {
             cells.removeAll(keepingCapacity: true)
             FieldRow(whole, area: wholeArea).appendStatistics(to: &cells)
-            (record.length, record.isFormatted) = (cells.count, true)
+            record.length = cells.count
+            record.isFormatted = true
         }
         records.append(record.bytes)
         if record.isFormatted { records.append(cells) } else { records.append(values) }
@@ -335,7 +341,8 @@ extension PixelWindow {
         _ shares: UnsafePointer<Double>, in whole: PixelWindow, _ body: (_ share: Int, _ place: Int) -> Void
     ) {
         for row in 0..<height {
-            let (first, start) = (row * (width + 1), (y - whole.y + row) * whole.width + x - whole.x)
+            let first = row * (width + 1)
+            let start = (y - whole.y + row) * whole.width + x - whole.x
             for column in 0..<width where shares[first + column] > 0 { body(first + column, start + column) }
         }
     }
@@ -353,7 +360,8 @@ private final class GrowingBuffer<Element: BitwiseCopyable> {
         let larger = UnsafeMutablePointer<Element>.allocate(capacity: count)
         larger.update(from: base, count: capacity)
         base.deallocate()
-        (base, capacity) = (larger, count)
+        base = larger
+        capacity = count
         return base
     }
 }

@@ -178,7 +178,8 @@ final class BandSampler {
                 band, left: columns[0].first, right: columns[columns.count - 1].first + 1, top: rows[0].first,
                 bottom: rows[rows.count - 1].first + 1, without: hidden)
         else { return target.update(repeating: .nan, count: x.count * y.count) }
-        let (window, pixels) = (source.window, source.pixels)
+        let window = source.window
+        let pixels = source.pixels
         let first = columns.map { Int32(clamping: $0.first - window.x) }
         let weights = columns.map(\.weight)
         let values = scratch.floats(.rowValues, atLeast: window.width + 2)
@@ -241,7 +242,8 @@ final class BandSampler {
             let source = try load(
                 band, left: box.x, right: box.endX - 1, top: box.y, bottom: box.endY - 1, without: hidden)
         else { return target.update(repeating: .nan, count: count) }
-        let (window, pixels) = (source.window, source.pixels)
+        let window = source.window
+        let pixels = source.pixels
         if method == .nearest {
             countUp(to: count) { index in
                 let x = Self.nearest(xs[index], of: band.grid.columns) - window.x

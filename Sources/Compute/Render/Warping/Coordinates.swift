@@ -86,7 +86,8 @@ struct Coordinates {
             let leftY = quad.y.0 + (quad.y.2 - quad.y.0) * down
             let rightY = quad.y.1 + (quad.y.3 - quad.y.1) * down
             let line = (row - window.y) * window.width + part.x - window.x
-            let (first, count) = (Int32(part.x - square.x), Int32(part.width))
+            let first = Int32(part.x - square.x)
+            let count = Int32(part.width)
             arb_interpolate(leftX, rightX, first, step, xs + line, count)
             arb_interpolate(leftY, rightY, first, step, ys + line, count)
         }

@@ -59,7 +59,8 @@ final class SampleMask {
         _ pixels: UnsafeMutablePointer<Float>, _ window: PixelWindow, stride: Int, of band: Band,
         from reader: SourceReader, scratch: Scratch
     ) throws {
-        let (maskGrid, grid) = (classification.grid, band.grid)
+        let maskGrid = classification.grid
+        let grid = band.grid
         guard maskGrid.crs == grid.crs else {
             return try blankReprojected(
                 pixels, window, stride: stride, of: band, from: reader, scratch: scratch)

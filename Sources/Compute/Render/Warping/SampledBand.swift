@@ -98,10 +98,8 @@ struct SampledBand: Sendable {
             func readTile(_ tile: Band, at place: PixelWindow, hidden: SampleMask?) throws {
                 let part = loaded.intersection(place)
                 guard !part.isEmpty else { return }
-                let (start, source) = (
-                    pixels + (part.y - loaded.y) * loaded.width + part.x - loaded.x,
-                    part.offset(x: -place.x, y: -place.y)
-                )
+                let start = pixels + (part.y - loaded.y) * loaded.width + part.x - loaded.x
+                let source = part.offset(x: -place.x, y: -place.y)
                 try reader.read(tile, source, into: start, stride: loaded.width)
                 try hidden?.blank(
                     start, source, stride: loaded.width, of: tile, from: reader, scratch: scratch)

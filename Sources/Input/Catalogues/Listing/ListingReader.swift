@@ -185,7 +185,11 @@ extension FoundScene {
         name(about.product)
         level = about.level
         datetime = about.acquired.flatMap { SceneTime(Timestamp.text($0)) }
-        (cloudCover, tile, datatake, strip) = (about.cloudCover, about.tile, about.datatake, about.strip)
-        (generated, baseline) = (about.generated, about.baseline)
+        cloudCover = about.cloudCover
+        tile = about.tile
+        datatake = about.datatake
+        strip = about.strip
+        generated = about.generated
+        baseline = about.baseline
     }
 }

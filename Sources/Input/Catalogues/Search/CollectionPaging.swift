@@ -24,7 +24,8 @@ public struct CollectionPaging {
     ///   - service: the service's name in messages.
     /// - Throws: `SceneError` for an invalid address.
     public init(at root: String, of service: String) throws {
-        (self.root, self.service) = (try APIRoot(root), service)
+        self.root = try APIRoot(root)
+        self.service = service
         startWithNextPageSize()
     }
 

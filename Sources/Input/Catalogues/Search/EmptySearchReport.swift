@@ -15,7 +15,10 @@ public struct EmptySearchReport: Sendable {
     public var remedy = "check the area, or use other dates"
 
     /// Starts the explanation for a `filter` that matched nothing.
-    public init(_ filter: SceneFilter, subject: String) { (self.filter, self.subject) = (filter, subject) }
+    public init(_ filter: SceneFilter, subject: String) {
+        self.filter = filter
+        self.subject = subject
+    }
 
     /// The margins in days by which the period is widened, in turn, to find the nearest dates.
     public static let marginDays = [20.0, 120, 1100]
@@ -71,7 +74,8 @@ public struct EmptySearchReport: Sendable {
         for scene in scenes {
             guard let time = scene.acquired, isWanted(time) else { continue }
             if let known = latest, (time > known) == isReversed { continue }
-            (latest, cloud) = (time, scene.cloudCover)
+            latest = time
+            cloud = scene.cloudCover
         }
         return latest.map { Timestamp.day($0) + (cloud.map { " (\(Self.percent($0)) clouds)" } ?? "") }
     }

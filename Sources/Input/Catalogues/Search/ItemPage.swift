@@ -9,7 +9,10 @@ public struct ItemPage: Sendable {
     private let features: [Json]
     private let reader: ItemReader
 
-    init(_ features: [Json], _ reader: ItemReader) { (self.features, self.reader) = (features, reader) }
+    init(_ features: [Json], _ reader: ItemReader) {
+        self.features = features
+        self.reader = reader
+    }
 
     /// The result of converting the items.
     public struct Contents: Sendable {

@@ -40,11 +40,14 @@ public struct ItemPaging {
     /// - Throws: `SceneError` for an invalid address.
     public init(_ search: ItemSearch, at root: String, reader: ItemReader) throws {
         self.root = try APIRoot(root)
-        var (reader, search) = (reader, search)
+        var reader = reader
+        var search = search
         search.properties = reader.keepsProperties ? nil : reader.readOptions.filter?.names ?? []
         reader.root = self.root
-        (self.search, self.reader) = (search, reader)
-        (pageSize, lastAcceptedSize) = (search.pageSize, search.pageSize)
+        self.search = search
+        self.reader = reader
+        pageSize = search.pageSize
+        lastAcceptedSize = search.pageSize
         current = PageQuery(url: self.root.place("/search"), body: search.members(isPlain: false))
     }
 
@@ -114,7 +117,9 @@ public struct ItemPaging {
         // Servers that filter after paging return empty pages, while others link to empty pages for ever.
         let shouldFollow = isNew || (1...2).contains(emptyPages) && seenIDs.count < reportedCount ?? .max
         if shouldFollow, let next = candidates.first {
-            (current, fallbacks, followsLink) = (next, Array(candidates.dropFirst()), true)
+            current = next
+            fallbacks = Array(candidates.dropFirst())
+            followsLink = true
             if next.body != nil || pageSize < search.pageSize { current.limit(to: pageSize) }
             if request != previousRequest { return }
         }
@@ -155,7 +160,8 @@ public struct ItemPaging {
             usesGET
             ? getRequest(search)
             : PageQuery(url: root.place("/search"), body: search.members(isPlain: isPlain))
-        (fallbacks, followsLink) = ([], false)
+        fallbacks = []
+        followsLink = false
     }
 
     // MARK: Failures
@@ -231,7 +237,10 @@ public struct ItemPaging {
     /// Restarts the search without STAC API extensions.
     private mutating func restart() {
         isPlain = true
-        (seenIDs, reportedCount, lastTime, order) = ([], nil, nil, .unknown)
+        seenIDs = []
+        reportedCount = nil
+        lastTime = nil
+        order = .unknown
         requestFirstPage(for: search)
     }
 

@@ -41,7 +41,9 @@ public struct SceneName: Codable, Hashable, Sendable {
 
     /// Creates the name of the STAC item `id` in a collection of a service.
     public init(service: String, collection: String, id: String) {
-        (self.service, self.collection, self.id) = (service, collection, id)
+        self.service = service
+        self.collection = collection
+        self.id = id
     }
 }
 

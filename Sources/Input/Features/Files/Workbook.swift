@@ -67,12 +67,14 @@ struct Workbook {
 
     /// Converts a sheet's data to CSV. Rows and cells that the sheet omits become empty.
     private func table(_ data: XmlElement, limit: Int) throws -> [UInt8] {
-        var (text, line) = ([UInt8](), 1)
+        var text = [UInt8]()
+        var line = 1
         for row in data.children {
             let number = min(1 << 20, row.attribute("r").flatMap { Int($0) } ?? line)
             if number > line { text += repeatElement(0x0A, count: number - line) }
             line = max(line, number) + 1
-            var (next, written) = (0, 0)
+            var next = 0
+            var written = 0
             for cell in row.children where cell.isNamed("c") {
                 let letters = cell.attribute("r")?.utf8.prefix(3).prefix { (65...90).contains($0) }
                 let column = max(next, letters.map { $0.reduce(0) { $0 * 26 + Int($1) - 64 } - 1 } ?? 0)
@@ -107,7 +109,8 @@ struct Workbook {
         switch formats.indices.contains(style) ? formats[style] : .plain {
         case .date where (0..<2_900_000).contains(number):
             let moment = Timestamp.text(((number - epochDays) * 86_400).rounded())
-            let (day, time) = (moment.prefix(10), moment.dropFirst(11).prefix(8))
+            let day = moment.prefix(10)
+            let time = moment.dropFirst(11).prefix(8)
             return number < 1 ? String(time) : time == "00:00:00" ? String(day) : "\(day) \(time)"
         case .duration where (0..<2_900_000).contains(number):
             let seconds = Int((number * 86_400).rounded())

@@ -14,10 +14,12 @@ enum GeoJSONReader {
             if layers.last.map({ $0.crs != crs }) ?? true {
                 var layer = FeatureLayer()
                 // `fractional` collects the names of the columns that hold non-integer numbers.
-                (layer.crs, layer.fractional) = (crs, [])
+                layer.crs = crs
+                layer.fractional = []
                 layers.append(layer)
             }
-            let (last, features) = (layers.count - 1, json["features"]?.array ?? json.array)
+            let last = layers.count - 1
+            let features = json["features"]?.array ?? json.array
             if features == nil { layers[last].isTable = false }
             for (index, feature) in (features ?? [json]).enumerated() where remaining >= 0 {
                 add(feature, at: features == nil ? "the feature" : "feature \(index + 1)", to: &layers[last])

@@ -3,7 +3,8 @@ struct GpxReader {
     private var warnings: Set<String> = []
 
     static func read(_ document: XmlDocument, limit: Int) throws -> FeatureFile {
-        var (reader, layer) = (GpxReader(), FeatureLayer())
+        var reader = GpxReader()
+        var layer = FeatureLayer()
         layer.isTable = false
         var counts: [String: Int] = [:]
         for element in document.root.children where layer.features.count <= limit {

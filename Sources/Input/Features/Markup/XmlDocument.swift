@@ -40,7 +40,11 @@ final class XmlDocument {
             throw FeatureError("it is too large")
         }
         defer { XML_ParserFree(parser) }
-        (self.parser, bytes, nodes, openElements, nameHashes) = (parser, [], [], [], [])
+        self.parser = parser
+        bytes = []
+        nodes = []
+        openElements = []
+        nameHashes = []
         XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
         XML_SetStartDoctypeDeclHandler(parser) { data, _, _, _, _ in XML_StopParser(document(data).parser, 0)
         }
@@ -72,7 +76,8 @@ final class XmlDocument {
         // The readers descend recursively.
         if openElements.count >= 256 || nameHashes.count > Self.maxNames { XML_StopParser(parser, 0) }
         let start = Int32(bytes.count)
-        var (next, rest) = (Optional(name), attributes)
+        var next = Optional(name)
+        var rest = attributes
         while let string = next {
             let text = UnsafeRawBufferPointer(start: string, count: strlen(string) + 1)
             bytes += text
@@ -80,7 +85,8 @@ final class XmlDocument {
             if rest == attributes || (rest - attributes) % 2 == 1 {
                 nameHashes.insert(text.reduce(0) { $0 &* 131 &+ Int($1) })
             }
-            (next, rest) = (rest.pointee, rest + 1)
+            next = rest.pointee
+            rest += 1
         }
         openElements.append((nodes.count, []))
         nodes.append(Node(tag: start..<Int32(bytes.count)))

@@ -74,11 +74,14 @@ struct XmlRepair {
         guard depth > 0 else { return omit(text) }
         var text = text
         while let byte = text.first {
-            var (scalar, length) = (Unicode.Scalar(byte), 1)
+            var scalar = Unicode.Scalar(byte)
+            var length = 1
             if hasEntities, scalar == "&", case (let entity?, let count) = MarkupEntity.first(in: text) {
-                (scalar, length) = (entity, count)
+                scalar = entity
+                length = count
             } else if byte == 0xEF, text.starts(with: "\u{FFFE}".utf8) || text.starts(with: "\u{FFFF}".utf8) {
-                (scalar, length) = (" ", 3)
+                scalar = " "
+                length = 3
             }
             switch scalar.value {
             case 0...8, 11, 12, 14...31, 0xFFFE, 0xFFFF: output.append(0x20)  // XML forbids these.

@@ -6,7 +6,8 @@ public struct Position: Hashable, Sendable {
 
     /// Creates a position. The order of the coordinates is GeoJSON's.
     public init(_ longitude: Double, _ latitude: Double) {
-        (self.longitude, self.latitude) = (longitude, latitude)
+        self.longitude = longitude
+        self.latitude = latitude
     }
 }
 
@@ -63,7 +64,8 @@ public struct Feature {
         at place: String, _ attributes: [Attribute], lacking geometryTerm: String = "geometry",
         read: () throws -> FeatureShape?
     ) {
-        (self.place, self.attributes) = (place, attributes)
+        self.place = place
+        self.attributes = attributes
         do {
             geometry = try read().map(Geometry.shape) ?? .missing("\(place) has no \(geometryTerm)")
         } catch { geometry = .broken("\(place): \(error)") }

@@ -22,6 +22,8 @@ public struct FeatureFile {
     /// - Parameter emptyMessage: the error message if there is no feature.
     init(_ kind: Kind, _ layers: [FeatureLayer], warnings: [String] = [], else emptyMessage: String) throws {
         guard layers.contains(where: { !$0.features.isEmpty }) else { throw FeatureError(emptyMessage) }
-        (self.kind, self.layers, self.warnings) = (kind, layers, warnings)
+        self.kind = kind
+        self.layers = layers
+        self.warnings = warnings
     }
 }

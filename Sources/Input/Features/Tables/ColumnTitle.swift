@@ -49,7 +49,8 @@ struct ColumnTitle {
         else {
             return nil
         }
-        (axis, rank) = (best.axis, best.rank)
+        axis = best.axis
+        rank = best.rank
         let rest = words.filter { word in !found.contains { $0.word == word } }
         let sides = rest.compactMap(AngleText.side).filter { $0.axis == best.axis }
         isNegated = !sides.isEmpty && sides.allSatisfy(\.isNegative)

@@ -103,7 +103,10 @@ struct TableHeader {
     }
 
     private init(_ names: [String], _ place: CoordinateColumns, _ rows: TableRows, isCommaSeparated: Bool) {
-        (self.names, self.place, self.rows, self.isCommaSeparated) = (names, place, rows, isCommaSeparated)
+        self.names = names
+        self.place = place
+        self.rows = rows
+        self.isCommaSeparated = isCommaSeparated
         self.rows.width = names.count
         findHemispheres()
         let geometryColumns = place.indices + hemispheres

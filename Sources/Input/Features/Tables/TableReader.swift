@@ -5,10 +5,12 @@ import Basics
 enum TableReader {
     static func read(_ text: [UInt8], limit: Int, choice: FeatureReadOptions) throws -> FeatureFile {
         let header = try TableHeader(text, choice)
-        var (rows, layer) = (header.rows, FeatureLayer())
+        var rows = header.rows
+        var layer = FeatureLayer()
         while layer.features.count <= limit, let row = try rows.next() {
             if row.isEmpty || row.cells.count == 1 && row.cells[0].hasPrefix("#") { continue }
-            let (place, cells) = ("line \(row.line)", row.cells.map(CellText.unescaped))
+            let place = "line \(row.line)"
+            let cells = row.cells.map(CellText.unescaped)
             var feature = Feature(at: place, header.fields(cells), lacking: "coordinates") {
                 try shape(header, cells)
             }

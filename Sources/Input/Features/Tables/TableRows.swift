@@ -19,7 +19,10 @@ struct TableRows {
 
     private enum Quoting { case acrossLines, withinLines, none }
 
-    init(_ bytes: [UInt8], separator: UInt8) { (self.bytes, self.separator) = (bytes, separator) }
+    init(_ bytes: [UInt8], separator: UInt8) {
+        self.bytes = bytes
+        self.separator = separator
+    }
 
     /// The next row; nil at the end.
     ///
@@ -27,7 +30,8 @@ struct TableRows {
     mutating func next() throws -> Row? {
         let start = self
         let read = Result { try row() }
-        let (cells, isTabSeparated) = ((try? read.get())?.cells, separator == 0x09)
+        let cells = (try? read.get())?.cells
+        let isTabSeparated = separator == 0x09
         let spansLines = cells?.contains { $0.utf8.contains { $0 == 0x0A || $0 == 0x0D } } == true
         guard let width, spansLines || isTabSeparated && cells?.count != width else { return try read.get() }
         // A quotation mark is literal if the lines that it would enclose are complete rows.
@@ -35,14 +39,15 @@ struct TableRows {
             var retry = start
             retry.quoting = quoting
             guard let first = try retry.row(), first.cells.count == width else { continue }
-            var (rest, areCompleteRows) = (retry, true)
+            var rest = retry
+            var areCompleteRows = true
             while cells != nil, areCompleteRows, rest.offset < offset, let row = try rest.row() {
                 areCompleteRows = row.isEmpty || row.cells.count == width
             }
             guard areCompleteRows, width > 1 else { continue }
-            (offset, line, firstStrayQuoteLine) = (
-                retry.offset, retry.line, firstStrayQuoteLine ?? first.line
-            )
+            offset = retry.offset
+            line = retry.line
+            firstStrayQuoteLine = firstStrayQuoteLine ?? first.line
             return first
         }
         return try read.get()
@@ -72,7 +77,8 @@ struct TableRows {
         guard offset < bytes.count, bytes[offset] == UInt8(ascii: "\""), quoting != .none else {
             return unquotedCell()
         }
-        let (first, start) = (line, offset)
+        let first = line
+        let start = offset
         var text: [UInt8] = []
         offset += 1
         while true {

@@ -10,20 +10,25 @@ struct HostLimit: Equatable, Sendable {
     /// The number of responses since the limit last changed.
     private var responseCount = 0
 
-    init(_ maximum: Int) { (self.maximum, current) = (maximum, maximum) }
+    init(_ maximum: Int) {
+        self.maximum = maximum
+        current = maximum
+    }
 
     /// Lowers the limit after the host has throttled a request.
     ///
     /// - Parameter inFlight: the number of requests in flight, including the throttled one.
     mutating func recordThrottling(inFlight: Int) {
-        (current, responseCount) = (max(1, min(current, 2 * inFlight) - 1), 0)
+        current = max(1, min(current, 2 * inFlight) - 1)
+        responseCount = 0
     }
 
     /// Records that the host has answered a request.
     mutating func recordResponse() {
         responseCount += 1
         if responseCount >= Self.roundsBeforeIncrease * current {
-            (current, responseCount) = (min(maximum, current + 1), 0)
+            current = min(maximum, current + 1)
+            responseCount = 0
         }
     }
 }

@@ -24,7 +24,8 @@ public enum ZipDirectory {
     /// Returns the last entry of each name that the archive has several times. Writers replace a file by
     /// appending it, but GDAL reads the first.
     package static func replacements(in archive: String) throws -> [String: ZipReader.Member] {
-        var (names, found) = (Set<[UInt8]>(), [String: ZipReader.Member]())
+        var names = Set<[UInt8]>()
+        var found = [String: ZipReader.Member]()
         try withReader(of: archive, called: Location.restoringPaths(in: archive)) { reader in
             try reader.forEachMember {
                 if !names.insert($0.name).inserted { found[String(decoding: $0.name, as: UTF8.self)] = $0 }

@@ -19,13 +19,16 @@ final class ArrayFile: Sendable {
         try access.fence.check(access.path, beside: [])
         guard !isZarr else {
             let zarr = try ZarrStore(access)
-            (store, status, baseGroup) = (zarr, nil, zarr.start)
+            store = zarr
+            status = nil
+            baseGroup = zarr.start
             return
         }
         guard let found = try VirtualFile.checkedStatus(access.path), !found.isFolder, !found.isSpecial else {
             return nil
         }
-        (status, baseGroup) = (found, "")
+        status = found
+        baseGroup = ""
         // Classic NetCDF begins with "CDF" and its variant, and NetCDF 4 with the signature of HDF5.
         switch try VirtualFile.start(access.path, called: access.address, bytes: 4) {
         case [0x43, 0x44, 0x46, 1], [0x43, 0x44, 0x46, 2], [0x43, 0x44, 0x46, 5]:

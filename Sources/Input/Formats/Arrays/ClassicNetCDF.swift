@@ -47,7 +47,10 @@ struct ClassicNetCDF: ArrayStore {
         for (variable, bytes) in zip(variables, sizes) {
             var header = variable.header
             var steps = header.shape.strides.map { $0 * (header.sample?.bytes ?? 1) }
-            if variable.hasRecords { (steps[0], header.chunk[0]) = (recordBytes, 1) }
+            if variable.hasRecords {
+                steps[0] = recordBytes
+                header.chunk[0] = 1
+            }
             guard
                 Double(variable.start + bytes)
                     + (variable.hasRecords ? Double(recordCount - 1) * Double(recordBytes) : 0)
@@ -73,7 +76,10 @@ private final class ClassicArray: StoredArray {
     private let steps: [Int]
 
     init(_ header: ArrayHeader, _ access: SourceAccess, start: Int, steps: [Int]) {
-        (self.header, self.access, self.start, self.steps) = (header, access, start, steps)
+        self.header = header
+        self.access = access
+        self.start = start
+        self.steps = steps
     }
 
     func read(chunk index: [Int], into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools)

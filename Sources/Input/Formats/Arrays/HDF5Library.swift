@@ -105,7 +105,9 @@ package struct HDF5Library: Sendable {
     ) -> Bool {
         var (start, origin) = (start, [UInt64](repeating: 0, count: start.count))
         var (count, sizes) = (count.map { UInt64($0) }, shape.map { UInt64($0) })
-        let (file, memory, stored) = (space(array), newSpace(Int32(shape.count), &sizes, nil), type(array))
+        let file = space(array)
+        let memory = newSpace(Int32(shape.count), &sizes, nil)
+        let stored = type(array)
         let native = nativeType(stored, 0)
         defer { for handle in [file, memory, stored, native] { _ = release(handle) } }
         return typeBytes(native) * shape.reduce(1, *) == target.count

@@ -19,7 +19,8 @@ final class HDF5Store: ArrayStore, @unchecked Sendable {
                     + "or the Arbutus Python wheel"
             )
         }
-        (self.access, self.library) = (access, library)
+        self.access = access
+        self.library = library
         // The offset is written as 00, because GDAL takes a single 0 for the first file of an HDF5 family.
         let prefix = "/vsisubfile/00_\(size),"
         (dataset, root, file) = try Self.withLibrary(access, at: "its header") {
@@ -106,10 +107,8 @@ final class HDF5Store: ArrayStore, @unchecked Sendable {
         guard let all = list(&count) else { return [:] }
         defer { GDALReleaseAttributes(all, count) }
         return UnsafeBufferPointer(start: all, count: count).reduce(into: [:]) { found, attribute in
-            let (name, type) = (
-                String(cString: GDALAttributeGetName(attribute)).lowercased(),
-                GDALAttributeGetDataType(attribute)
-            )
+            let name = String(cString: GDALAttributeGetName(attribute)).lowercased()
+            let type = GDALAttributeGetDataType(attribute)
             defer { GDALExtendedDataTypeRelease(type) }
             var count = 0
             if GDALExtendedDataTypeGetClass(type) == GEDTC_STRING {
@@ -149,7 +148,9 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
     private static let chunkedLayout: Int32 = 2
 
     init(_ handle: GDALMDArrayH, at path: String, in store: HDF5Store) throws {
-        (self.handle, self.store, type) = (handle, store, GDALMDArrayGetDataType(handle))
+        self.handle = handle
+        self.store = store
+        type = GDALMDArrayGetDataType(handle)
         arrayID = store.library.openArray(store.file, "/" + path, 0)
         var count = 0
         let list = GDALMDArrayGetDimensions(handle, &count)
@@ -158,7 +159,8 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
         var shape = axes.map { Int(clamping: GDALDimensionGetSize($0)) }
         let stored = store.library.shape(of: arrayID)
         if stored != shape, stored.count == shape.count {
-            (storedShape, shape) = (stored, zip(shape, stored).map(max))
+            storedShape = stored
+            shape = zip(shape, stored).map(max)
         }
         header = ArrayHeader(
             path: path, dimensions: axes.map { String(cString: GDALDimensionGetName($0)) }, shape: shape,
@@ -218,9 +220,8 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
         throws -> ChunkLayout
     {
         var start = zip(index, header.chunk).map { UInt64($0 * $1) }
-        let (library, place) = (
-            store.library, "\(header.name.onOneLine)[\(start.map { String($0) }.joined(separator: ","))]"
-        )
+        let library = store.library
+        let place = "\(header.name.onOneLine)[\(start.map { String($0) }.joined(separator: ","))]"
         let isDeflated = filters.last == Self.deflate
         let extent = header.extent(of: index)
         let written = storedShape.map { shape in
@@ -280,7 +281,8 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
 
     func range(ofChunk index: [Int], with tools: DecodingTools) throws -> ServerRange? {
         var start = zip(index, header.chunk).map { UInt64($0 * $1) }
-        let (library, sampleBytes) = (store.library, header.sample?.bytes ?? 1)
+        let library = store.library
+        let sampleBytes = header.sample?.bytes ?? 1
         let bytes = try HDF5Store.withLibrary(store.access, at: header.path.onOneLine) { () -> Range<Int>?? in
             // Only an array without chunks has an offset.
             if case let offset = library.offset(arrayID), (1..<1 << 56).contains(offset) {

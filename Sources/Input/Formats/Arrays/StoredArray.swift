@@ -144,10 +144,12 @@ extension StoredArray {
 
     /// Returns all values of a small array, scaled, with NaN for nodata.
     func values() throws -> [Double] {
-        let (header, tools) = (header, DecodingTools())
+        let header = header
+        let tools = DecodingTools()
         guard let sample = header.sample, header.shape.product <= 1 << 24 else { return [] }
         var values = [Double](repeating: .nan, count: header.shape.product)
-        let (buffer, strides) = (tools.chunks(header.chunkBytes), header.shape.strides)
+        let buffer = tools.chunks(header.chunkBytes)
+        let strides = header.shape.strides
         for index in zip(header.shape, header.chunk).map({ ($0 + $1 - 1) / $1 }).places {
             let layout = try read(chunk: index, into: buffer, with: tools)
             for place in header.extent(of: index).places {
@@ -200,7 +202,8 @@ extension [Int] {
     var places: some Sequence<[Int]> { (0..<product).lazy.map(place) }
 
     func place(of number: Int) -> [Int] {
-        var (place, rest) = (self, number)
+        var place = self
+        var rest = number
         for axis in indices.reversed() {
             (rest, place[axis]) = rest.quotientAndRemainder(dividingBy: self[axis])
         }

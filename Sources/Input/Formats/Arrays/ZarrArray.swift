@@ -18,7 +18,8 @@ final class ZarrArray: StoredArray {
     private let files = Mutex<[String: VirtualFile.Status]>([:])
 
     init(_ metadata: Json, _ attributes: Attributes, at path: String, in folder: ZarrFolder) {
-        (self.metadata, self.folder) = (metadata, folder)
+        self.metadata = metadata
+        self.folder = folder
         let shape = metadata["shape"]?.counts ?? []
         let names =
             metadata["dimension_names"]?.array?.compactMap(\.string)
@@ -76,7 +77,8 @@ final class ZarrArray: StoredArray {
             "Y": "year", "W": "week",
         ]
         if let unit {
-            (header.sample, header.attributes["units"]) = (.int64, "\(units[unit] ?? unit) since 1970-01-01")
+            header.sample = .int64
+            header.attributes["units"] = "\(units[unit] ?? unit) since 1970-01-01"
         }
     }
 
@@ -111,7 +113,8 @@ final class ZarrArray: StoredArray {
 
     func range(ofChunk index: [Int], with tools: DecodingTools) throws -> ServerRange? {
         // The size of a chunk's own file is unknown, but compression hardly ever enlarges it.
-        let (key, size) = (key(of: index), header.chunkBytes + 1024)
+        let key = key(of: index)
+        let size = header.chunkBytes + 1024
         var range = ServerRange(access: folder.file(key), bytes: 0..<size)
         if codecs.sharding != nil {
             range.lookup = ServerRange.Lookup(chunk: index) { [self] in
@@ -152,9 +155,8 @@ final class ZarrArray: StoredArray {
 
     private func byteRange(_ index: [Int], ofShard key: String, limit: Int) throws -> Range<Int>? {
         guard let sharding = codecs.sharding, let size = try folder.status(key)?.size else { return nil }
-        let (counts, damage) = (
-            chunksInFile, folder.file(key).corruptionError("its list of chunks is damaged")
-        )
+        let counts = chunksInFile
+        let damage = folder.file(key).corruptionError("its list of chunks is damaged")
         // The index has a 64-bit offset and length for each chunk. An offset of -1 marks a missing one.
         let length = 16 * counts.product + (sharding.hasChecksum ? 4 : 0)
         guard length <= size else { throw damage }
@@ -195,7 +197,8 @@ final class ZarrArray: StoredArray {
     /// The version covers every file on a disk, but only the metadata file on a server.
     func version() throws -> String? {
         try checkCodecs()
-        var (found, waiting) = ([String: VirtualFile.Status](), folder.isOnDisk ? [(header.path, 0)] : [])
+        var found = [String: VirtualFile.Status]()
+        var waiting = folder.isOnDisk ? [(header.path, 0)] : []
         while let (next, depth) = waiting.popLast() {
             for key in try folder.list(next).map({ "\(next)/\($0)" }) {
                 guard let status = try folder.status(key) else {

@@ -87,7 +87,8 @@ struct ZarrCodecs: Sendable {
         -> Int?
     {
         guard let codec = CPLGetDecompressor(name)?.pointee, !bytes.isEmpty else { return nil }
-        var (start, count) = (target.baseAddress, target.count)
+        var start = target.baseAddress
+        var count = target.count
         func attempt() -> Bool { codec.pfnFunc(bytes, bytes.count, &start, &count, nil, codec.user_data) }
         // Blosc refuses a buffer that is too large, but reports the right size.
         let isDone = GDALRuntime.capturing { attempt() || (1..<target.count).contains(count) && attempt() }

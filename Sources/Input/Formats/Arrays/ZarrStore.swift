@@ -43,7 +43,8 @@ struct ZarrStore: ArrayStore {
             )
         }
         if entry.isArray, start.isEmpty, inner.isEmpty, nodes == nil, let name = parts.last {
-            (folder, start) = (folder.above(1), String(name))
+            folder = folder.above(1)
+            start = String(name)
         }
     }
 

@@ -10,7 +10,8 @@ extension Band {
         _ source: UnsafeRawPointer, strideBytes: Int, into target: UnsafeMutablePointer<Float>, stride: Int,
         columns: Int, rows: Int
     ) -> Int {
-        let (code, fill) = (wrapsBelowZero ? ARB_W16 : sample.code, assumedFill)
+        let code = wrapsBelowZero ? ARB_W16 : sample.code
+        let fill = assumedFill
         var fillCount = 0
         for row in 0..<rows {
             let (from, to) = (source + row * strideBytes, target + row * stride)

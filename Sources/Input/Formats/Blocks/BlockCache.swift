@@ -20,7 +20,8 @@ final class DecodedBlock: Sendable {
     ///   blocks at once.
     init(byteCount: Int, width: Int, jobWindow: PixelWindow?, pool: BufferPool, isOneOfMany: Bool = false) {
         let slice = isOneOfMany ? pool.takeSlice(byteCount) : nil
-        (buffer, isSlice) = (BufferPool.Buffer(bytes: slice ?? pool.take(byteCount)), slice != nil)
+        buffer = BufferPool.Buffer(bytes: slice ?? pool.take(byteCount))
+        isSlice = slice != nil
         self.width = width
         self.jobWindow = jobWindow
         self.pool = pool
@@ -111,8 +112,10 @@ public final class BlockCache: Sendable {
         limit: Int, trimThreshold: Int = .max, spillFolder: String? = nil, spillsAllBlocks: Bool = false,
         isWanted: @escaping @Sendable (_ file: String, PixelWindow) -> Bool = { _, _ in true }
     ) {
-        (self.limit, self.spillsAllBlocks) = (limit, spillsAllBlocks)
-        (spill, isForPointQuery) = (SpillFile(in: spillFolder ?? NSTemporaryDirectory()), spillFolder == nil)
+        self.limit = limit
+        self.spillsAllBlocks = spillsAllBlocks
+        spill = SpillFile(in: spillFolder ?? NSTemporaryDirectory())
+        isForPointQuery = spillFolder == nil
         self.trimThreshold = min(limit, trimThreshold)
         state = Monitor(State(nextEviction: min(limit, trimThreshold)))
         pool = BufferPool(limit: limit, isCache: true)
@@ -306,7 +309,10 @@ extension BlockCache {
             where block.jobWindow.map({ isWanted(key.address, $0) }) == false { state.forgetSpilled(key) }
             // Time series need the other half of the disk space. Many spilled blocks are for tasks that other
             // nodes will run.
-            if state.spilledBytes > spill.capacity / 5 * 2 { (state.spilled, state.spilledBytes) = ([:], 0) }
+            if state.spilledBytes > spill.capacity / 5 * 2 {
+                state.spilled = [:]
+                state.spilledBytes = 0
+            }
             state.nextSpillEviction = min(spill.capacity / 2, limit + 2 * state.spilledBytes)
         }
     }

@@ -11,7 +11,10 @@ final class SpilledBlock: Sendable {
 
     /// - Throws: `RasterError` when the disk is full.
     init(_ block: DecodedBlock, in file: SpillFile) throws {
-        (jobWindow, count, width, self.file) = (block.jobWindow, block.bytes.count, block.width, file)
+        jobWindow = block.jobWindow
+        count = block.bytes.count
+        width = block.width
+        self.file = file
         offset = try file.allocate(count)
         try withExtendedLifetime(block) { try file.write(block.bytes.baseAddress!, count: count, at: offset) }
     }

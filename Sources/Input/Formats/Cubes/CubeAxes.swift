@@ -56,11 +56,16 @@ struct CubeAxes {
                     names.contains((coordinates[$0]?.header.name ?? header.dimensions[$0]).lowercased())
                 }
         }
-        (self.auxiliary, self.coordinates) = (auxiliary, coordinates)
+        self.auxiliary = auxiliary
+        self.coordinates = coordinates
         if let x = find(Self.eastings, "e"), let y = find(Self.northings, "n"), x != y {
-            (self.x, self.y, areNamed) = (x, y, true)
+            self.x = x
+            self.y = y
+            areNamed = true
         } else {
-            (x, y, areNamed) = (coordinates.count - 1, coordinates.count - 2, false)
+            x = coordinates.count - 1
+            y = coordinates.count - 2
+            areNamed = false
         }
     }
 

@@ -21,7 +21,10 @@ public final class CubeFile: Sendable {
         }
 
         fileprivate init(address: String, number: Int, variable: CubeVariable, path: String) {
-            (self.address, self.number, self.variable, self.path) = (address, number, variable, path)
+            self.address = address
+            self.number = number
+            self.variable = variable
+            self.path = path
         }
     }
 

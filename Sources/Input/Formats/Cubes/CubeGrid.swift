@@ -30,7 +30,8 @@ struct CubeGrid {
             RasterError("cannot use \(file.access.address.onOneLine): \(header.name.onOneLine) \(reason)")
         }
         let mapping = try GridMapping(header, axes, in: file)
-        let (system, geotransform) = (try mapping.system(), mapping.transform)
+        let system = try mapping.system()
+        let geotransform = mapping.transform
         let hasPosition =
             geotransform != nil || axes.coordinates[axes.x] != nil && axes.coordinates[axes.y] != nil
         guard hasPosition, let system else {
@@ -87,7 +88,8 @@ struct CubeGrid {
                     + "with rioxarray's rio.write_crs"
             )
         }
-        (isMirrored, isSouthUp) = (x.last < x.first, y.last > y.first)
+        isMirrored = x.last < x.first
+        isSouthUp = y.last > y.first
         grid = Grid(
             crs: system.crs, originX: west - (system.isGeographic && west >= 180 ? 360 : 0) - width / 2,
             originY: north + height / 2,

@@ -58,7 +58,9 @@ struct CubePlanes {
         _ array: any ChunkedArray, _ sample: SampleType, x: Int, y: Int, isMirrored: Bool = false,
         isSouthUp: Bool = false
     ) {
-        (self.array, self.sample, header) = (array, sample, array.header)
+        self.array = array
+        self.sample = sample
+        header = array.header
         self.x = SpatialAxis(
             dimension: x, size: header.shape[x], chunk: header.chunk[x], isReversed: isMirrored,
             tile: header.chunk[x])
@@ -116,7 +118,8 @@ struct CubePlanes {
 
     /// Returns all bands that are stored in the same chunks as band `number`.
     func bands(beside number: Int) -> [(number: Int, place: [Int])] {
-        let (first, strides) = (first(beside: number), bandShape.strides)
+        let first = first(beside: number)
+        let strides = bandShape.strides
         let start = bandShape.place(of: first - 1)
         return bandShape.indices.map { min(header.chunk[$0], bandShape[$0] - start[$0]) }.places.map {
             (zip($0, strides).reduce(first) { $0 + $1.0 * $1.1 }, $0)
@@ -149,12 +152,13 @@ struct CubePlanes {
     /// - Parameter part: a window that must lie inside the chunk's window.
     func plane(_ part: PixelWindow, at place: [Int], of chunk: Chunk) -> arb_chunk_plane {
         var plane = chunk.layout.plane(in: chunk.bytes, of: sample, at: place)
-        let (across, down, whole) = (
-            chunk.layout.strides[x.dimension], chunk.layout.strides[y.dimension], chunk.window
-        )
+        let across = chunk.layout.strides[x.dimension]
+        let down = chunk.layout.strides[y.dimension]
+        let whole = chunk.window
         plane.first += across * (x.isReversed ? whole.endX - 1 - part.x : part.x - whole.x)
         plane.first += down * (y.isReversed ? whole.endY - 1 - part.y : part.y - whole.y)
-        (plane.column_step, plane.row_step) = (x.isReversed ? -across : across, y.isReversed ? -down : down)
+        plane.column_step = x.isReversed ? -across : across
+        plane.row_step = y.isReversed ? -down : down
         (plane.columns, plane.rows) = (part.width, part.height)
         return plane
     }

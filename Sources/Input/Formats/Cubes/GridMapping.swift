@@ -33,7 +33,8 @@ struct GridMapping {
     private static let known = Mutex<[Attributes: ResolvedCRS]>([:])
 
     init(_ header: ArrayHeader, _ axes: CubeAxes, in file: ArrayFile) throws {
-        (self.axes, access) = (axes, file.access)
+        self.axes = axes
+        access = file.access
         // Arithmetic in xarray drops the attribute, and keeps the variable that it named.
         for name in header.attributes.names("grid_mapping").prefix(1)
             + (axes.areGeographic ? [] : ["spatial_ref", "crs"]) where mapping.isEmpty
@@ -160,9 +161,8 @@ struct GridMapping {
 
     /// Converts CF projection parameters to WKT. Only GDAL's NetCDF driver can, so it is given a tiny file.
     private static func wkt(_ parameters: Attributes) -> String? {
-        let (bytes, path) = (
-            minimalFile(parameters), Location(.memory, "mapping-\(UUID().uuidString).nc").path
-        )
+        let bytes = minimalFile(parameters)
+        let path = Location(.memory, "mapping-\(UUID().uuidString).nc").path
         guard let copy = VSIMalloc(bytes.count) else { return nil }
         copy.copyMemory(from: bytes, byteCount: bytes.count)
         GDALFileClose(GDALFileTaking(copy, bytes.count, path))
@@ -187,7 +187,11 @@ struct GridMapping {
         func text(_ text: String) -> [UInt8] {
             int32s([text.utf8.count]) + Array(text.utf8) + [UInt8](repeating: 0, count: -text.utf8.count & 3)
         }
-        let (chars, double, dimensionList, variableList, attributeList) = (2, 6, 10, 11, 12)
+        let chars = 2
+        let double = 6
+        let dimensionList = 10
+        let variableList = 11
+        let attributeList = 12
         let units = parameters["units"] ?? ""
         let variables: [(String, [Int], Attributes)] = [
             (

@@ -15,8 +15,11 @@ public struct CubeVariable: Hashable, Sendable {
         public var labels: [String]?
 
         public init(name: String, units: String? = nil, calendar: String? = nil, values: [Double]) {
-            (self.name, self.units, self.calendar) = (name, units, calendar)
-            (self.values, count) = (values, values.count)
+            self.name = name
+            self.units = units
+            self.calendar = calendar
+            self.values = values
+            count = values.count
         }
 
         /// Whether this is a time axis.

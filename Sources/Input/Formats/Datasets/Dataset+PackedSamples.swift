@@ -8,7 +8,9 @@ extension Dataset {
         guard let format = RawBlocks.Format(self, band: band), format.packedBits != nil,
             let raw = RawBlocks(dataset: self, band: band)
         else { return nil }
-        let (width, height, tools) = (format.width, format.height, DecodingTools())
+        let width = format.width
+        let height = format.height
+        let tools = DecodingTools()
         var block = [UInt16](repeating: 0, count: width * height)
         var values = [Double](repeating: 0, count: columns.count * rows.count)
         let across = Dictionary(grouping: columns.indices) { columns[$0] / width }

@@ -32,7 +32,8 @@ public final class Dataset {
         handle = try access.use {
             try ServerFile.retryingIfDamaged(with: path) { try Self.open(path, access, siblings) }
         }
-        (self.access, self.path) = (access, path)
+        self.access = access
+        self.path = path
         try access.use { try access.fence.check(self) }
     }
 

@@ -13,7 +13,8 @@ struct GribField {
 
     /// Returns the fields of a file in their order, or nil if a message is damaged or incomplete.
     static func all(in file: RandomAccessFile) -> [GribField]? {
-        var (fields, position) = ([GribField](), 0)
+        var fields = [GribField]()
+        var position = 0
         while case let bytes = file.piece(at: position, bytes: 256), bytes.count >= 16 {
             // Padding or the header of a bulletin may precede a message.
             guard bytes.starts(with: "GRIB".utf8), (1...2).contains(bytes[7]) else {
@@ -30,10 +31,14 @@ struct GribField {
         return fields
     }
 
-    private init(message: Range<Int>, edition: Int) { (self.message, self.edition) = (message, edition) }
+    private init(message: Range<Int>, edition: Int) {
+        self.message = message
+        self.edition = edition
+    }
 
     private func readSections(_ file: RandomAccessFile) -> [GribField] {
-        var (field, position) = (self, message.lowerBound + 8 * edition)
+        var field = self
+        var position = message.lowerBound + 8 * edition
         func nextSection() -> [UInt8] {
             let bytes = file.piece(at: position, bytes: 96)
             let length = max(5, bytes.unsigned(1...edition + 2))
@@ -139,7 +144,8 @@ extension [UInt8] {
 
     /// GRIB stores a sign bit and a magnitude.
     fileprivate func signed(_ octets: ClosedRange<Int>) -> Int {
-        let (value, sign) = (unsigned(octets), 1 << (8 * octets.count - 1))
+        let value = unsigned(octets)
+        let sign = 1 << (8 * octets.count - 1)
         return value < sign ? value : sign - value
     }
 }

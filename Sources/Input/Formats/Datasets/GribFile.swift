@@ -20,7 +20,8 @@ struct GribFile {
                 "cannot read \(access.address.onOneLine): one of its GRIB messages is damaged or "
                     + "incomplete; download the file again", .damaged)
         }
-        (self.access, self.fields) = (access, fields)
+        self.access = access
+        self.fields = fields
         if let kind = fields[0].unsupportedGrid { throw refusal(kind) }
     }
 
@@ -61,7 +62,8 @@ struct GribFile {
                 "cannot use \(access.address.onOneLine): GDAL reads \(tags.count) of its \(fields.count) "
                     + "GRIB fields; extract those that you need with grib_copy")
         }
-        var (tags, band) = (tags, Int32(0))
+        var tags = tags
+        var band = Int32(0)
         let keys = zip(fields, tags).map { "\($0.table) \($1["grib_element"] ?? "")" }
         var units = Self.temperatureUnits.withLock { $0 }
         for (index, field) in fields.enumerated() {

@@ -49,7 +49,9 @@ final class Jpeg2000Tiles {
             (Int(header.tile_width), Int(header.tile_height)) == (blockWidth, blockHeight),
             sample == (header.bits > 8 ? .uint16 : .uint8)
         else { return nil }
-        (self.dataset, self.file, self.header) = (dataset, file, header)
+        self.dataset = dataset
+        self.file = file
+        self.header = header
         guard halvings <= self.halvings else { return nil }
         self.header.left_out = UInt8(halvings)
         nextScanOffset = Int(header.first_part)

@@ -36,8 +36,14 @@ public struct RasterInfo: Hashable, Sendable {
         public let startIndex = 0
         public let endIndex: Int
 
-        init(_ bands: [Band]) { (stored, endIndex) = (bands, bands.count) }
-        init(repeating band: Band, count: Int) { (stored, endIndex) = ([band], count) }
+        init(_ bands: [Band]) {
+            stored = bands
+            endIndex = bands.count
+        }
+        init(repeating band: Band, count: Int) {
+            stored = [band]
+            endIndex = count
+        }
 
         /// The band with the number `place + 1`.
         public subscript(place: Int) -> Band {
@@ -229,7 +235,8 @@ extension Dataset {
 
     /// Degrees may run half a pixel past a pole, as global grids do, and longitudes to 360 or past 180.
     private func checkOnGlobe(_ grid: Grid) throws {
-        let (bounds, limit) = (grid.bounds, max(91, 90.001 + grid.pixelHeight / 2))
+        let bounds = grid.bounds
+        let limit = max(91, 90.001 + grid.pixelHeight / 2)
         guard bounds.top <= limit, bounds.bottom >= -limit, bounds.left >= -541, bounds.right <= 541 else {
             throw RasterError(
                 "cannot use \(shownAddress): its CRS is in degrees, but its corners "

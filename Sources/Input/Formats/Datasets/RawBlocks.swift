@@ -24,7 +24,8 @@ final class RawBlocks {
         init?(_ directory: TiffEntries, _ index: TiffBlockIndex) {
             (width, height) = (index.width, index.height)
             let bits = directory.positiveInt(.bitsPerSample) ?? 0
-            (sampleBytes, packedBits) = ((bits + 7) / 8, bits % 8 == 0 ? nil : bits)
+            sampleBytes = (bits + 7) / 8
+            packedBits = bits % 8 == 0 ? nil : bits
             hasPredictor = directory.positiveInt(.predictor) == 2
             guard sampleBytes > 0, packedBits == nil || sampleBytes == 2, width * height <= 1 << 24 else {
                 return nil
@@ -33,7 +34,8 @@ final class RawBlocks {
 
         /// Returns nil if the band has an unsupported format.
         init?(_ dataset: Dataset, band: GDALRasterBandH) {
-            let (handle, type) = (dataset.handle, GDALGetRasterDataType(band))
+            let handle = dataset.handle
+            let type = GDALGetRasterDataType(band)
             sampleBytes = Int(GDALGetDataTypeSizeBytes(type))
             packedBits = RawBlocks.item("NBITS", band, "IMAGE_STRUCTURE").map { Int($0) ?? 0 }
             guard dataset.driver == "GTiff",
@@ -47,7 +49,9 @@ final class RawBlocks {
             var (width, height): (Int32, Int32) = (0, 0)
             GDALGetBlockSize(band, &width, &height)
             guard width >= 16, height >= 16, Int(width) * Int(height) <= 1 << 24 else { return nil }
-            (self.width, self.height, hasPredictor) = (Int(width), Int(height), predictor == 2)
+            self.width = Int(width)
+            self.height = Int(height)
+            hasPredictor = predictor == 2
         }
     }
 
@@ -68,10 +72,15 @@ final class RawBlocks {
         _ format: Format, columns: Int, rows: Int, in file: RandomAccessFile, by access: SourceAccess,
         beginning: [UInt8] = []
     ) {
-        (self.rows, self.file, self.access, self.beginning) = (rows, file, access, beginning)
-        (self.columns, packedBits) = (columns, format.packedBits)
+        self.rows = rows
+        self.file = file
+        self.access = access
+        self.beginning = beginning
+        self.columns = columns
+        packedBits = format.packedBits
         (width, height) = (format.width, format.height)
-        (sampleBytes, hasPredictor) = (format.sampleBytes, format.hasPredictor)
+        sampleBytes = format.sampleBytes
+        hasPredictor = format.hasPredictor
     }
 
     /// Returns nil if the file has an unsupported format.
@@ -90,7 +99,8 @@ final class RawBlocks {
         with tools: DecodingTools
     ) throws {
         let size = width * height * sampleBytes
-        let (offset, length) = (byteRange.lowerBound, byteRange.count)
+        let offset = byteRange.lowerBound
+        let length = byteRange.count
         guard length <= size * 2 + 65_536 else {
             throw failure(column, row, "its block index specifies \(length) bytes, too many for one block")
         }
@@ -107,7 +117,8 @@ final class RawBlocks {
             }
         }
         // A block at the edge is padded, and nobody reads its samples beyond the raster.
-        let (validColumns, lines) = (min(width, columns - column * width), min(height, rows - row * height))
+        let validColumns = min(width, columns - column * width)
+        let lines = min(height, rows - row * height)
         let stored = buffer(for: target, tools)
         func finish(_ piece: UnsafeMutableRawBufferPointer) {
             let first = (piece.baseAddress! - stored.baseAddress!) / rowBytes
@@ -132,7 +143,8 @@ final class RawBlocks {
 
     /// Returns the samples of the whole rows that the beginning of a block holds, or nil if it is unreadable.
     func leadingSamples(in bytes: Range<Int>, column: Int, row: Int) -> [UInt16]? {
-        let (compressed, tools) = (file.piece(at: bytes.lowerBound, bytes: bytes.count), DecodingTools())
+        let compressed = file.piece(at: bytes.lowerBound, bytes: bytes.count)
+        let tools = DecodingTools()
         guard sampleBytes == 2, compressed.count == bytes.count else { return nil }
         let validColumns = min(width, columns - column * width)
         var samples = [UInt16](repeating: 0, count: width * height)

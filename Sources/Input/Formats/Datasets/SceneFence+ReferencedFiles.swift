@@ -32,7 +32,8 @@ extension SceneFence {
     /// - Throws: `RasterError` when a raster refers to a file outside the roots, directly or indirectly.
     func check(_ dataset: Dataset) throws {
         guard isSet else { return }
-        var (waiting, known) = ([dataset], Set([dataset.path]))
+        var waiting = [dataset]
+        var known = Set([dataset.path])
         while let next = waiting.popLast() {
             for name in next.namedFiles where known.insert(name).inserted {
                 guard allows(name) else { throw Self.refusal(of: dataset.address, naming: name) }

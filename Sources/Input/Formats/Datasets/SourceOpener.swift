@@ -57,7 +57,8 @@ public struct SourceLocations: SourceOpener, Codable, Hashable {
     public var signed: [String: String]
 
     public init(disks: [String: PeerDisk] = [:], signed: [String: String] = [:]) {
-        (self.disks, self.signed) = (disks, signed)
+        self.disks = disks
+        self.signed = signed
     }
 
     /// Returns the access that the planner found, which cannot be renewed.

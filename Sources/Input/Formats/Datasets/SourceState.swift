@@ -36,7 +36,8 @@ extension Dataset {
     /// The other files that its pixels depend on: sidecar masks and headers, and all direct and indirect
     /// sources of a VRT.
     var dependencies: [String] {
-        var (waiting, known) = ([path], Set([path]))
+        var waiting = [path]
+        var known = Set([path])
         var found: [String] = []
         while let next = waiting.popLast() {
             let opened = next == path ? .success(self) : Result { try Dataset(opening: next) }

@@ -33,7 +33,8 @@ struct TiffEntries {
         guard head.count >= 8, head[0] == head[1],
             head[0] == UInt8(ascii: "I") || head[0] == UInt8(ascii: "M")
         else { return nil }
-        (self.file, isLittleEndian) = (file, head[0] == UInt8(ascii: "I"))
+        self.file = file
+        isLittleEndian = head[0] == UInt8(ascii: "I")
         // The version is 42 for classic TIFF, and 43 for BigTIFF.
         switch number(head, at: 2, bytes: 2) {
         case 42: read(at: number(head, at: 4, bytes: 4), countBytes: 2, offsetBytes: 4)

@@ -32,7 +32,8 @@ package struct TiffLayout: Sendable {
             let format = RawBlocks.Format(dataset, band: band)
         else { return nil }
         (columns, rows) = dataset.size
-        (bandCount, self.format) = (dataset.bandCount, format)
+        bandCount = dataset.bandCount
+        self.format = format
         let blocks = ((columns - 1) / format.width + 1) * ((rows - 1) / format.height + 1) * bandCount
         guard blocks <= Self.maxBlocks, dataset.alpha == nil,
             case .success(nil) = Result(catching: { try dataset.mask(of: 1) }),
@@ -50,8 +51,12 @@ package struct TiffLayout: Sendable {
             let rows = directory.positiveInt(.imageLength),
             let index = TiffBlockIndex(directory), let format = RawBlocks.Format(directory, index)
         else { return nil }
-        (self.columns, self.rows, self.index, self.format) = (columns, rows, index, format)
-        (bandCount, beginning) = (directory.positiveInt(.samplesPerPixel) ?? 1, [])
+        self.columns = columns
+        self.rows = rows
+        self.index = index
+        self.format = format
+        bandCount = directory.positiveInt(.samplesPerPixel) ?? 1
+        beginning = []
         let blocks = ((columns - 1) / format.width + 1) * ((rows - 1) / format.height + 1)
         guard blocks <= Self.maxBlocks, index.has(blocks * bandCount, of: format.width, by: format.height)
         else { return nil }
@@ -81,7 +86,8 @@ package struct TiffLayout: Sendable {
 
     private static func key(_ file: SourceFile) -> SourceFile {
         var key = file
-        (key.hasRawBlocks, key.blockMemory) = (nil, nil)
+        key.hasRawBlocks = nil
+        key.blockMemory = nil
         return key
     }
 

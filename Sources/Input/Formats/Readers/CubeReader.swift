@@ -22,7 +22,8 @@ struct CubeReader {
         jobWindow: (PixelWindow) throws -> PixelWindow?, attempt: (() throws -> Void) throws -> Void,
         _ body: (BlockKey, PixelWindow, DecodedBlock) throws -> Void
     ) throws -> Int {
-        let (name, first) = (band.cacheName, planes.first(beside: band.number))
+        let name = band.cacheName
+        let first = planes.first(beside: band.number)
         var bytes = 0
         func blocks(of tile: PixelWindow) -> [PixelWindow] {
             cache.isForPointQuery ? [tile.intersection(window)] : planes.blocks(of: tile)

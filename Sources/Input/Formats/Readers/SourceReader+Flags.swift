@@ -21,7 +21,9 @@ extension SourceReader {
         first.parts = nil
         try readClasses(first, window, into: target, stride: stride)
         for part in mask.parts ?? [] where !window.isEmpty {
-            let (grid, partGrid, severity) = (mask.grid, part.grid, Self.severity)
+            let grid = mask.grid
+            let partGrid = part.grid
+            let severity = Self.severity
             func partPixels(_ pixels: Range<Int>, _ shift: Double, _ size: Double, _ otherSize: Double)
                 -> [Int]
             {
@@ -40,10 +42,8 @@ extension SourceReader {
             for (row, y) in rows.enumerated() {
                 for (column, x) in columns.enumerated() {
                     let isInside = x >= covered.x && x < covered.endX && y >= covered.y && y < covered.endY
-                    let (found, place) = (
-                        isInside ? classes[(y - covered.y) * covered.width + x - covered.x] : 0,
-                        row * stride + column
-                    )
+                    let found = isInside ? classes[(y - covered.y) * covered.width + x - covered.x] : 0
+                    let place = row * stride + column
                     if severity[Int(found)] > severity[Int(target[place])] { target[place] = found }
                 }
             }

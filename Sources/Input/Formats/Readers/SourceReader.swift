@@ -20,7 +20,9 @@ public final class SourceReader {
         let halvings: Int?
 
         init(_ band: Band) {
-            (address, number, halvings) = (band.file.address, band.number, band.halvings)
+            address = band.file.address
+            number = band.number
+            halvings = band.halvings
         }
     }
 
@@ -54,12 +56,16 @@ public final class SourceReader {
     public init(cache: BlockCache, sources: any SourceOpener, plan: MosaicPlan) {
         self.cache = cache
         self.sources = sources
-        (self.plan, jobGrid) = (plan, plan.grid)
+        self.plan = plan
+        jobGrid = plan.grid
     }
 
     /// Returns the reads since the last call.
     package func takeReads() -> SourceReads {
-        defer { (reads, usedBlocks) = (SourceReads(), []) }
+        defer {
+            reads = SourceReads()
+            usedBlocks = []
+        }
         return reads
     }
 
@@ -270,7 +276,8 @@ public final class SourceReader {
     ) throws {
         let address = band.file.address
         func read(by access: SourceAccess) throws {
-            let (cube, grid) = (try cube(of: band, chunks, by: access), band.grid)
+            let cube = try cube(of: band, chunks, by: access)
+            let grid = band.grid
             let bytes = try cube.forEachBlock(
                 of: band, in: window, cache, tools, jobWindow: { try jobWindow(of: $0, in: grid) },
                 attempt: { read in
@@ -297,7 +304,8 @@ public final class SourceReader {
         if cubes.count >= Self.maxOpen / 4, cubes[address] == nil { cubes = [:] }
         let cube =
             try cubes[address].flatMap { $0.access == access ? $0 : nil } ?? opened(band, chunks, by: access)
-        (cubes[address], reads.files[band.file]) = (cube, access)
+        cubes[address] = cube
+        reads.files[band.file] = access
         guard band.number <= cube.planes.bandCount, band.sample == cube.planes.sample,
             (band.grid.columns, band.grid.rows) == (cube.planes.x.size, cube.planes.y.size)
         else { throw access.changedError }
@@ -347,7 +355,8 @@ public final class SourceReader {
     }
 
     private func decode(_ block: PixelWindow, _ reader: any BlockSource) throws -> DecodedBlock {
-        let (band, file) = (reader.band, reader.band.file)
+        let band = reader.band
+        let file = reader.band.file
         // The file may have been reopened while the previous block was read.
         let reader = readers[BandKey(band)]?.reader ?? reader
         do {

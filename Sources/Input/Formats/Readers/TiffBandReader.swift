@@ -32,7 +32,9 @@ final class TiffBandReader: BlockSource {
             }.value
         }
         guard let file else { return nil }
-        (self.band, self.access, self.layout) = (band, access, layout)
+        self.band = band
+        self.access = access
+        self.layout = layout
         raw = RawBlocks(
             layout.format, columns: layout.columns, rows: layout.rows, in: file, by: access,
             beginning: layout.beginning)

@@ -9,7 +9,9 @@ public struct BandSample: Sendable {
     public let values: [Double]
 
     public init(columns: Int, rows: Int, values: [Double]) {
-        (self.columns, self.rows, self.values) = (columns, rows, values)
+        self.columns = columns
+        self.rows = rows
+        self.values = values
     }
 }
 

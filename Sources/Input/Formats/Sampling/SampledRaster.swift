@@ -32,7 +32,8 @@ extension Cube: SampledRaster {
         let chunks: Mutex<[CubePlanes.Chunk]?> = Mutex(nil)
 
         init(_ file: SourceFile, first: Int, bytes: Int) {
-            (self.file, self.first) = (file, first)
+            self.file = file
+            self.first = first
             buffer = BufferPool.Buffer(bytes: .allocate(byteCount: bytes, alignment: 64))
         }
 
@@ -50,7 +51,9 @@ extension Cube: SampledRaster {
 
     /// Reads chunks that are spread over the band.
     public func sparseSample(band number: Int, side: Int, rest: Double) throws -> BandSample {
-        let (grid, first, size) = (info.grid, planes.first(beside: number), planes.header.chunkBytes)
+        let grid = info.grid
+        let first = planes.first(beside: number)
+        let size = planes.header.chunkBytes
         let windows = spreadChunks(
             max(1, min(Location(fileOf: access.path).isOnDisk ? 256 : 4, Self.maxSampleBytes / size)))
         let entry = Self.sampleCache.withLock { all in
@@ -87,9 +90,8 @@ extension Cube: SampledRaster {
         }
         for chunk in chunks {
             var plane = planes.plane(chunk.window, at: planes.place(of: number), of: chunk)
-            let (start, across) = (
-                plane.first, samples(columns, of: grid.columns, in: chunk.window.x..<chunk.window.endX)
-            )
+            let start = plane.first
+            let across = samples(columns, of: grid.columns, in: chunk.window.x..<chunk.window.endX)
             (plane.columns, plane.rows) = (1, 1)
             for (row, y) in samples(rows, of: grid.rows, in: chunk.window.y..<chunk.window.endY) {
                 for (column, x) in across {

@@ -48,7 +48,9 @@ extension BandFacts {
         let range = ValueRange(low: max(low, ValueRange.all.low), high: min(high, ValueRange.all.high))
         guard low < high, range != .all else { return nil }
         guard band.sample.isInteger, let scale else { return range }
-        let (type, offset, width) = (band.sample.range, offset ?? 0, high - low)
+        let type = band.sample.range
+        let offset = offset ?? 0
+        let width = high - low
         // As in netCDF-Java, the type of the attribute decides, unless the values cannot come near the range.
         let isTypedScaled =
             band.tags["valid_range_type"] == "float"
@@ -119,7 +121,8 @@ extension RasterInfo.Band {
 
     /// Parses a tag as values of the sample type. Formats without unsigned types write 255 as −1.
     fileprivate func codes(_ tag: String) -> [Double] {
-        let (all, type) = (numbers(tag), sample.range)
+        let all = numbers(tag)
+        let type = sample.range
         guard type.low == 0, all.count != 2 || all[0] > all[1] else { return all }
         return all.map { (-16..<0).contains($0) ? $0 + type.high + 1 : $0 }
     }

@@ -51,7 +51,8 @@ package struct BandFileName: Equatable {
         if sensor == .landsat, code.uppercased().hasPrefix("ST_"),
             let thermal = Product.landsat8[code] ?? Product.landsat7[code]
         {
-            (band, prefix) = (thermal.name, (tokens.dropLast(2) + ["SR"]).joined(separator: "_"))
+            band = thermal.name
+            prefix = (tokens.dropLast(2) + ["SR"]).joined(separator: "_")
             return
         }
         let isMask = tokens.contains {

@@ -104,7 +104,8 @@ package struct NamePattern: Hashable, Sendable {
             return nil
         }
         guard name.utf8.count <= Self.maxName else { return nil }
-        var (found, failed) = (Match(name: Array(name.utf8)), Set<Int>())
+        var found = Match(name: Array(name.utf8))
+        var failed = Set<Int>()
         return matches(0, at: 0, &found, &failed) ? found : nil
     }
 

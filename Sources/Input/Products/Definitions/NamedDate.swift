@@ -116,7 +116,9 @@ package struct NamedDate {
 
     /// Returns whether the token at this index may be a month, week or day, unlike in `v2.0`, `B04` or `30m`.
     private func mayBeDatePart(_ index: Int) -> Bool {
-        let (token, last, next) = (self[index], self[index - 1], self[index + 1])
+        let token = self[index]
+        let last = self[index - 1]
+        let next = self[index + 1]
         guard let number = token.number, !next.separator.isEmpty, !Self.nonTimeWords.contains(last.text),
             !token.separator.isEmpty
                 || Self.timeUnitWords.contains(last.text)
@@ -134,7 +136,9 @@ package struct NamedDate {
 
     /// Parses `20240703`, `2024-07-03`, `2024_7_3` or `03Jul2024` at a token index, with an optional time.
     private func day(at index: Int) -> DateMatch? {
-        let (token, second, third) = (self[index], self[index + 1], self[index + 2])
+        let token = self[index]
+        let second = self[index + 1]
+        let third = self[index + 2]
         var (start, used): (Double?, ClosedRange<Int>) = (nil, index...index)
         if [8, 10, 12, 14].contains(token.digits), let number = Int(token.text.prefix(8)) {
             start = Self.seconds(number / 10_000, number / 100 % 100, number % 100)
@@ -153,18 +157,20 @@ package struct NamedDate {
             used = index...index + 2
         }
         if start == nil, token.digits == 4, mayBeDay(index - 2) {
-            (start, used) = (
-                Self.seconds(token.number, month(index - 1), self[index - 2].number), index - 2...index
-            )
+            start = Self.seconds(token.number, month(index - 1), self[index - 2].number)
+            used = index - 2...index
         }
         guard let start else { return nil }
-        var (timeDigits, last) = (String(token.text.dropFirst(8)), used.upperBound)
+        var timeDigits = String(token.text.dropFirst(8))
+        var last = used.upperBound
         if timeDigits.isEmpty, self[last + 1].text == "t", self[last + 1].separator.isEmpty,
             self[last + 2].digits > 0
         {
-            (timeDigits, last) = (self[last + 2].text, last + 2)
+            timeDigits = self[last + 2].text
+            last += 2
             while timeDigits.utf8.count < 6, self[last + 1].digits == 2, self[last + 1].separator != "_" {
-                (timeDigits, last) = (timeDigits + self[last + 1].text, last + 1)
+                timeDigits = timeDigits + self[last + 1].text
+                last += 1
             }
         }
         let time = Timestamp.seconds("19700101T" + (timeDigits + "000000").prefix(6))
@@ -195,26 +201,34 @@ package struct NamedDate {
 
     /// Parses `2024`, `202407`, `2024-07`, `2024M07`, `July_2024` or `2024_Q3` at a token index.
     private func period(at index: Int) -> DateMatch? {
-        let (token, next, third) = (self[index], self[index + 1], self[index + 2])
+        let token = self[index]
+        let next = self[index + 1]
+        let third = self[index + 2]
         guard [4, 6].contains(token.digits), let year = Int(token.text.prefix(4)) else { return nil }
-        var (first, count, used) = (Int?.none, 1, index...index)
+        var first = Int?.none
+        var count = 1
+        var used = index...index
         if token.digits == 6 {
             first = Int(token.text.suffix(2))
         } else if let month = next.digits == 2 && !third.separator.isEmpty ? next.number : month(index + 1),
             (1...12).contains(month)
         {
-            (first, used) = (month, index...index + 1)
+            first = month
+            used = index...index + 1
         } else if ["m", "q"].contains(next.text), third.separator.isEmpty, third.digits <= 2,
             let number = third.number
         {
             count = next.text == "q" ? 3 : 1
-            (first, used) = ((number - 1) * count + 1, index...index + 2)
+            first = (number - 1) * count + 1
+            used = index...index + 2
         } else if next.separator.isEmpty && ["m", "km", "x", "px", "nm"].contains(next.text) {
             return nil
         } else if let month = month(index - 1) {
-            (first, used) = (month, index - 1...index)
+            first = month
+            used = index - 1...index
         } else {
-            (first, count) = (1, 12)
+            first = 1
+            count = 12
         }
         guard let first, let start = Self.seconds(year, first, 1) else { return nil }
         let end = Timestamp.days(year + (first + count - 1) / 12, (first + count - 1) % 12 + 1, 1)

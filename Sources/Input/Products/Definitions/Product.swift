@@ -102,7 +102,10 @@ public struct Product: Hashable, Sendable {
     /// Maps every band alias to its index in `bands`.
     private var bandIndices: [String: Int] = [:]
 
-    init(name: String, title: String) { (self.name, self.title) = (name, title) }
+    init(name: String, title: String) {
+        self.name = name
+        self.title = title
+    }
 
     public static func == (a: Product, b: Product) -> Bool { a.name == b.name }
     public func hash(into hasher: inout Hasher) { hasher.combine(name) }
@@ -137,9 +140,9 @@ public struct Product: Hashable, Sendable {
     /// - Parameter stated: the metadata of the item and of the file, in this order.
     package func correction(of band: Band?, stated: [BandFacts]) -> BandFacts {
         var corrected = BandFacts()
-        let (profileFacts, overridden, declared) = (
-            band?.facts, band?.corrects ?? [], stated.first { $0.scale != nil }
-        )
+        let profileFacts = band?.facts
+        let overridden = band?.corrects ?? []
+        let declared = stated.first { $0.scale != nil }
         if divides, let scale = declared?.scale, scale > 1 { corrected.scale = 1 / scale }
         // Files repeat the product's scale rounded, as a divisor, or without its offset.
         if let scale = profileFacts?.scale {
@@ -230,7 +233,8 @@ extension Product {
     /// - Parameter isLoose: also accept short words like `etm` and `l8`, which mean little in parent folders.
     package static func named(in name: String, isLoose: Bool = false) -> Set<Product> {
         var found: Set<Product> = []
-        var (isLandsat, last) = (false, "")
+        var isLandsat = false
+        var last = ""
         for token in NameWords(name).words {
             let word = ["sentinel", "landsat"].contains(last) ? last + token : token
             last = token

@@ -120,7 +120,8 @@ extension Product.Mask {
                 values: try flag["values"]?.list().map { try $0.integer(MaskCoding.samples) })
         }
         let otherwise = try value["otherwise"]?.choice(of: meanings) ?? .clear
-        let (coding, decoder) = (flags.map { MaskCoding($0, otherwise: otherwise) }, value["decoder"])
+        let coding = flags.map { MaskCoding($0, otherwise: otherwise) }
+        let decoder = value["decoder"]
         guard (coding == nil) != (decoder == nil), coding?.isValid ?? true, flags?.isEmpty != true else {
             throw value.failure("needs either a decoder, or 1 to \(MaskCoding.maxFlags) flags")
         }
@@ -178,7 +179,10 @@ private struct ProfileValue {
     let node: Node
     var path = ""
 
-    init(_ node: Node, at path: String) { (self.node, self.path) = (node, path) }
+    init(_ node: Node, at path: String) {
+        self.node = node
+        self.path = path
+    }
 
     /// Profiles are untrusted, so anchors, which can expand exponentially, and deep nesting are rejected.
     init(parsing text: String) throws {

@@ -26,10 +26,13 @@ package struct ReadOptions: Sendable {
     /// - Throws: `RequestError` for an unknown product, and a formula that cannot be read.
     package init(_ request: MosaicRequest) throws {
         product = try request.product.map(Product.init(requested:))
-        (identifiers, maskFile) = (try request.bandIdentifiers(), request.maskFile)
+        identifiers = try request.bandIdentifiers()
+        maskFile = request.maskFile
         filter = try request.filter.map(ItemFilter.init)
-        (assignsBands, readsMasks) = (!request.bands.isEmpty, request.mask != .none && maskFile == nil)
-        (dates, searchedDates) = (request.datetime ?? request.search?.datetime, request.search?.datetime)
+        assignsBands = !request.bands.isEmpty
+        readsMasks = request.mask != .none && maskFile == nil
+        dates = request.datetime ?? request.search?.datetime
+        searchedDates = request.search?.datetime
         // `select` is the compositing method, and `each` asks for one mosaic per period.
         needsTimeSeries =
             try request.select != .first || request.each != nil

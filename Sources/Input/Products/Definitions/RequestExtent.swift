@@ -10,7 +10,8 @@ public struct RequestExtent: Sendable {
     public let dates: DateRange?
 
     public init(_ request: MosaicRequest) {
-        let (found, names) = (request.found ?? [], request.scenes.map(SourceAddress.name))
+        let found = request.found ?? []
+        let names = request.scenes.map(SourceAddress.name)
         let ring = found.first?.footprint?.rings.first ?? []
         let coordinates = request.area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] } ?? ring
         let middles = [0, 1].compactMap { axis -> Double? in

@@ -10,7 +10,9 @@ package struct SceneDate: Hashable {
     package var origin: FactOrigin
 
     package init(_ start: Double, until end: Double? = nil, _ origin: FactOrigin) {
-        (self.start, self.end, self.origin) = (start, end.flatMap { $0 - start >= 86_400 ? $0 : nil }, origin)
+        self.start = start
+        self.end = end.flatMap { $0 - start >= 86_400 ? $0 : nil }
+        self.origin = origin
     }
 
     /// Dates an Arbutus output by the name of its period, or else by the time span of its scenes.

@@ -16,7 +16,9 @@ package struct SensorIdentity: Equatable {
 
     package init(requested product: Product) {
         // The satellite matters only for products that share band codes such as `B4` with others.
-        (sensor, satellite, isRequested) = (product.sensor, product.usesBandCodes ? product : nil, true)
+        sensor = product.sensor
+        satellite = product.usesBandCodes ? product : nil
+        isRequested = true
     }
 
     /// Identifies the sensor of a folder's files.

@@ -8,6 +8,7 @@ public struct SceneError: Error, Hashable, Sendable, CustomStringConvertible {
     public init(_ description: String) { self.init(description, isAboutBands: false) }
 
     package init(_ description: String, isAboutBands: Bool) {
-        (self.description, self.isAboutBands) = (description, isAboutBands)
+        self.description = description
+        self.isAboutBands = isAboutBands
     }
 }

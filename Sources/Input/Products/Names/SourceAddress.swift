@@ -82,7 +82,8 @@ package enum SourceAddress {
 
     /// The last part of an address, without the query of a URL.
     package static func name(of path: String) -> String {
-        let (bare, slash) = (withoutQuery(path).utf8, UInt8(ascii: "/"))
+        let bare = withoutQuery(path).utf8
+        let slash = UInt8(ascii: "/")
         guard let end = bare.lastIndex(where: { $0 != slash }) else { return path }
         let start = bare[...end].lastIndex(of: slash).map(bare.index(after:)) ?? bare.startIndex
         return String(decoding: bare[start...end], as: UTF8.self)

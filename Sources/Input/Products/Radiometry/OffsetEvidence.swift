@@ -33,10 +33,13 @@ package struct OffsetEvidence {
     init(_ bands: [String: BandSample]) {
         let infrared = Self.infrared.lazy.compactMap { bands[$0] }.first
         var valid = 0
-        var (unexplainedFraction, belowFraction) = (0.0, 0.0)
+        var unexplainedFraction = 0.0
+        var belowFraction = 0.0
         for (name, threshold) in Self.visible {
             guard let sample = bands[name] else { continue }
-            var (count, below, unexplained) = (0, 0, 0)
+            var count = 0
+            var below = 0
+            var unexplained = 0
             countUp(to: sample.values.count) { place in
                 guard let value = Self.number(sample.values[place]) else { return }
                 count += 1
@@ -65,7 +68,9 @@ package struct OffsetEvidence {
     private static func provesOffsetIncluded(_ bands: [String: BandSample], _ infrared: BandSample?) -> Bool {
         let samples = visible.keys.compactMap { bands[$0] }
         guard samples.count == visible.count, let infrared, let first = samples.first else { return false }
-        var (valid, low, dark) = (0, 0, 0)
+        var valid = 0
+        var low = 0
+        var dark = 0
         let (second, third) = (samples[1], samples[2])
         countUp(to: first.values.count) { place in
             guard let a = number(first.values[place]), let b = number(second.value(at: place, of: first)),

@@ -31,7 +31,9 @@ package struct ReflectanceDistribution: Equatable {
             let lowest = values.values.compactMap({ $0.quantile(0.02) }).min(),
             let highest = values.values.compactMap({ $0.quantile(0.98) }).max()
         else { return nil }
-        (self.typical, self.lowest, self.highest) = (typical, lowest, highest)
+        self.typical = typical
+        self.lowest = lowest
+        self.highest = highest
         // Digital numbers over a lake are as small as percentages over land. However, digital numbers are
         // integers, and lakes are darkest in the infrared.
         var areIntegers = true

@@ -12,7 +12,8 @@ package struct SampledValues: Equatable {
     /// - Parameter nodata: the nodata value that the file declares.
     package init(_ sample: BandSample, nodata: Double?, isInteger: Bool) {
         let (found, others, hasDeclaredNodata) = Self.split(sample.values, nodata: nodata ?? .nan)
-        var (positive, scratch) = (found, found)
+        var positive = found
+        var scratch = found
         arb_sort_positive(&positive, &scratch, found.count)
         let areDigitalNumbers = isInteger || positive.quantile(0.5) ?? 0 > ReflectanceDistribution.maxPercent
         let impossible = others.filter {
@@ -31,7 +32,8 @@ package struct SampledValues: Equatable {
     private static func split(_ values: [Double], nodata: Double)
         -> (positive: [Double], others: [Double], hasNodata: Bool)
     {
-        var (others, hasNodata) = ([Double](), false)
+        var others = [Double]()
+        var hasNodata = false
         let positive = [Double](unsafeUninitializedCapacity: values.count) { buffer, kept in
             values.withUnsafeBufferPointer { values in
                 guard let source = values.baseAddress, let target = buffer.baseAddress else { return }

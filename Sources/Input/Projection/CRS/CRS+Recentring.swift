@@ -27,7 +27,8 @@ extension CRS {
         func number(_ prefix: String) -> Double {
             parameters.first { $0.hasPrefix(prefix) }.flatMap { Double($0.dropFirst(prefix.count)) } ?? 0
         }
-        let (meridian, easting) = (number("+lon_0="), number("+x_0=") / system.metresPerUnit)
+        let meridian = number("+lon_0=")
+        let easting = number("+x_0=") / system.metresPerUnit
         func moved(degrees: Double, x: Double) throws -> CRS {
             let kept = parameters.filter { !$0.hasPrefix("+lon_0=") && !$0.hasPrefix("+x_0=") }.joined(
                 separator: " ")

@@ -16,7 +16,8 @@ package struct PixelAreas {
         let metresPerUnit = crs.isGeographic ? 111_000 : crs.metresPerUnit
         let step = Int(max(1, min(256, 8000 / (metresPerUnit * max(grid.pixelWidth, grid.pixelHeight)))))
         // In a geographic CRS, all pixels of a row have the same area.
-        let (stepX, stepY) = (crs.isGeographic ? window.width : step, crs.isGeographic ? 1 : step)
+        let stepX = crs.isGeographic ? window.width : step
+        let stepY = crs.isGeographic ? 1 : step
         let (pointsPerRow, down) = ((window.width - 1) / stepX + 2, (window.height - 1) / stepY + 2)
         // The area scale is found by central differences at two Gauss-Legendre points of a pixel.
         let delta = 200 / metresPerUnit
@@ -36,7 +37,9 @@ package struct PixelAreas {
         func areaScale(_ first: Int) -> Double {
             let ends = (first..<first + 4).map { Ellipsoid.point(longitude: x[$0], latitude: y[$0]) }
             let (u, v) = (ends[1] - ends[0], ends[3] - ends[2])
-            let (uu, vv, uv) = ((u * u).sum(), (v * v).sum(), (u * v).sum())
+            let uu = (u * u).sum()
+            let vv = (v * v).sum()
+            let uv = (u * v).sum()
             return (uu * vv - uv * uv).squareRoot() / (4 * delta * delta)
         }
         measuredAreas = (0..<pointsPerRow * down).map { point in
@@ -45,9 +48,11 @@ package struct PixelAreas {
             let known = scale.isFinite ? scale : crs.isGeographic ? 0 : metresPerUnit * metresPerUnit
             return Double(Float(known)) * grid.pixelWidth * grid.pixelHeight
         }
-        (self.grid, self.window, self.stepX, self.stepY, self.pointsPerRow) = (
-            grid, window, stepX, stepY, pointsPerRow
-        )
+        self.grid = grid
+        self.window = window
+        self.stepX = stepX
+        self.stepY = stepY
+        self.pointsPerRow = pointsPerRow
     }
 
     /// Writes the areas of a part of the window, row by row.
@@ -55,16 +60,15 @@ package struct PixelAreas {
         for row in 0..<part.height {
             let (upper, down) = (part.y + row - window.y).quotientAndRemainder(dividingBy: stepY)
             func value(_ place: Int) -> Double {
-                let (above, below) = (
-                    measuredAreas[upper * pointsPerRow + place],
-                    measuredAreas[(upper + 1) * pointsPerRow + place]
-                )
+                let above = measuredAreas[upper * pointsPerRow + place]
+                let below = measuredAreas[(upper + 1) * pointsPerRow + place]
                 return above + (below - above) * Double(down) / Double(stepY)
             }
             var column = 0
             while column < part.width {
                 let (left, first) = (part.x + column - window.x).quotientAndRemainder(dividingBy: stepX)
-                let (start, slope) = (value(left), (value(left + 1) - value(left)) / Double(stepX))
+                let start = value(left)
+                let slope = (value(left + 1) - value(left)) / Double(stepX)
                 for place in first..<min(stepX, first + part.width - column) {
                     target[row * stride + column] = start + slope * Double(place)
                     column += 1

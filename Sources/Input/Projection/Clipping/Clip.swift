@@ -36,7 +36,8 @@ public final class Clip {
     /// Fiji.
     private static func longitudeRange(around parts: [Bounds]) -> (west: Double, east: Double) {
         let sorted = parts.sorted { $0.left < $1.left }
-        var (eastmost, widestGap) = (sorted[0].right, 0.0)
+        var eastmost = sorted[0].right
+        var widestGap = 0.0
         var rangeAroundGap = (west: sorted[0].left, east: 0.0)
         for part in sorted.dropFirst() {
             if part.left - eastmost > widestGap {

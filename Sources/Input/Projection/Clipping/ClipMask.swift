@@ -27,7 +27,8 @@ package final class ClipMask: Sendable {
     }
 
     private init(_ outline: ClipOutline, _ grid: Grid) throws {
-        (self.outline, self.grid) = (outline, grid)
+        self.outline = outline
+        self.grid = grid
         longitudeShifts = try CoordinateSystem(grid.crs).isGeographic ? [-360, 0, 360] : [0]
     }
 

@@ -64,7 +64,8 @@ extension Ring {
         var short = Ring(x: [], y: [])
         x.withUnsafeBufferPointer { x in
             y.withUnsafeBufferPointer { y in
-                var (lastKept, end) = (0, 0)
+                var lastKept = 0
+                var end = 0
                 func outsideBits(_ index: Int) -> UInt8 {
                     (x[index] < window.left ? 1 : x[index] > window.right ? 2 : 0)
                         | (y[index] < window.bottom ? 4 : y[index] > window.top ? 8 : 0)

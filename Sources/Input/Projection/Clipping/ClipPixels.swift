@@ -34,11 +34,13 @@ extension Clip {
     /// Returns the first of `count` rows or columns with a pixel inside the clip. The search begins with
     /// small ranges, because the answer is usually 0.
     private static func first(of count: Int, _ hasPixelInside: (Range<Int>) throws -> Bool) rethrows -> Int? {
-        var (start, size) = (0, 1)
+        var start = 0
+        var size = 1
         while start < count {
             let range = start..<min(count, start + size)
             guard try hasPixelInside(range) else {
-                (start, size) = (range.upperBound, min(size * 4, side))
+                start = range.upperBound
+                size = min(size * 4, side)
                 continue
             }
             var (low, high) = (range.lowerBound, range.upperBound)

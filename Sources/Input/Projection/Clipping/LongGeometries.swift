@@ -26,7 +26,8 @@ package struct LongGeometries {
         // GDAL also accepts some texts that are not valid JSON.
         if !text.starts(with: [0xEF]), let root = try? Json(text) {
             isCollection = isCollection && root["type"]?.string == "FeatureCollection"
-            var (short, from) = ([UInt8](), 0)
+            var short = [UInt8]()
+            var from = 0
             for geometry in root["features"]?.array?.compactMap({ $0["geometry"] }) ?? [
                 root["geometry"] ?? root
             ] {

@@ -74,7 +74,8 @@ package final class PolygonList {
     package func take(_ other: PolygonList) {
         handles += other.handles
         vertexCount += other.vertexCount
-        (other.handles, other.vertexCount) = ([], 0)
+        other.handles = []
+        other.vertexCount = 0
     }
 
     /// Copies the polygons of a geometry of any kind; arcs become chains of short edges. Lines, points and

@@ -26,9 +26,10 @@ package final class VectorFile {
         package let nonPolygonCount: Int
 
         package init(name: String, crs: CRS?, polygons: PolygonList, nonPolygonCount: Int) {
-            (self.name, self.crs, self.polygons, self.nonPolygonCount) = (
-                name, crs, polygons, nonPolygonCount
-            )
+            self.name = name
+            self.crs = crs
+            self.polygons = polygons
+            self.nonPolygonCount = nonPolygonCount
         }
     }
 
@@ -47,7 +48,9 @@ package final class VectorFile {
                 "\(option == "clip" ? "the clip" : "the text") is not GeoJSON; give `\(option)` a "
                     + "FILE.geojson with a polygon")
         }
-        (self.handle, self.name, errorMessages) = (handle, name, opened.errors)
+        self.handle = handle
+        self.name = name
+        errorMessages = opened.errors
     }
 
     /// Opens a GeoPackage, Shapefile, FlatGeobuf or GeoJSON file in place, without copying it.
@@ -70,7 +73,9 @@ package final class VectorFile {
                 "GDAL cannot open it\(reason); export it again, or check `\(option)`"
             )
         }
-        (self.handle, name, errorMessages) = (handle, nil, opened.errors)
+        self.handle = handle
+        name = nil
+        errorMessages = opened.errors
     }
 
     /// Opens a file with the given driver only.
@@ -79,7 +84,9 @@ package final class VectorFile {
     package init(_ path: String, driver: String, options: [String]) throws {
         let opened = Self.open(path, drivers: [driver], options: options)
         guard let handle = opened.handle else { throw Self.damaged(opened.errors.last ?? "") }
-        (self.handle, name, errorMessages) = (handle, nil, opened.errors)
+        self.handle = handle
+        name = nil
+        errorMessages = opened.errors
     }
 
     deinit {
@@ -145,8 +152,10 @@ package final class VectorFile {
     }
 
     private func read(_ layer: OGRLayerH, _ thin: (PolygonList, CRS?) throws -> Void) throws -> Layer? {
-        let (polygons, crs) = (PolygonList(), OGR_L_GetSpatialRef(layer).flatMap(Self.system))
-        var (features, nonPolygons) = (0, 0)
+        let polygons = PolygonList()
+        let crs = OGR_L_GetSpatialRef(layer).flatMap(Self.system)
+        var features = 0
+        var nonPolygons = 0
         OGR_L_ResetReading(layer)
         while let feature = OGR_L_GetNextFeature(layer) {
             defer { OGR_F_Destroy(feature) }

@@ -47,9 +47,8 @@ package struct CompactList<Element: CompactElement>: Codable, Sendable {
         guard templates.indices.contains(templateNumbers[index]), (0...rows.count).contains(offsets[index])
         else { return nil }
         return rows.withUnsafeBytes { bytes in
-            var (element, coder) = (
-                templates[templateNumbers[index]], FieldCoder(unread: bytes[offsets[index]...])
-            )
+            var element = templates[templateNumbers[index]]
+            var coder = FieldCoder(unread: bytes[offsets[index]...])
             move(&element, &coder)
             return coder.isDamaged ? nil : element
         }
@@ -65,7 +64,8 @@ package struct FieldCoder {
     fileprivate var isDamaged = false
 
     mutating func move(_ number: inout Int) {
-        var (bits, shift) = (UInt(bitPattern: exchange(&number, with: 1)), 0)
+        var bits = UInt(bitPattern: exchange(&number, with: 1))
+        var shift = 0
         guard unread != nil else {
             repeat {
                 written.append(UInt8(bits & 127) | (bits > 127 ? 128 : 0))

@@ -17,7 +17,11 @@ public final class DescriptionCache: Sendable {
     public init(bytes: Int) {
         maxBands = bytes / Self.bandBytes
         MemoryBudget.shared.onShortage(.idle, of: self) { cache, _ in
-            cache.state.withLock { ($0.recent, $0.older, $0.bands) = ([:], [:], 0) }
+            cache.state.withLock {
+                $0.recent = [:]
+                $0.older = [:]
+                $0.bands = 0
+            }
         }
     }
 
@@ -50,7 +54,9 @@ public final class DescriptionCache: Sendable {
         }
         state.withLock { state in
             if state.bands >= maxBands / 2 {
-                (state.older, state.recent, state.bands) = (state.recent, [:], 0)
+                state.older = state.recent
+                state.recent = [:]
+                state.bands = 0
             }
             state.recent[address] = (version, info)
             state.bands += info.bands.count

@@ -16,7 +16,8 @@ public struct DiskStamp: Codable, Equatable, Sendable {
             if !allowedFolders.allows(path) || Waits.reading(path, { stat(path, &file) }) != 0 {
                 file = stat()
             }
-            let (written, changed) = (file.st_mtim, file.st_ctim)
+            let written = file.st_mtim
+            let changed = file.st_ctim
             for number in [
                 Int(truncatingIfNeeded: file.st_ino), file.st_size, written.tv_sec, written.tv_nsec,
                 changed.tv_sec, changed.tv_nsec,

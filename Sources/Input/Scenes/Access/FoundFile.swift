@@ -14,8 +14,11 @@ public struct FoundFile: Codable, Hashable, Sendable {
 
     /// Creates a reference to an asset of the item `scene` in a collection.
     public init(stac: String, collection: String, scene: String, asset: String, href: String) {
-        (self.stac, self.collection, self.scene) = (stac, collection, scene)
-        (self.asset, self.href) = (asset, href)
+        self.stac = stac
+        self.collection = collection
+        self.scene = scene
+        self.asset = asset
+        self.href = href
     }
 }
 
@@ -32,7 +35,10 @@ public struct SignedAddress: Codable, Hashable, Sendable {
     public var remedy: String?
 
     /// Creates a URL that is valid until `ends`.
-    public init(url: String, ends: Date? = nil) { (self.url, self.ends) = (url, ends) }
+    public init(url: String, ends: Date? = nil) {
+        self.url = url
+        self.ends = ends
+    }
 }
 
 /// Signs the URLs of search results just before they are read, so that stored jobs hold no signatures.

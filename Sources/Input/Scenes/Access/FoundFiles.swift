@@ -71,7 +71,8 @@ private struct SignedFiles: SourceOpener {
             let path = try SourceAddress.virtualPath(signed.url)
             var access = SourceAccess(
                 file.address, by: path == file.address ? .direct : .signed(path), end: signed.ends)
-            (access.fields, access.fieldHosts) = (signed.fields ?? [:], signed.fieldHosts ?? [])
+            access.fields = signed.fields ?? [:]
+            access.fieldHosts = signed.fieldHosts ?? []
             access.remedy = signed.remedy
             return access
         } catch let error as CredentialsMissing {
@@ -89,7 +90,8 @@ public struct PlanSources: SourceOpener {
 
     /// Uses `found` for the files of search results, and `places` for all others.
     public init(places: SourceLocations = SourceLocations(), found: FoundFiles? = nil) {
-        (self.places, self.found) = (places, found)
+        self.places = places
+        self.found = found
     }
 
     /// Returns current access to a file.

@@ -42,7 +42,9 @@ package final class SceneFiles: Codable, Equatable, Sendable {
             recordsPaths: Bool = false
         ) {
             state = Mutex(State(sources: PlanSources(found: found), recorded: recordsPaths ? [] : nil))
-            (self.found, self.allowedFolders, self.cache) = (found, allowedFolders, cache)
+            self.found = found
+            self.allowedFolders = allowedFolders
+            self.cache = cache
         }
 
         /// The local files and folders that were looked at.
@@ -89,7 +91,8 @@ package final class SceneFiles: Codable, Equatable, Sendable {
     private let rasterInfos = Mutex<[String: Result<RasterInfo, any Error>]>([:])
 
     package init(on disk: PeerDisk? = nil, _ registry: FileRegistry = FileRegistry()) {
-        (self.disk, self.registry) = (disk, registry)
+        self.disk = disk
+        self.registry = registry
     }
 
     /// Creates an empty instance, as nothing is encoded. A node that receives a draft attaches its own.

@@ -42,7 +42,8 @@ struct MaskDecoding {
     }
 
     init(_ mask: Product.Mask, _ evidence: SceneRecognition.Evidence) {
-        (self.mask, self.evidence) = (mask, evidence)
+        self.mask = mask
+        self.evidence = evidence
     }
 
     /// Returns the mask as a band of the plan.
@@ -56,7 +57,8 @@ struct MaskDecoding {
                     + "`mask=none`"
             )
         }
-        let (stored, isCoded) = (info.bands[number - 1], mask.coding != nil)
+        let stored = info.bands[number - 1]
+        let isCoded = mask.coding != nil
         let flags = mask.coding.flatMap(QualityFlags.init)
         // Programs declare 0 as nodata, although it means that no flag is set.
         let nodata = stored.nodata.flatMap {

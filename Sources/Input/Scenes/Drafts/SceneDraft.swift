@@ -46,7 +46,9 @@ package struct Acquisition: Codable, Equatable {
     var date: SceneDate? {
         get { acquired.map { SceneDate($0, until: until, dateOrigin) } }
         set {
-            (acquired, until, dateOrigin) = (newValue?.start, newValue?.end, newValue?.origin ?? dateOrigin)
+            acquired = newValue?.start
+            until = newValue?.end
+            dateOrigin = newValue?.origin ?? dateOrigin
         }
     }
 
@@ -142,7 +144,8 @@ package struct SceneDraft: Codable, Equatable, Sendable {
     /// Merges the parts of each scene. If two files have the same band, the name that sorts last wins, since
     /// it is usually the newer processing.
     static func joined(_ parts: [SceneDraft]) -> [SceneDraft] {
-        var (all, places) = ([SceneDraft](), [String: Int]())
+        var all = [SceneDraft]()
+        var places = [String: Int]()
         let exact = Set(parts.flatMap { $0.sources.filter { !$0.value.isQualified }.keys })
         for var part in parts {
             part.sources = part.sources.filter { !$0.value.isQualified || !exact.contains($0.key) }

@@ -27,7 +27,8 @@ struct CubeScenes {
         of whole: SceneDraft, stack: (SceneDraft.Source, RasterInfo) -> DatedBands?,
         among names: Set<String>? = nil
     ) throws -> [SceneDraft] {
-        var (draft, series) = (whole, [(name: String, steps: [CubeStep])]())
+        var draft = whole
+        var series = [(name: String, steps: [CubeStep])]()
         for (name, source) in whole.sources.sorted(by: { $0.key < $1.key })
         where names?.contains(name) != false {
             let info = try files.info(source.address)
@@ -58,10 +59,8 @@ struct CubeScenes {
     private func steps(of variable: CubeVariable, from source: SceneDraft.Source, _ draft: inout SceneDraft)
         throws -> [CubeStep]?
     {
-        let (name, prefix) = (
-            variable.name.onOneLine,
-            "cannot read scene \(draft.address.onOneLine): \(variable.name.onOneLine)"
-        )
+        let name = variable.name.onOneLine
+        let prefix = "cannot read scene \(draft.address.onOneLine): \(variable.name.onOneLine)"
         for warning in variable.warnings { draft.warnings.add(warning) }
         let time = variable.axes.firstIndex(where: \.isTime)
         if source.isWholeFile, let other = variable.furtherAxes.first.map({ variable.axes[$0] }) {
@@ -94,7 +93,9 @@ struct CubeScenes {
     }
 
     private func scenes(of draft: SceneDraft, _ series: [(name: String, steps: [CubeStep])]) -> [SceneDraft] {
-        var (undatedDraft, scenes, places) = (draft, [SceneDraft](), [StepKey: Int]())
+        var undatedDraft = draft
+        var scenes = [SceneDraft]()
+        var places = [StepKey: Int]()
         for (name, _) in series { undatedDraft.sources[name] = nil }
         for (name, steps) in series {
             var seen: [Double?: Int] = [:]

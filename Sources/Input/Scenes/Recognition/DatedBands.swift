@@ -31,9 +31,11 @@ struct DatedBands {
         let grib = GribBands(info)
         warning = grib?.warning
         if let found = grib?.fields ?? Self.datesFromTags(info) {
-            (parts, evidence) = (found, "their metadata")
+            parts = found
+            evidence = "their metadata"
         } else if let found = Self.datesFromLabels(labels) ?? Self.numberedRepeats(labels) {
-            (parts, evidence) = (found, "their names")
+            parts = found
+            evidence = "their names"
         } else if let (start, days) = Self.days(of: info, period), Set(labels).count == 1 {
             (parts, evidence) = (
                 labels.indices.map { ("", SceneDate(start.start + 86_400 * Double($0), start.origin)) },

@@ -63,7 +63,8 @@ package enum FolderScenes {
                     + FormulaNames.inspectHint,
                 isAboutBands: true)
         }
-        let (scenes, unassigned) = (groups(bands), Set(rasters).subtracting(bands.map(\.0)).sorted())
+        let scenes = groups(bands)
+        let unassigned = Set(rasters).subtracting(bands.map(\.0)).sorted()
         let dates = unassigned.reduce(into: [String: SceneDate]()) { $0[$1] = NamedDate.of([$1]) }
         return try scenes.map { group in
             // Use a spectral band's name, because the classification's name says nothing about reflectance.

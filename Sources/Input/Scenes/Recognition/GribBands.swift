@@ -18,7 +18,9 @@ struct GribBands {
             Set(elements.filter { Set($1.map { $0[tag] }).count > 1 }.keys)
         }
         let (withLevels, withMembers) = (differ(in: "grib_short_name"), differ(in: "grib_member"))
-        var (counts, repeated, onOtherGrid) = ([String: [Double: Int]](), Set<String>(), Set<String>())
+        var counts = [String: [Double: Int]]()
+        var repeated = Set<String>()
+        var onOtherGrid = Set<String>()
         for (number, tags) in zip(1..., all) {
             guard let name = tags["grib_element"],
                 let time = tags["grib_valid_time"]?.split(separator: " ").first.flatMap({ Double($0) }),

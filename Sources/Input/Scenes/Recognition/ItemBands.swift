@@ -119,7 +119,8 @@ struct ItemBands {
                     $0.count < $1.count
                 })?.place
             else { continue }
-            (place.number, place.isWholeFile) = (number, false)
+            place.number = number
+            place.isWholeFile = false
             found[identifier] = [place]
         }
         return found

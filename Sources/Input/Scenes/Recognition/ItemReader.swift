@@ -202,10 +202,14 @@ extension FoundScene {
         var about = Acquisition(id: id, sensor: requested?.sensor ?? sensor)
         about.product = requested ?? (product ?? satellite).flatMap(Product.named)
         about.evidence = requested == nil ? .metadata : .request
-        (about.level, about.cloudCover) = (level, cloudCover)
+        about.level = level
+        about.cloudCover = cloudCover
         about.date = acquired.map { SceneDate($0, until: period?.end, .item) }
-        (about.tile, about.datatake, about.strip) = (tile, datatake, strip)
-        (about.generated, about.baseline) = (generated, baseline)
+        about.tile = tile
+        about.datatake = datatake
+        about.strip = strip
+        about.generated = generated
+        about.baseline = baseline
         return about
     }
 

@@ -76,7 +76,8 @@ enum PlainScenes {
         word: String, range: Range<Int>
     )? {
         guard readOptions.identifiers?.isEmpty != true else { return nil }
-        let (words, bandName) = (NameWords(stem), name(of: stem, beside: other))
+        let words = NameWords(stem)
+        let bandName = name(of: stem, beside: other)
         let found = words.longest(
             of: (readOptions.identifiers ?? [bandName]).filter {
                 !FormulaNames.dates.contains($0) || $0 == bandName

@@ -146,7 +146,8 @@ struct ProfileScenes {
     private func draftsFromContents(_ named: [Candidate], called address: String) throws -> [SceneDraft] {
         let raster = try RasterContents(named[0].path, in: files, readOptions)
         for file in named {
-            let (product, labels) = (file.product, raster.layers.map { NameWords($0.label) })
+            let product = file.product
+            let labels = raster.layers.map { NameWords($0.label) }
             if raster.layers.count == 1, bands.isEmpty, let part = try draftFromName(file, called: address) {
                 return try raster.steps(of: part)
             }
@@ -206,7 +207,8 @@ struct ProfileScenes {
         _ file: Candidate, _ sources: [String: SceneDraft.Source], without band: Range<Int>?,
         called address: String
     ) -> SceneDraft {
-        let (places, folder) = (files.names(above: file.path), SourceAddress.folder(of: file.path))
+        let places = files.names(above: file.path)
+        let folder = SourceAddress.folder(of: file.path)
         let rest = BandFileName.stem(places[0]).utf8.enumerated().filter { band?.contains($0.offset) != true }
         let isInside = !file.matchesFolder && file.match?[.band] == nil
         var id = file.match?.identity(without: isInside ? band : nil) ?? ""
@@ -229,7 +231,8 @@ struct ProfileScenes {
 extension Acquisition {
     /// Sets the product, and the tile, date and datatake that its name pattern captured.
     mutating func describe(as product: Product, _ match: NamePattern.Match?) {
-        (self.product, sensor) = (product, product.sensor)
+        self.product = product
+        sensor = product.sensor
         tile = match?[.tile] ?? tile
         date = date ?? match?.stamp.flatMap(Timestamp.seconds).map { SceneDate($0, .profile) }
         if product.passes?.hasDatatakeInName == true, match?[.hh] != nil { datatake = match?.stamp }

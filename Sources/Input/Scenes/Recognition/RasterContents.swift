@@ -25,7 +25,8 @@ struct RasterContents {
 
     /// - Throws: `SceneError` or `RasterError` when it is not a raster that can be used.
     init(_ path: String, in files: SceneFiles, _ readOptions: ReadOptions) throws {
-        (self.path, cubes) = (path, CubeScenes(files: files, readOptions: readOptions))
+        self.path = path
+        cubes = CubeScenes(files: files, readOptions: readOptions)
         let variables = try files.variables(of: path)
         guard variables.isEmpty else {
             for member in variables { add(member, isAlone: variables.count == 1, readOptions) }
@@ -48,7 +49,8 @@ struct RasterContents {
     }
 
     private mutating func add(_ member: CubeFile.Member, isAlone: Bool, _ readOptions: ReadOptions) {
-        let (variable, levels) = (member.variable, member.variable.levels)
+        let variable = member.variable
+        let levels = member.variable.levels
         // The bare variable name covers all levels. Using it gives a message that lists them.
         if levels.count == 1
             || readOptions.identifiers != nil
@@ -88,7 +90,8 @@ struct RasterContents {
             warning = warning ?? dated.warning
             return
         }
-        (stack, fullLabel) = (dated, layers[0].label)
+        stack = dated
+        fullLabel = layers[0].label
         layers = dated.series.enumerated().map {
             Layer(label: $1.label, number: $0 + 1, source: layers[$1.steps[0].number - 1].source)
         }

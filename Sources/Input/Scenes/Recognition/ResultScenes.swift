@@ -17,7 +17,8 @@ enum ResultScenes {
             guard BandFileName.isRaster(asset.href), let bands = asset.bands, bands.count == 1 else {
                 return nil
             }
-            let (mosaic, file) = (mosaics[asset.href]?.first, SourceAddress.name(of: asset.href))
+            let mosaic = mosaics[asset.href]?.first
+            let file = SourceAddress.name(of: asset.href)
             let (start, end) = mosaic.map { ($0.start, $0.end) } ?? (item.start, item.end)
             var draft = SceneDraft(
                 address: address, files: files,
@@ -27,7 +28,8 @@ enum ResultScenes {
             source.evidence.item = BandFacts(item: [bands[0].json])
             source.evidence.item.isReflectance = false
             // Drafts with the same `whole` key and date are later merged into one scene.
-            (draft.sources, draft.whole) = ([FormulaNames.identifier(bands[0].name): source], path)
+            draft.sources = [FormulaNames.identifier(bands[0].name): source]
+            draft.whole = path
             return draft
         }
     }

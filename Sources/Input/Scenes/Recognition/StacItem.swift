@@ -34,7 +34,9 @@ package struct StacItem: Equatable {
     }
 
     init(about: Acquisition, isOffsetApplied: Bool?, places: [String: [AssetBand]]) {
-        (self.about, self.isOffsetApplied, self.places) = (about, isOffsetApplied, places)
+        self.about = about
+        self.isOffsetApplied = isOffsetApplied
+        self.places = places
     }
 
     /// - Throws: `SceneError` when it is not a STAC item, or it offers no band that is known or wanted.
@@ -49,7 +51,10 @@ package struct StacItem: Equatable {
         let product = candidates.first { readOptions.product != nil || Self.hasBands(bands.places(of: $0)) }
         about = Self.acquisition(json, of: product?.sensor ?? Self.sensor(json), called: name)
         if let product {
-            if product.isProfileDefined { (about.datatake, about.level) = (nil, nil) }
+            if product.isProfileDefined {
+                about.datatake = nil
+                about.level = nil
+            }
             about.describe(as: product, product.files.match(about.id))
             about.evidence = readOptions.product == nil ? .metadata : .request
         } else if about.sensor == .landsat {

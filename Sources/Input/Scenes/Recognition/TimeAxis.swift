@@ -74,7 +74,10 @@ enum TimeAxis {
         .replacing(compiled(/^\s*([mun])s\s/)) { "\($0.1)sec " }
         guard let found = text?.wholeMatch(of: pattern) else { return [] }
         func part(_ text: Substring?, _ usual: Int = 0) -> Int { text.flatMap { Int($0) } ?? usual }
-        let (unit, year, month, day) = (String(found.1), part(found.2), part(found.3, 1), part(found.4, 1))
+        let unit = String(found.1)
+        let year = part(found.2)
+        let month = part(found.3, 1)
+        let day = part(found.4, 1)
         let zone =
             part(found.8?.drop(while: \.isWhitespace)) * 60 + (found.8?.first == "-" ? -1 : 1) * part(found.9)
         let timeOfDay =
@@ -88,7 +91,8 @@ enum TimeAxis {
                 }
             }
             guard abs(months) < 120_000 else { return nil }
-            let (whole, part) = (Int(months.rounded(.down)), months - months.rounded(.down))
+            let whole = Int(months.rounded(.down))
+            let part = months - months.rounded(.down)
             let count = year * 12 + month - 1 + whole
             return count < 0
                 ? nil : calendar.time(count / 12, count % 12 + 1, day, plus: timeOfDay + part * 30 * 86_400)
@@ -123,10 +127,12 @@ enum TimeAxis {
             guard abs(seconds) < 4e11 else { return nil }
             if case .julian = self {
                 // The Julian calendar repeats every four years (1461 days), as the years from 2000 on do.
-                let (wholeDays, first) = ((seconds / 86_400).rounded(.down), Timestamp.days(2000, 1, 1))
+                let wholeDays = (seconds / 86_400).rounded(.down)
+                let first = Timestamp.days(2000, 1, 1)
                 let number =
                     year / 4 * 1461 + Timestamp.days(2000 + year % 4, month, day) - first + Int(wholeDays)
-                let (leap, rest) = (number / 1461 * 4, number % 1461)
+                let leap = number / 1461 * 4
+                let rest = number % 1461
                 let days =
                     rest < 59 ? Timestamp.days(leap, 1, 1) + rest : Timestamp.days(leap, 3, 1) + rest - 60
                 return number < 366 ? nil : (Double(days) - wholeDays) * 86_400 + seconds
@@ -139,12 +145,15 @@ enum TimeAxis {
                 }
                 return Double(days) * 86_400 + seconds
             }
-            let (length, wholeDays) = (months.reduce(0, +), (seconds / 86_400).rounded(.down))
+            let length = months.reduce(0, +)
+            let wholeDays = (seconds / 86_400).rounded(.down)
             let number = year * length + months[..<(month - 1)].reduce(0, +) + day - 1 + Int(wholeDays)
             guard number >= length else { return nil }
-            var (rest, monthNumber) = (number % length, 1)
+            var rest = number % length
+            var monthNumber = 1
             while rest >= months[monthNumber - 1] {
-                (rest, monthNumber) = (rest - months[monthNumber - 1], monthNumber + 1)
+                rest = rest - months[monthNumber - 1]
+                monthNumber += 1
             }
             let next = Timestamp.days(number / length + monthNumber / 12, monthNumber % 12 + 1, 1)
             let days = min(Timestamp.days(number / length, monthNumber, 1) + rest, next - 1)

@@ -38,11 +38,14 @@ struct BandDescriber {
         _ name: String, _ source: SceneDraft.Source, _ info: RasterInfo, of draft: SceneDraft,
         _ options: BandOptions
     ) {
-        (self.name, self.source, self.info, self.draft) = (name, source, info, draft)
+        self.name = name
+        self.source = source
+        self.info = info
+        self.draft = draft
         self.options = options
-        let (product, storedName, stored) = (
-            draft.about.profile, draft.band(for: name) ?? name, info.bands[source.number - 1]
-        )
+        let product = draft.about.profile
+        let storedName = draft.band(for: name) ?? name
+        let stored = info.bands[source.number - 1]
         profile =
             product.band(called: storedName)
             ?? (product.isProfileDefined && product.bands.isEmpty ? product.bandDefaults : nil)
@@ -129,12 +132,14 @@ struct BandDescriber {
     }
 
     private mutating func statedRadiometry() -> Radiometry {
-        let (scale, isReflectance) = (description.scale?.value ?? 1, description.isReflectance?.value == true)
+        let scale = description.scale?.value ?? 1
+        let isReflectance = description.isReflectance?.value == true
         var radiometry = Radiometry(
             scale: scale, offset: description.offset.map { $0.value / scale } ?? 0,
             origin: Radiometry.Origin((description.scale ?? description.offset)?.origin))
         if let offset = options.offset, isReflectance || draft.about.profile == .plain {
-            (radiometry.offset, radiometry.origin) = (offset, .option)
+            radiometry.offset = offset
+            radiometry.origin = .option
             description.offset = Fact(offset * scale, .option)
         }
         radiometry.keepsSign = isReflectance ? nil : true
@@ -202,7 +207,8 @@ struct BandDescriber {
     mutating func recordInferred(_ band: Band) {
         let radiometry = band.radiometry
         if description.nodata == nil, !band.nodata.assumesFill, !band.missing.isEmpty {
-            (description.nodata, description.assumesFill) = (Fact(band.missing, .assumed), false)
+            description.nodata = Fact(band.missing, .assumed)
+            description.assumesFill = false
         }
         description.scale = Fact(radiometry.scale, radiometry.origin.fact)
         description.offset =
@@ -270,7 +276,8 @@ struct BandDescriber {
 
     /// Returns a sample of the stored values, without nodata.
     func sample() throws -> [Double] {
-        let (listed, fill) = (description.nodata?.value ?? [], stored.sample.usualFill)
+        let listed = description.nodata?.value ?? []
+        let fill = stored.sample.usualFill
         return try draft.files.open(source.address).sparseSample(band: source.number, side: 256, rest: .nan)
             .values
             .filter {

@@ -139,7 +139,8 @@ extension SceneDraft: CompactElement {
     /// Returns the draft with `files` attached, which is not part of its encoded form.
     func reading(_ files: SceneFiles) -> SceneDraft {
         var draft = self
-        (draft.files, draft.parts) = (files, parts.map { $0.reading(files) })
+        draft.files = files
+        draft.parts = parts.map { $0.reading(files) }
         return draft
     }
 

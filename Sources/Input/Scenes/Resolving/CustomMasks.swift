@@ -23,7 +23,9 @@ struct CustomMasks {
     {
         guard let address = request.maskFile, request.mask != .none else { return nil }
         let place = try providers.place(of: address)
-        (pattern, kind, number) = (place.path, request.maskKind, request.bands[BandName.classification])
+        pattern = place.path
+        kind = request.maskKind
+        number = request.bands[BandName.classification]
         files = SceneFiles(on: place.disk, registry)
         maskedValues = if case .classes(let numbers) = request.mask { numbers } else { nil }
     }

@@ -44,7 +44,8 @@ struct ItemCubes {
     }
 
     private func steps(of whole: SceneDraft) throws -> [SceneDraft] {
-        var (draft, names) = (whole, cubeBandNames(of: whole))
+        var draft = whole
+        var names = cubeBandNames(of: whole)
         for (name, var source) in whole.sources.sorted(by: { $0.key < $1.key }) {
             guard let variable = source.variable else {
                 // `SceneAssembler` reports an unreadable raster later.
@@ -66,9 +67,10 @@ struct ItemCubes {
                         + "give the asset's URL as the scene"
                 )
             }
-            (source.address, source.number, source.variable, source.isWholeFile) = (
-                member.address, 1, nil, true
-            )
+            source.address = member.address
+            source.number = 1
+            source.variable = nil
+            source.isWholeFile = true
             draft.sources[name] = source
         }
         let steps = try CubeScenes(files: whole.files, readOptions: readOptions).steps(

@@ -22,7 +22,8 @@ extension PlanningBatch {
             found: try FoundFiles(of: request, signedBy: signer), within: allowedFolders,
             cache: planning.cache,
             recordsPaths: probe != nil)
-        let (files, watch) = (SceneFiles(on: nil, registry), ReadWatch())
+        let files = SceneFiles(on: nil, registry)
+        let watch = ReadWatch()
         // Registers the signed URLs, so that the files can be read by their unsigned addresses.
         for path in signed { _ = files.address(of: path) }
         var answer = try watch.watching { try self.answer(files, registry, planning) }

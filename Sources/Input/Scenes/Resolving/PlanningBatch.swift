@@ -49,8 +49,12 @@ public struct PlanningBatch: Codable, Sendable {
     public internal(set) var probe: DiskStamp?
 
     init(_ work: Work, of whole: MosaicRequest) {
-        (self.work, request) = (work, whole.withoutFieldText)
-        (request.scenes, request.items, request.found, request.clip) = ([], nil, nil, nil)
+        self.work = work
+        request = whole.withoutFieldText
+        request.scenes = []
+        request.items = nil
+        request.found = nil
+        request.clip = nil
     }
 }
 

@@ -36,7 +36,8 @@ public struct PlanningWork: Sendable {
     ///   - progress: a callback from any thread. An error that it throws aborts planning.
     public init(threads: Int = 1, progress: @escaping @Sendable (PlanningProgress) throws -> Void = { _ in })
     {
-        (self.threads, self.progress) = (threads, progress)
+        self.threads = threads
+        self.progress = progress
     }
 
     /// Applies `body` to the items in parallel, and returns the results in their order.

@@ -35,7 +35,8 @@ struct SceneAssembler {
         var scene = draft.about.scene
         scene.warnings = draft.warnings
         let sources = sources(of: draft)
-        let (all, masks) = (try bandNamesToRead(draft, sources), needed == nil ? [:] : draft.masks)
+        let all = try bandNamesToRead(draft, sources)
+        let masks = needed == nil ? [:] : draft.masks
         let names = all.subtracting(masks.keys).sorted()
         if names.contains("nir"), draft.sources["nir"] == nil, draft.about.sensor == .sentinel2 {
             scene.warnings.append(
@@ -122,7 +123,8 @@ struct SceneAssembler {
             nodata: stored.nodata.flatMap { $0.isFinite ? $0 : nil }, zero: .value,
             radiometry: Radiometry(scale: 1, offset: 0, origin: .assumed))
         band.radiometry.keepsSign = true
-        (band.isClasses, band.isRawQualityBand) = (true, true)
+        band.isClasses = true
+        band.isRawQualityBand = true
         band.chunks = source.isStep || info.variable != nil ? info.chunks : nil
         return band
     }

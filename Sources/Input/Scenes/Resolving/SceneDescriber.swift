@@ -7,7 +7,8 @@ import Threads
 /// and with the help of other nodes.
 struct SceneDescriber: Sendable {
     /// Estimates of the memory that the rest of planning needs.
-    private static let (bytesPerScene, bytesPerFile) = (4000, 5000)
+    private static let bytesPerScene = 4000
+    private static let bytesPerFile = 5000
 
     let assembler: SceneAssembler
     private let rules: DescriptionRules
@@ -24,7 +25,8 @@ struct SceneDescriber: Sendable {
             request: request, needed: rules.needed,
             masks: rules.appliesOwnMasks ? try CustomMasks(of: request, providers, registry) : nil,
             options: options, known: rules.known)
-        (self.rules, self.registry) = (rules, registry)
+        self.rules = rules
+        self.registry = registry
     }
 
     /// Returns the scene of each draft, with its reflectance offset checked against its pixels.

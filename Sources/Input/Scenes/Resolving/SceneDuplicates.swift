@@ -21,7 +21,9 @@ enum SceneDuplicates {
         // A catalogue search has already compared footprints, and kept only complementary pieces.
         let hasUnknownStrip = Set(drafts.filter { $0.about.strip == nil }.compactMap(key)).intersection(
             drafts.filter { !$0.isFound }.compactMap(key))
-        var (kept, duplicates, named) = ([SceneDraft](), [SceneDraft](), Set<[String]>())
+        var kept = [SceneDraft]()
+        var duplicates = [SceneDraft]()
+        var named = Set<[String]>()
         for (index, draft) in drafts.enumerated() {
             guard let key = key(draft) else {
                 if named.insert([draft.address, draft.about.id] + draft.sources.keys.sorted()).inserted {

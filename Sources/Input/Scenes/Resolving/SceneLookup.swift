@@ -41,7 +41,8 @@ struct SceneLookup: Sendable {
 
     private func findHere(_ items: [Item]) throws -> [Result<SceneFinder.Found, any Error>] {
         // A few paths would leave threads and nodes idle, so they share one folder's contents at a time.
-        let (areFew, folderLock) = (items.count < BatchQueue.minItems, NSLock())
+        let areFew = items.count < BatchQueue.minItems
+        let folderLock = NSLock()
         return try work.map(items, as: .finding, reading: items.lazy.map(\.place.path)) { place, files in
             var finder = SceneFinder(bands: request.bands, files: files, readOptions: readOptions)
             if areFew {

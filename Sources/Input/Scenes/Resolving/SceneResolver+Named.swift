@@ -59,7 +59,8 @@ extension SceneResolver {
             drafts: [SceneDraft], strays: [NotAScene]
         )
     {
-        var (drafts, strays) = (drafts, strays)
+        var drafts = drafts
+        var strays = strays
         let requiresNameMatch =
             readOptions.product?.isBuiltIn == false
             && drafts.contains { !$0.isUnnamed && $0.about.dateOrigin != .item }

@@ -31,7 +31,8 @@ public struct SceneResolver: Sendable {
         request: MosaicRequest, needed: Set<String>? = nil, providers: SceneProviders = SceneProviders(),
         found: FoundFiles? = nil, work: PlanningWork = PlanningWork()
     ) {
-        (submitted, self.request) = (request, request)
+        submitted = request
+        self.request = request
         self.needed = needed
         self.providers = providers
         self.work = work
@@ -56,7 +57,8 @@ public struct SceneResolver: Sendable {
             }
         }
         guard !models.isEmpty else { return }
-        (request, self.models) = (submitted.resolved(ownBands: [], models: models), models)
+        request = submitted.resolved(ownBands: [], models: models)
+        self.models = models
         needed = try request.neededBands()
     }
 
@@ -179,7 +181,8 @@ public struct SceneResolver: Sendable {
         let maySplit = groups.groups.count > 1 && groups.all == all && rules.known == all
         var joined = maySplit && groups.separatesRadar ? drafts : try join(drafts, by: all)
         if maySplit, joined.contains(where: { $0.joinedBands(among: all) != all }) {
-            (joined, rules.groups) = (try groups.groups.reduce(drafts, join), groups)
+            joined = try groups.groups.reduce(drafts, join)
+            rules.groups = groups
         }
         return joined.filter { draft in
             let needed = rules.groups?.required(of: draft.bands(among: all)) ?? all

@@ -7,7 +7,10 @@ struct SceneSelector {
     private let dates: DateRange?
     private let maxCloud: Double?
 
-    init(_ request: MosaicRequest) { (dates, maxCloud) = (request.datetime, request.maxCloud) }
+    init(_ request: MosaicRequest) {
+        dates = request.datetime
+        maxCloud = request.maxCloud
+    }
 
     /// Returns why a scene is excluded by its date or cloud cover, or nil if it is kept.
     private func exclusion(of scene: Acquisition) -> (reason: String, isUnknown: Bool)? {

@@ -72,8 +72,10 @@ extension SceneResolver {
     /// - Throws: `SceneError` or `RasterError` when there is no scene.
     public func description() throws -> SeriesDescription {
         var readOptions = try ReadOptions(request)
-        (readOptions.identifiers, readOptions.keepsProperties) = (nil, true)
-        var (skipped, named) = (SkippedScenes(), try drafts(readOptions))
+        readOptions.identifiers = nil
+        readOptions.keepsProperties = true
+        var skipped = SkippedScenes()
+        var named = try drafts(readOptions)
         let cubes = ItemCubes(readOptions: readOptions, needed: nil)
         let listed = try FoundDrafts.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
         // Only the first search result is sampled. Each band reports its own read error.
@@ -98,7 +100,8 @@ extension SceneResolver {
             let (band, scenes) = try result.get()
             series.bands.append(band)
             for var reading in scenes.compactMap(\.reading) {
-                (reading.bands, reading.dates) = (nil, nil)
+                reading.bands = nil
+                reading.dates = nil
                 series.products.add(reading)
             }
             for grid in scenes.compactMap({ $0.bands[group.name]?.grid }) { series.grids.add(grid) }
@@ -148,7 +151,8 @@ extension SceneResolver {
         for other in drafts[0].about.profile[name]?.names ?? [] {
             names.add(FormulaNames.quotedIfNeeded(other.identifier))
         }
-        var (band, scenes) = (SeriesDescription.Band(names: names, scenes: drafts.count), [Scene]())
+        var band = SeriesDescription.Band(names: names, scenes: drafts.count)
+        var scenes = [Scene]()
         let isCheap = samples && drafts[0].sources[name]?.isLocal == true
         for draft in Set(isCheap ? [0, drafts.count / 2, drafts.count - 1] : [0]).sorted().map({ drafts[$0] })
         {

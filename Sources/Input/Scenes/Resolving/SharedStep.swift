@@ -90,7 +90,8 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         }
         try perform(
             state.change { state in
-                (state.isOver, state.helperProgress) = (true, nil)
+                state.isOver = true
+                state.helperProgress = nil
                 return items.indices.filter { state.results[$0] == nil }
             })
     }

@@ -137,7 +137,8 @@ struct Catalogue: Sendable {
     /// credentials nor the headers that the service asked for.
     func send(_ request: HTTPRequest, _ http: HTTPClient) async throws -> BufferedResponse {
         var request = request
-        let (headers, key) = (request.fields, try await credentials())
+        let headers = request.fields
+        let key = try await credentials()
         for _ in 0..<4 {
             let address = URL(string: request.url)
             if isServiceHost(address) {

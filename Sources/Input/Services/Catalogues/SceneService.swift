@@ -36,7 +36,10 @@ public struct SceneService: Hashable, Sendable {
     public var connections: Int?
 
     /// A service with an open API and open files.
-    public init(name: String, url: String) { (self.name, self.url) = (name, url) }
+    public init(name: String, url: String) {
+        self.name = name
+        self.url = url
+    }
 
     /// The services that are available without configuration.
     public static let builtIn: [SceneService] = [
@@ -59,7 +62,9 @@ public struct SceneService: Hashable, Sendable {
         _ files: String? = nil, connections: Int? = nil
     ) -> SceneService {
         var service = SceneService(name: name, url: url)
-        (service.collections, service.access, service.files) = (collections, access, files)
+        service.collections = collections
+        service.access = access
+        service.files = files
         service.connections = connections
         return service
     }

@@ -8,7 +8,8 @@ public struct ServiceError: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// Creates an error with its complete message.
     public init(_ description: String, isTransient: Bool = false) {
-        (self.description, self.isTransient) = (description, isTransient)
+        self.description = description
+        self.isTransient = isTransient
     }
 
     /// Wraps a network failure in which no response arrived.

@@ -44,7 +44,10 @@ struct ServiceKey: Hashable, Sendable {
             fields = ["Authorization": "Basic \(login)"]
         }
         for item in parts.percentEncodedQueryItems ?? [] { parameters[item.name] = item.value ?? "" }
-        (parts.user, parts.password, parts.query, parts.fragment) = (nil, nil, nil, nil)
+        parts.user = nil
+        parts.password = nil
+        parts.query = nil
+        parts.fragment = nil
         address = parts.string ?? address
     }
 

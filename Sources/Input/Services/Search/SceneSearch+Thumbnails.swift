@@ -54,7 +54,8 @@ extension SceneSearch {
     static func thumbnail(of scene: SceneName, from catalogue: Catalogue) async throws -> QuickLook {
         let name = catalogue.service.name
         var http = catalogue.http
-        (http.policy.maxAttempts, http.bodyLimit) = (min(2, http.policy.maxAttempts), maxImageBytes)
+        http.policy.maxAttempts = min(2, http.policy.maxAttempts)
+        http.bodyLimit = maxImageBytes
         var itemRequest = HTTPRequest(catalogue.address(ofItem: scene.id, in: scene.collection))
         if catalogue.service.access == .signedItems { itemRequest.fields["X-Signed-Asset-Urls"] = "True" }
         let notFound = ServiceError("\(name) has no thumbnail of \(RequestError.quoted(scene.id))")

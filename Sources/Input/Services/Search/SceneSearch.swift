@@ -21,7 +21,10 @@ public struct SceneSearch: Sendable {
         _ services: ServiceList, environment: [String: String], http: HTTPClient = HTTPClient(),
         now: Double? = nil
     ) {
-        (self.services, self.environment, self.http, fixedTime) = (services, environment, http, now)
+        self.services = services
+        self.environment = environment
+        self.http = http
+        fixedTime = now
     }
 
     /// A request with the scenes that were found, and notes for the user.
@@ -51,9 +54,7 @@ public struct SceneSearch: Sendable {
             try request.checkIdentifiers(among: ItemReader.usualNames)
         }
         let reader = try reader(for: request, bands, of: service)
-        var filter = SceneFilter()
-        (filter.area, filter.dates, filter.maxCloud) = (area, query.datetime, query.maxCloud)
-        filter.limit = query.limit
+        var filter = Self.filter(for: query, in: area)
         if request.select == .leastCloud { filter.order = .leastCloud }
         var notes: [String] = []
         if filter.dates == nil, let span = try request.timeline().span {
@@ -85,7 +86,8 @@ public struct SceneSearch: Sendable {
             results.leftOut.isEmpty, results.rejected.isEmpty, filter.choose(results.scenes).isEmpty,
             let undated = try await singleDateScenes(filter, catalogue, reader)
         {
-            (results, filter.dates) = (undated, nil)
+            results = undated
+            filter.dates = nil
             notes = ["no dates given; using the only date that is available for each location"]
         }
         let condition = try request.filter.map(ItemFilter.init)
@@ -110,6 +112,15 @@ public struct SceneSearch: Sendable {
         return outcome
     }
 
+    private static func filter(for query: SceneQuery, in area: Area) -> SceneFilter {
+        var filter = SceneFilter()
+        filter.area = area
+        filter.dates = query.datetime
+        filter.maxCloud = query.maxCloud
+        filter.limit = query.limit
+        return filter
+    }
+
     func reader(for request: MosaicRequest, _ bands: Set<String>?, of service: SceneService) throws
         -> ItemReader
     {
@@ -125,8 +136,10 @@ public struct SceneSearch: Sendable {
     private func singleDateScenes(_ filter: SceneFilter, _ catalogue: Catalogue, _ reader: ItemReader)
         async throws -> Catalogue.SearchResults?
     {
-        var (filter, results) = (filter, Catalogue.SearchResults())
-        (filter.dates, filter.limit) = (nil, nil)
+        var filter = filter
+        var results = Catalogue.SearchResults()
+        filter.dates = nil
+        filter.limit = nil
         // The first page is enough to detect a time series, which may have thousands of items.
         for pages in [1, Int.max] {
             results = try await catalogue.scenes(
@@ -264,9 +277,9 @@ public struct SceneSearch: Sendable {
         _ results: Catalogue.SearchResults,
         _ request: MosaicRequest, cloudier: [FoundScene]
     ) async throws -> RequestError {
-        let (name, leftOut, rejected) = (
-            catalogue.service.name, cloudier.isEmpty ? results.leftOut : [], results.rejected
-        )
+        let name = catalogue.service.name
+        let leftOut = cloudier.isEmpty ? results.leftOut : []
+        let rejected = results.rejected
         if let condition = try request.filter.map(ItemFilter.init), !rejected.isEmpty, leftOut.isEmpty,
             cloudier.isEmpty
         {

@@ -84,7 +84,8 @@ extension SceneSearch {
     private func missingPassesNote(of query: SceneQuery, _ scenes: [FoundScene], _ area: Area) -> String? {
         guard let dates = query.datetime, query.maxCloud ?? 100 >= 100, query.limit == nil else { return nil }
         var centreFilter = SceneFilter()
-        (centreFilter.area, centreFilter.dates) = (area.middle, dates)
+        centreFilter.area = area.middle
+        centreFilter.dates = dates
         let incompleteMonths = RevisitSchedule(centreFilter.choose(scenes)).incompleteMonths(
             in: dates, now: now, isArchive: query.services.contains(where: Self.isArchive))
         return incompleteMonths.isEmpty
@@ -102,7 +103,9 @@ extension SceneSearch {
     ) async -> String? {
         guard let dates = filter.dates, let area = filter.area?.middle else { return nil }
         var centreFilter = SceneFilter()
-        (centreFilter.area, centreFilter.dates, centreFilter.collections) = (area, dates, filter.collections)
+        centreFilter.area = area
+        centreFilter.dates = dates
+        centreFilter.collections = filter.collections
         var listed = centreFilter.choose(found)
         if filter.maxCloud ?? 100 < 100 || filter.limit != nil {
             guard case .success(let all) = await passes(centreFilter, catalogue, reader) else { return nil }

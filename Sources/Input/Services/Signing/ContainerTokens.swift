@@ -11,7 +11,8 @@ struct ContainerTokens: SceneSigner {
     private let tokens = Lease<String>()
 
     init(_ catalogue: Catalogue, at address: String) {
-        (self.catalogue, self.address) = (catalogue, address.replacing(/\/+$/, with: ""))
+        self.catalogue = catalogue
+        self.address = address.replacing(/\/+$/, with: "")
     }
 
     private struct TokenResponse: Decodable {

@@ -26,7 +26,8 @@ struct KeyedFiles: SceneSigner {
         let key = try await catalogue.credentials()
         var signed = SignedAddress(url: key.authorising(file.href))
         if !key.fields.isEmpty {
-            (signed.fields, signed.fieldHosts) = (key.fields, catalogue.service.tokenHosts)
+            signed.fields = key.fields
+            signed.fieldHosts = catalogue.service.tokenHosts
         }
         signed.remedy = catalogue.service.keyRemedy
         return signed

@@ -23,7 +23,8 @@ struct StorageKeys: SceneSigner {
             throw ServiceError("\(RequestError.quoted(url)) is not an object storage URL; correct it")
         }
         var signed = SignedAddress(url: url, ends: Date() + Self.lifetime)
-        (signed.fields, signed.remedy) = (fields, remedy)
+        signed.fields = fields
+        signed.remedy = remedy
         return signed
     }
 }

@@ -12,7 +12,8 @@ struct AreaCells {
     private var seenClasses: Set<Double> = []
 
     init(_ plan: MosaicPlan) {
-        (by, columns) = (plan.rules.areas?.by, plan.rules.areas?.columns ?? [])
+        by = plan.rules.areas?.by
+        columns = plan.rules.areas?.columns ?? []
         let classes = plan.variables.first { $0.name == plan.rules.areas?.by }?.classes ?? []
         names = classes.reduce(into: [:]) { $0[Double($1.value)] = $1.name }
     }

@@ -83,9 +83,8 @@ final class AssemblyPhase: Sendable {
     func add(_ part: RenderedPart, only partition: OutputPartition? = nil, into folder: OutputFolder) throws {
         if let tables = state.withLock({ $0.tables }) { return tables.add(part) }
         let layers = partition?.layers ?? part.job.plan.layers.indices
-        let (hasCog, hasPng) = (
-            partition?.hasRasters != false, partition?.hasImages != false && part.job.request.png
-        )
+        let hasCog = partition?.hasRasters != false
+        let hasPng = partition?.hasImages != false && part.job.request.png
         let bytes = Self.bytes(of: part, layers, cog: hasCog, png: hasPng)
         let (written, expected) = progress
         try folder.checkFreeSpace(for: bytes + max(0, expected - written) + (1 << 20))
@@ -135,7 +134,8 @@ final class AssemblyPhase: Sendable {
 
     /// Counts the pixels of a mosaic that no task covers.
     private func pixelsWithoutTask(in blobs: TaskBlobs) throws -> Int {
-        let (plan, cells) = (blobs.plan, blobs.emptyCells)
+        let plan = blobs.plan
+        let cells = blobs.emptyCells
         guard let text = plan.rules.clip, !cells.isEmpty else { return cells.reduce(0) { $0 + $1.count } }
         // All parts of a job have the same clip and grid.
         let clip = try state.withLock { $0.clip } ?? ClippedPixels(keptBy: text, on: plan.grid)
@@ -147,7 +147,9 @@ final class AssemblyPhase: Sendable {
     }
 
     private func files(of draft: Draft, _ folder: OutputFolder) throws -> DraftFiles {
-        let (layer, number, part) = (draft.layer, draft.number, draft.part)
+        let layer = draft.layer
+        let number = draft.number
+        let part = draft.part
         let blobs = try part.blobs.opened()
         let cog = try draft.hasCog ? folder.stream("\(layer.name).tif") : nil
         let png = try draft.hasPng ? folder.stream("\(layer.name).png") : nil
@@ -257,7 +259,10 @@ final class AssemblyPhase: Sendable {
             let png = try files.png?.seal()
             state.withLock { $0.pngs[draft.layer.name] = png }
         }
-        state.withLock { ($0.round, $0.startedCogs) = ([], 0) }
+        state.withLock {
+            $0.round = []
+            $0.startedCogs = 0
+        }
     }
 
     /// - Throws: `JobCancelled` if the job was cancelled, or the error of another thread.
@@ -273,7 +278,8 @@ final class AssemblyPhase: Sendable {
 
     private func writeCog(_ draft: Draft, _ files: DraftFiles) throws -> WrittenFile? {
         guard let cog = files.cog else { return nil }
-        let (plan, blobs) = (draft.part.job.plan, draft.part.blobs)
+        let plan = draft.part.job.plan
+        let blobs = draft.part.blobs
         let isTrueColour = draft.band.isTrueColour
         let top =
             try isTrueColour
@@ -301,7 +307,8 @@ final class AssemblyPhase: Sendable {
     private func topLevels<Coder: BlockCoder>(
         _ draft: Draft, _ files: DraftFiles, as coder: Coder.Type
     ) throws -> [LevelBlock: BlockLocation] {
-        let (grid, blobs) = (draft.part.job.plan.grid, draft.part.blobs)
+        let grid = draft.part.job.plan.grid
+        let blobs = draft.part.blobs
         let layout = CogLayout(columns: grid.columns, rows: grid.rows)
         let remnants = blobs.prefetchRemnants(index: draft.number)
         let top = TopLevels<Coder>(

@@ -35,7 +35,8 @@ struct FieldRecords {
     ///   - fields: caches the fields in each task window for the readers of later periods.
     init(_ part: RenderedPart, index: Int, readerCount: Int = 1, fields: inout [TaskWindowKey: [Int]]) {
         let plan = part.job.plan
-        (blobs, rules) = (part.blobs, plan.rules.areas)
+        blobs = part.blobs
+        rules = plan.rules.areas
         readSize = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * readerCount)))
         tasks = plan.tasks.map { task in
             let numbers = fields[TaskWindowKey(task)] ?? plan.fieldNumbers(of: task).reversed()
@@ -73,7 +74,10 @@ struct FieldRecords {
     /// Advances a task past the current field.
     mutating func finish(_ task: Int) {
         tasks[task].fields.removeLast()
-        if tasks[task].fields.isEmpty { (tasks[task].buffer, tasks[task].position) = ([], 0) }
+        if tasks[task].fields.isEmpty {
+            tasks[task].buffer = []
+            tasks[task].position = 0
+        }
         enqueue(task)
     }
 
@@ -82,7 +86,8 @@ struct FieldRecords {
     ///
     /// - Throws: `EngineError` when a blob is damaged.
     mutating func forEachSum(of field: Int, _ body: (_ key: Double?, FieldSum) throws -> Void) throws {
-        var (unclassified, sumOfClass) = (FieldSum(), [Double: FieldSum]())
+        var unclassified = FieldSum()
+        var sumOfClass = [Double: FieldSum]()
         while let task = takeTask(of: field) {
             let keys = rules?.by == nil ? [] : try numbers(of: task)
             if keys.isEmpty { try add(task, to: &unclassified) }
@@ -152,10 +157,12 @@ struct FieldRecords {
         let kept = records.buffer[records.position...]
         let length = min(records.rest.length, max(count - kept.count, readSize))
         guard kept.count + length >= count else { throw blobs.damaged(task) }
-        var (part, rest) = (records.rest, records.rest)
+        var part = records.rest
+        var rest = records.rest
         part.length = length
         let buffer = Array(kept) + (try blobs.readWithoutKeepingOpen(part, of: task))
-        (tasks[task].buffer, tasks[task].position) = (buffer, 0)
+        tasks[task].buffer = buffer
+        tasks[task].position = 0
         (rest.offset, rest.length) = (part.offset + length, rest.length - length)
         tasks[task].rest = rest
     }

@@ -115,7 +115,8 @@ final class FieldTables: Sendable {
                 let area = place.map { outlines[$0].areas[$1] } ?? fields.areas[field]
                 var classified = 0.0
                 try records.forEachSum(of: field) { key, measured in
-                    var (sum, pixels) = (measured, key == nil ? area - classified : measured.ground.pixels)
+                    var sum = measured
+                    var pixels = key == nil ? area - classified : measured.ground.pixels
                     if key != nil {
                         classified += pixels
                     } else if plan.rules.areas?.by != nil {
@@ -182,7 +183,8 @@ struct TableText {
     private let checkCancellation: @Sendable () throws -> Void
 
     init(_ file: HashedOutput, _ checkCancellation: @escaping @Sendable () throws -> Void) {
-        (self.file, self.checkCancellation) = (file, checkCancellation)
+        self.file = file
+        self.checkCancellation = checkCancellation
     }
 
     /// Writes the buffered text to the file once it exceeds `bytes`.

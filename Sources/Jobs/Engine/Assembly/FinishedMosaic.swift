@@ -94,13 +94,7 @@ public struct FinishedMosaic {
         let names = wanted.isEmpty ? layerNames : wanted + by
         let bands = names.indices.map { "value\($0)" }
         let selected = rasters(named: names)
-        var request = fields
-        request.by = fields.by.map { _ in "value" }
-        request.scenes = Set(selected.compactMap(\.path)).sorted()
-        (request.mask, request.clamp, request.png) = (.none, .keep, false)
-        request.product = "plain"
-        (request.bands, request.range) = (["stored": 1], ValueRange(low: -1, high: 1))
-        request.expressions = [NamedExpression(name: "value", formula: "stored")]
+        var request = Self.request(measuring: fields, in: selected.compactMap(\.path))
         let (planned, sources) = try JobPlanner(request).planned(checkRadiometry: false)
         guard case .tables(let tables, _) = planned.result else {
             throw EngineError("a table needs polygons, points or columns; add `fields=FILE`")
@@ -121,7 +115,8 @@ public struct FinishedMosaic {
             let first = scenes.count
             for copy in 0..<(sceneNumbers.map(\.count).min() ?? 1) {
                 var scene = planned.scenes[0]
-                (scene.id, scene.bands) = (period, [:])
+                scene.id = period
+                scene.bands = [:]
                 for (band, numbers) in zip(bands, sceneNumbers) {
                     scene.bands[band] = planned.scenes[numbers[copy]].bands["stored"]
                 }
@@ -148,5 +143,20 @@ public struct FinishedMosaic {
             for scene in periods[number].scenes { plan.scenes[scene].acquired = start }
         }
         return RenderPlan(request: request, plan: plan, fingerprint: fingerprint, sources: sources)
+    }
+
+    /// Returns a request that measures the stored values of rasters as they are.
+    private static func request(measuring fields: MosaicRequest, in paths: [String]) -> MosaicRequest {
+        var request = fields
+        request.by = fields.by.map { _ in "value" }
+        request.scenes = Set(paths).sorted()
+        request.mask = .none
+        request.clamp = .keep
+        request.png = false
+        request.product = "plain"
+        request.bands = ["stored": 1]
+        request.range = ValueRange(low: -1, high: 1)
+        request.expressions = [NamedExpression(name: "value", formula: "stored")]
+        return request
     }
 }

@@ -10,7 +10,9 @@ public struct WrittenFile: Codable, Hashable, Sendable {
     public let digest: String
 
     public init(name: String, bytes: Int, digest: String) {
-        (self.name, self.bytes, self.digest) = (name, bytes, digest)
+        self.name = name
+        self.bytes = bytes
+        self.digest = digest
     }
 
     init(name: String, bytes: Int, digest: ContentHash) {

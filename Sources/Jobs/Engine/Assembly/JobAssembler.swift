@@ -35,7 +35,8 @@ public final class JobAssembler {
         job: RenderPlan, store: BlobStore, limits: MachineLimits, into output: String,
         bypassingCache: Bool = false, stop: @escaping @Sendable () -> Bool = { false }
     ) throws {
-        (self.job, self.store) = (job, store)
+        self.job = job
+        self.store = store
         need = job.memoryNeed
         threads = try need.threads(within: limits)
         overlay = try job.request.overlay ? Overlay(of: job.plan.grid, cutTo: job.request.area) : nil
@@ -114,7 +115,8 @@ public final class JobAssembler {
         throws -> Outputs
     {
         let whole = PartitionRecord(joining: records)
-        var (outputs, mosaics) = ([WrittenOutput](), [SidecarWriter.MosaicTasks]())
+        var outputs = [WrittenOutput]()
+        var mosaics = [SidecarWriter.MosaicTasks]()
         for number in 0..<job.plan.mosaicCount {
             let (mosaic, tasks) = job.mosaic(number)
             outputs += try whole.outputs(of: mosaic.plan)

@@ -15,7 +15,8 @@ extension JobSummary {
         of job: RenderPlan, _ run: RunFacts, tasks jobTasks: [TaskFacts], outputs: [WrittenOutput],
         files: [WrittenFile]
     ) {
-        let (plan, sheets) = (job.plan, run.sheets)
+        let plan = job.plan
+        let sheets = run.sheets
         let tasks = sheets.isEmpty ? jobTasks : []
         let outputs = sheets.isEmpty ? outputs : Self.joining(sheets, like: outputs)
         let rendered = tasks.filter { $0.counters.runTag == run.tag || !$0.failures.isEmpty }
@@ -57,14 +58,17 @@ extension JobSummary {
         let parts = Dictionary(grouping: sheets.flatMap(\.products), by: \.name)
         return overview.map { output in
             var whole = output
-            (whole.counts, whole.statistics) = (ReasonCounts(), .none)
+            whole.counts = ReasonCounts()
+            whole.statistics = .none
             for part in parts[output.layer.name, default: []] {
                 whole.counts += part.counts
                 guard let low = part.minimum, let high = part.maximum, let mean = part.mean,
                     let spread = part.standardDeviation
                 else { continue }
                 var sums = PixelStatistics.none
-                (sums.count, sums.minimum, sums.maximum) = (part.counts[.valid], Float(low), Float(high))
+                sums.count = part.counts[.valid]
+                sums.minimum = Float(low)
+                sums.maximum = Float(high)
                 (sums.sum, sums.deviations) = (
                     mean * Double(sums.count), spread * spread * Double(sums.count)
                 )

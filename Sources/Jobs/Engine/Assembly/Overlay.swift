@@ -88,7 +88,8 @@ struct Overlay {
         let names: [String]
         if layer.isTrueColour {
             names = ["red", "green", "blue"]
-            (request.rgb, request.range) = (names, layer.isStretched == true ? layer.range : nil)
+            request.rgb = names
+            request.range = layer.isStretched == true ? layer.range : nil
         } else {
             request.expressions = [NamedExpression(name: "overlay", formula: "red")]
             request.range = layer.range

@@ -29,7 +29,9 @@ public struct PartitionRecord: Codable, Sendable {
 
     init(_ made: [WrittenOutput], overlays: [WrittenFile], provenance: [WrittenFile], tasks: [Int: TaskFacts])
     {
-        (self.overlays, self.provenance, self.tasks) = (overlays, provenance, tasks)
+        self.overlays = overlays
+        self.provenance = provenance
+        self.tasks = tasks
         for output in made {
             let statistics = output.statistics
             let numbers = [
@@ -76,9 +78,9 @@ public struct PartitionRecord: Codable, Sendable {
                 let count = Int(exactly: numbers[0])
             else { throw Self.lacking(output.name) }
             var statistics = PixelStatistics.none
-            (statistics.count, statistics.minimum, statistics.maximum) = (
-                count, Float(numbers[1]), Float(numbers[2])
-            )
+            statistics.count = count
+            statistics.minimum = Float(numbers[1])
+            statistics.maximum = Float(numbers[2])
             (statistics.sum, statistics.deviations) = (numbers[3], numbers[4])
             return WrittenOutput(
                 layer: output, band: layer.variable.name, period: mosaic.period(of: layer),

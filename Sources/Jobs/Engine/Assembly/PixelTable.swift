@@ -74,7 +74,8 @@ struct PixelTable {
             }
             let x = batch.map { grid.originX + (Double($0.column) + 0.5) * grid.pixelWidth }
             let y = batch.map { grid.originY - (Double($0.row) + 0.5) * grid.pixelHeight }
-            var (longitudes, latitudes) = (x, y)
+            var longitudes = x
+            var latitudes = y
             transform.transform(x: &longitudes, y: &latitudes)
             for index in batch.indices {
                 table.text += start

@@ -91,17 +91,18 @@ struct SidecarWriter {
                     scenes: task.scenes.map { part.job.plan.scenes[$0].id },
                     failures: result.failures.map(\.withoutSecrets))
                 if case let counters = result.counters, run.hasRendered(counters) {
-                    (record.cpuSeconds, record.waitSeconds, record.bytesRead) = (
-                        Double(counters.cpuMilliseconds) / 1000, Double(counters.waitMilliseconds) / 1000,
-                        counters.bytesRead
-                    )
+                    record.cpuSeconds = Double(counters.cpuMilliseconds) / 1000
+                    record.waitSeconds = Double(counters.waitMilliseconds) / 1000
+                    record.bytesRead = counters.bytesRead
                 }
                 if let makers = run.makers {
                     (record.node, record.seconds) = (makers[number]?.node, makers[number]?.seconds)
                 } else {
                     let isReused = result.counters.runTag != run.tag
-                    (record.node, record.seconds) = (host, result.seconds ?? 0)
-                    (record.bytesRead, record.reused) = (isReused ? 0 : result.counters.bytesRead, isReused)
+                    record.node = host
+                    record.seconds = result.seconds ?? 0
+                    record.bytesRead = isReused ? 0 : result.counters.bytesRead
+                    record.reused = isReused
                 }
                 return record
             }

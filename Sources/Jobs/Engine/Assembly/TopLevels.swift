@@ -34,7 +34,8 @@ final class TopLevels<Coder: BlockCoder> {
         remnant:
             @escaping (_ column: Int, _ row: Int, _ into: UnsafeMutablePointer<Pixel>) throws -> (Int, Int)?
     ) {
-        (self.layout, self.isDiscrete) = (layout, isDiscrete)
+        self.layout = layout
+        self.isDiscrete = isDiscrete
         self.firstLevel = firstLevel
         self.spool = spool
         self.remnant = remnant

@@ -53,7 +53,10 @@ struct FieldZoning {
     }
 
     init(_ request: MosaicRequest, _ fields: JobFields, _ scenes: [Scene], _ bands: Set<String>) throws {
-        (self.request, self.fields, self.scenes, self.bands) = (request, fields, scenes, bands)
+        self.request = request
+        self.fields = fields
+        self.scenes = scenes
+        self.bands = bands
         degrees = try fields.withErrorContext {
             try fields.file.bounds(of: fields.file.names.indices, in: .wgs84)
         }
@@ -150,7 +153,8 @@ struct FieldZoning {
             periods?.map { ($0.name, Set($0.scenes.compactMap { footprintOfScene[$0] })) } ?? [
                 ("", Set(footprints.indices))
             ]
-        var (drafts, known) = ([ZoneDraft](), [GridKey: [Int]]())
+        var drafts = [ZoneDraft]()
+        var known = [GridKey: [Int]]()
         func place(of draft: ZoneDraft, in all: inout [ZoneDraft], byPeriods: Bool) -> Int {
             let found = all.firstIndex {
                 $0.sceneCRSs == draft.sceneCRSs && draft.baseGrid.offset(in: $0.baseGrid) != nil
@@ -163,7 +167,8 @@ struct FieldZoning {
             guard !numbers.isEmpty, let centre = degrees[row]?.centre else { continue }
             let key = GridKey(footprints: numbers, utm: .utm(longitude: centre.x, latitude: centre.y))
             if known[key] == nil {
-                var (grids, seen) = ([ZoneDraft](), [[Int]: Int]())
+                var grids = [ZoneDraft]()
+                var seen = [[Int]: Int]()
                 for (name, present) in footprintsByPeriod {
                     let inPeriod = present.intersection(numbers).sorted()
                     guard !inPeriod.isEmpty else { continue }
@@ -230,7 +235,8 @@ struct FieldZoning {
 
     /// Crops a zone's grid to its fields. Returns nil if the request's area or clip excludes them all.
     private func grid(of draft: ZoneDraft, clip: Clip?) throws -> Grid? {
-        let (baseGrid, crs) = (draft.baseGrid, draft.baseGrid.crs)
+        let baseGrid = draft.baseGrid
+        let crs = draft.baseGrid.crs
         var boxes = try fields.withErrorContext { try fields.file.bounds(of: draft.rows, in: crs) }
             .compactMap(\.self)
         if try CoordinateSystem(crs).isGeographic {

@@ -86,7 +86,8 @@ public struct FunctionChunks {
                 + abs(task.window.y + task.window.endY - middle.height)
             return (-task.scenes.count, -task.window.count, distance, task.number)
         }
-        var (found, clips) = ([[MosaicTask]](), [Int?: ClipMask]())
+        var found = [[MosaicTask]]()
+        var clips = [Int?: ClipMask]()
         for task in plan.tasks.sorted(by: { rank($0) < rank($1) }) where found.count < Self.attempts {
             let area = plan.blocks(of: task).first ?? task.window
             var kept: [Int]?
@@ -105,7 +106,8 @@ public struct FunctionChunks {
             }
             found.append(
                 points.map { row, column in
-                    let (whole, side) = (task.window, Self.sampleSide)
+                    let whole = task.window
+                    let side = Self.sampleSide
                     var small = task
                     small.window = PixelWindow(
                         x: max(whole.x, min(area.x + column - side / 2, whole.endX - side)),

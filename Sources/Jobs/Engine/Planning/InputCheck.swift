@@ -43,7 +43,8 @@ public struct InputCheck: Sendable {
 
     /// Addresses of the bands and classifications that the plan reads, each once, in plan order.
     private static func files(of plan: MosaicPlan) -> [String] {
-        var (files, known) = ([String](), Set<String>())
+        var files = [String]()
+        var known = Set<String>()
         for scene in plan.scenes {
             let bands =
                 plan.usedBands.compactMap { scene.bands[$0] } + (scene.classification.map { [$0] } ?? [])

@@ -17,7 +17,8 @@ struct JobArea {
     init(_ request: MosaicRequest, _ scenes: [Scene], _ bands: Set<String>, clip file: SourceAccess?) throws {
         self.request = request
         guard let file, let path = request.clip else {
-            (clip, degrees) = (nil, request.area)
+            clip = nil
+            degrees = request.area
             return
         }
         let near = try request.area ?? ScenePlacement.area(of: scenes, bands)
@@ -67,7 +68,10 @@ struct JobArea {
         guard request.area == nil else { return grid }
         let corner = grid.bounds(of: kept)
         var cut = grid
-        (cut.originX, cut.originY, cut.columns, cut.rows) = (corner.left, corner.top, kept.width, kept.height)
+        cut.originX = corner.left
+        cut.originY = corner.top
+        cut.columns = kept.width
+        cut.rows = kept.height
         return cut
     }
 

@@ -72,7 +72,8 @@ public struct JobContent: Codable, Sendable {
 
     /// Returns the same content, which is encoded in the compact form (Jobs.md, Large plans).
     public func compacted() -> JobContent {
-        var (content, counts) = (self, [UInt64: Int]())
+        var content = self
+        var counts = [UInt64: Int]()
         let job = job
         content.inputs = inputLocality
         content.compact = Compact(
@@ -81,7 +82,8 @@ public struct JobContent: Codable, Sendable {
             keys: job.keys.map(\.description), estimates: estimates(of: job))
         for provider in owners.values { counts[provider, default: 0] += 1 }
         let usual = usualOwner ?? counts.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
-        (content.usualOwner, content.owners) = (usual, owners.filter { $0.value != usual })
+        content.usualOwner = usual
+        content.owners = owners.filter { $0.value != usual }
         return content
     }
 
@@ -123,7 +125,11 @@ public struct JobContent: Codable, Sendable {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         var stored = self
-        if compact != nil { (stored.plan.scenes, stored.plan.extents, stored.request.found) = ([], [], nil) }
+        if compact != nil {
+            stored.plan.scenes = []
+            stored.plan.extents = []
+            stored.request.found = nil
+        }
         return Array(try encoder.encode(stored))
     }
 
@@ -173,7 +179,8 @@ public struct JobContent: Codable, Sendable {
             compact.estimates.count == plan.tasks.count, compact.keys.count == plan.tasks.count,
             compact.keys.allSatisfy({ ContentHash(hexadecimal: $0) != nil })
         else { throw EngineError("its scenes or task hashes are damaged") }
-        (plan.scenes, plan.extents) = (scenes, extents)
+        plan.scenes = scenes
+        plan.extents = extents
         try plan.outline.check(answering: request, inAnyOrder: true)
     }
 }

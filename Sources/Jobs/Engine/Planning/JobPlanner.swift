@@ -49,9 +49,11 @@ public struct RenderPlan: Sendable {
         _ request: MosaicRequest, _ plan: MosaicPlan, _ fingerprint: String, _ sources: any SourceOpener,
         keys: [ContentHash]
     ) {
-        (self.request, self.plan, self.fingerprint, self.sources, self.keys) = (
-            request, plan, fingerprint, sources, keys
-        )
+        self.request = request
+        self.plan = plan
+        self.fingerprint = fingerprint
+        self.sources = sources
+        self.keys = keys
         need = Lazy { MemoryNeed(plan, png: request.png) }
     }
 
@@ -98,7 +100,8 @@ public struct JobPlanner {
         signer: (any FileSigner)? = nil
     ) throws {
         try request.validate()
-        (self.request, self.providers) = (request, providers)
+        self.request = request
+        self.providers = providers
         found = try FoundFiles(of: request, signedBy: signer)
     }
 
@@ -195,9 +198,8 @@ public struct JobPlanner {
         -> MosaicPlan
     {
         var scenes = inputs.scenes
-        let (bands, request) = (
-            inputs.bands, try fields?.placed(near: scenes, inputs.bands) ?? inputs.request
-        )
+        let bands = inputs.bands
+        let request = try fields?.placed(near: scenes, inputs.bands) ?? inputs.request
         let layers = try OutputLayer.resolve(request)
         let area = try JobArea(request, scenes, bands, clip: providers.clip(of: request))
         let crs = try like?.crs ?? requestedCRS ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
@@ -243,7 +245,8 @@ public struct JobPlanner {
 
     /// Plans zonal statistics in which each field is measured on the grid of its own scenes.
     private func inZones(_ inputs: ResolvedInputs, _ fields: JobFields) throws -> MosaicPlan {
-        let (request, scenes) = (inputs.request, inputs.scenes)
+        let request = inputs.request
+        let scenes = inputs.scenes
         let layers = try OutputLayer.resolve(request)
         var fieldsRequest = request
         let area = try fields.area(within: Area(west: -180, south: -90, east: 180, north: 90))
@@ -300,7 +303,8 @@ public struct JobPlanner {
     )
         throws -> RenderRules
     {
-        let (request, customBands) = (inputs.request, inputs.request.storedBands)
+        let request = inputs.request
+        let customBands = inputs.request.storedBands
         // The values of a custom mask file, including those that the request names, are read as classes.
         let mask = request.maskFile == nil ? request.mask : .automatic
         var rules = RenderRules(
@@ -309,7 +313,8 @@ public struct JobPlanner {
             provenance: request.provenance, guide: try GuideIndex(of: request))
         rules.condition = try SceneCondition(of: request)
         rules.ownBands = customBands.isEmpty ? nil : customBands
-        (rules.models, rules.areas) = (inputs.resolver.models, AreaRules(of: request))
+        rules.models = inputs.resolver.models
+        rules.areas = AreaRules(of: request)
         let masks = inputs.bands.filter { name in
             inputs.scenes.contains { $0.bands[name]?.isRawQualityBand == true }
         }

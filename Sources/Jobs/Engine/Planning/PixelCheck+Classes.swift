@@ -32,7 +32,8 @@ extension PixelCheck {
                     || plan.scenes.count > 1 && plan.scenes[0].acquired == nil,
                 plan.tasks.contains(where: { $0.scenes.count > 1 })
             else { continue }
-            let (name, example) = (blend.name, (values.max() ?? 1).brief)
+            let name = blend.name
+            let example = (values.max() ?? 1).brief
             let frequent = blend.cause.contains("select") ? "`select=mode`" : "mode(\(name))"
             let text =
                 "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class codes; use "

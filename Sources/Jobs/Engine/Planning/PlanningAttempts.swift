@@ -24,7 +24,8 @@ enum PlanningAttempts {
             try check(faults, thrown: result)
             let value = try result.get()
             guard !faults.isEmpty || watch.mayMissFailures else { return value }
-            let (resultKey, errors) = (key(value), Set(faults.map(\.error)))
+            let resultKey = key(value)
+            let errors = Set(faults.map(\.error))
             if earlier.contains(where: {
                 $0.key == resultKey || !watch.mayMissFailures && $0.faults == errors
             }) {

@@ -23,7 +23,8 @@ enum SampledRange {
     static func ranges(
         of layers: [OutputLayer], in plan: MosaicPlan, _ sources: any SourceOpener
     ) throws -> [String: ValueRange] {
-        var (ranges, rest) = ([String: ValueRange](), plan)
+        var ranges = [String: ValueRange]()
+        var rest = plan
         rest.layers = []
         for layer in layers {
             if layer.kind == .count {
@@ -59,7 +60,8 @@ enum SampledRange {
     }
 
     private static func range(of sample: [Double]) -> ValueRange {
-        let (values, fallback) = (sample.sorted(), ValueRange(low: -1, high: 1))
+        let values = sample.sorted()
+        let fallback = ValueRange(low: -1, high: 1)
         guard let lowest = values.first, let highest = values.last else { return fallback }
         let skipped = Int(Double(values.count) * tail)
         return range(from: values[skipped], to: values[values.count - 1 - skipped], within: lowest, highest)

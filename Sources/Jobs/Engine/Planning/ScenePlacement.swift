@@ -73,11 +73,15 @@ enum ScenePlacement {
             )
         }
         let transform = try CoordinateTransform(from: finest.crs, to: crs)
-        var (extent, near) = (finest.bounds, finest)
+        var extent = finest.bounds
+        var near = finest
         do { extent = try transform.bounds(of: finest.bounds) } catch {
             guard let area else { throw error }
             let (centre, wanted) = try (area.bounds(in: finest.crs).centre, area.bounds(in: crs))
-            (near.originX, near.originY, near.columns, near.rows) = (centre.x, centre.y, 0, 0)
+            near.originX = centre.x
+            near.originY = centre.y
+            near.columns = 0
+            near.rows = 0
             // The mosaic's grid is rounded outward to whole pixels.
             let margin = max(pixelSide(of: finest, at: centre, by: transform), wanted.right - wanted.left)
             extent = wanted.widened(x: margin, y: margin)
@@ -96,7 +100,8 @@ enum ScenePlacement {
     /// Near a pole, pixels span many degrees. If the raster contains a pole, the pixels halfway to its edges
     /// are measured instead, which preserves the total pixel count.
     private static func pixelSide(of grid: Grid, by transform: CoordinateTransform) throws -> Double {
-        let (bounds, centre) = (grid.bounds, grid.bounds.centre)
+        let bounds = grid.bounds
+        let centre = grid.bounds.centre
         guard transform.isTargetGeographic, try transform.hasPole(in: bounds) else {
             return pixelSide(of: grid, at: centre, by: transform)
         }

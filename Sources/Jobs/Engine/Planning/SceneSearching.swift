@@ -13,7 +13,8 @@ public struct SearchedRequest: Codable, Sendable {
 
     /// A request with its scenes.
     public init(_ request: MosaicRequest, notes: [String] = []) {
-        (self.request, self.notes) = (request, notes)
+        self.request = request
+        self.notes = notes
     }
 }
 

@@ -36,7 +36,9 @@ public struct SheetCut: Codable, Hashable, Sendable {
     private let maskBuffer: Double
 
     init(_ whole: MosaicPlan, side: Int) {
-        (self.side, grid, taskEdge) = (side, whole.grid, whole.taskEdge)
+        self.side = side
+        grid = whole.grid
+        taskEdge = whole.taskEdge
         (averaging, maskBuffer) = (whole.rules.averaging, whole.rules.maskBuffer)
     }
 
@@ -48,8 +50,10 @@ public struct SheetCut: Codable, Hashable, Sendable {
     /// Rebuilds the full-resolution plan from the overview's, with only what `MosaicPlan.part` needs.
     func whole(of overview: MosaicPlan) -> MosaicPlan {
         var whole = overview
-        (whole.grid, whole.taskEdge) = (grid, taskEdge)
-        (whole.rules.averaging, whole.rules.maskBuffer) = (averaging, maskBuffer)
+        whole.grid = grid
+        whole.taskEdge = taskEdge
+        whole.rules.averaging = averaging
+        whole.rules.maskBuffer = maskBuffer
         return whole
     }
 
@@ -91,7 +95,8 @@ extension JobContent {
             return "\(ContentHash(of: Array(lines.joined(separator: "\n").utf8)))"
         }
         let name = hash(self)
-        var (cut, need) = (SheetCut(plan, side: side), SheetCut.Need())
+        var cut = SheetCut(plan, side: side)
+        var need = SheetCut.Need()
         cut.sheets = try plan.sheets(side: side).map { place in
             let sheet = try part(SheetPart(plan: name, window: place.window, side: side))
             need.memory = max(need.memory, MemoryNeed(sheet.plan, png: request.png).minimum)

@@ -60,7 +60,8 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
                 ? 1 : sharesRead[TaskWindowKey(task)] ?? plan.readFraction(of: task)
             sharesRead[TaskWindowKey(task)] = fractionRead
             let wholeSize = (area.right - area.left) * (area.top - area.bottom)
-            var (input, cost) = (0.0, isCube ? Cost.cubeTask : Cost.task)
+            var input = 0.0
+            var cost = isCube ? Cost.cubeTask : Cost.task
             var bytesByGroup: [Int: Int] = [:]
             for number in task.scenes {
                 let extent = plan.extents[number]
@@ -130,7 +131,10 @@ struct TaskWindowKey: Hashable {
     let zone: Int?
     let window: PixelWindow
 
-    init(_ task: MosaicTask) { (zone, window) = (task.zone, task.window) }
+    init(_ task: MosaicTask) {
+        zone = task.zone
+        window = task.window
+    }
 }
 
 /// Divides the cost of scenes equally among a window's tasks, where periods share resampled values.

@@ -37,7 +37,8 @@ public struct Bottleneck: Codable, Equatable, Sendable {
         } else if let source = usage.sources.first,
             usage.waitSeconds > max(usage.cpuSeconds, Self.inputShare * usage.taskSeconds)
         {
-            (kind, cause) = (source.kind, Self.cause(source, seconds: rendering))
+            kind = source.kind
+            cause = Self.cause(source, seconds: rendering)
         } else if rendering > Self.minIdleSeconds, usage.taskSeconds < Self.idleShare * rendering {
             kind = .waiting
             cause =

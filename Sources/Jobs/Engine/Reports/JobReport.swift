@@ -90,6 +90,9 @@ public struct JobSummary: Sendable, Codable {
 extension JobSummary {
     /// Records the downloaded bytes. The tasks' own counters cover only the blocks that they decoded.
     public mutating func count(downloaded bytes: Int) {
-        if bytes > 0 { (bytesDownloaded, bytesRead) = (bytes, max(bytesRead, bytes)) }
+        if bytes > 0 {
+            bytesDownloaded = bytes
+            bytesRead = max(bytesRead, bytes)
+        }
     }
 }

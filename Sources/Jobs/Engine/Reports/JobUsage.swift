@@ -41,9 +41,8 @@ extension JobUsage {
         let known = rendered.contains { $0.counters.sourceTag != 0 } ? Self.sources(of: plan, run) : [:]
         for counters in rendered.map(\.counters) where counters.waitMilliseconds > 0 {
             var source = known[counters.sourceTag] ?? Source(kind: .disk, name: "")
-            (source.waitSeconds, source.bytes) = (
-                Double(counters.waitMilliseconds) / 1000, counters.bytesRead
-            )
+            source.waitSeconds = Double(counters.waitMilliseconds) / 1000
+            source.bytes = counters.bytesRead
             add(source)
         }
         // The wall times of tasks are unknown if another process or coordinator saw them end.
@@ -94,6 +93,7 @@ extension JobUsage {
         let assembling = sheets.reduce(0) { $0 + $1.assemblySeconds }
         guard assembling > 0 else { return }
         let moved = renderingSeconds * assembling / sheets.reduce(assembling) { $0 + $1.renderingSeconds }
-        (renderingSeconds, assemblySeconds) = (renderingSeconds - moved, assemblySeconds + moved)
+        renderingSeconds -= moved
+        assemblySeconds += moved
     }
 }

@@ -7,7 +7,10 @@ public struct RunFacts: Codable, Sendable {
         public let node: String
         public let seconds: Double
 
-        public init(node: String, seconds: Double) { (self.node, self.seconds) = (node, seconds) }
+        public init(node: String, seconds: Double) {
+            self.node = node
+            self.seconds = seconds
+        }
     }
 
     /// Identifies this run. Task results with another tag count as reused (`TaskCounters.runTag`).
@@ -28,7 +31,10 @@ public struct RunFacts: Codable, Sendable {
     var isShared = false
     var blocksDecoded: Int?
 
-    public init(tag: UInt32 = 0, makers: [Int: TaskTiming]? = nil) { (self.tag, self.makers) = (tag, makers) }
+    public init(tag: UInt32 = 0, makers: [Int: TaskTiming]? = nil) {
+        self.tag = tag
+        self.makers = makers
+    }
 
     /// Returns whether the times of a task belong to this run.
     func hasRendered(_ counters: TaskCounters) -> Bool { isShared || counters.runTag == tag }

@@ -36,7 +36,8 @@ public struct JobEstimate: Codable, Equatable, Sendable {
     public init(_ job: RenderPlan, finished: Set<ContentHash> = [], threads: Int) {
         let plan = job.plan
         pixels = plan.tasks.reduce(0) { $0 + $1.window.count }
-        var (read, decoded) = (0.0, 0.0)
+        var read = 0.0
+        var decoded = 0.0
         let areas = Self.areasRead(of: plan)
         for (scene, areas) in zip(plan.scenes, areas) {
             for band in plan.bandsRead(of: scene) {
@@ -73,7 +74,8 @@ public struct JobEstimate: Codable, Equatable, Sendable {
         let seconds =
             Cost.start + Double(plan.scenes.count) * Cost.scene + taskSeconds + secondsPerOutput
             * Double(plan.layers.count)
-        (secondsLow, secondsHigh) = (0.7 * seconds, 2 * seconds)
+        secondsLow = 0.7 * seconds
+        secondsHigh = 2 * seconds
     }
 
     /// Returns for each scene the rectangles that are read, each with the scene's extent in the same CRS.

@@ -32,7 +32,8 @@ public final class RemoteResults: Sendable {
     public init(
         memory: Int = 0, source: @escaping @Sendable (_ task: Int) -> Int = { _ in 0 }, read: @escaping Read
     ) {
-        (self.read, self.source) = (read, source)
+        self.read = read
+        self.source = source
         maxBytesAhead = min(max(memory, 16 << 20), 128 << 20)
     }
 
@@ -90,11 +91,13 @@ final class RemoteParts {
     private let results: RemoteResults
     private let parts: [(task: Int, part: Blob.Part)]
     private var pendingReads: [BlockingFuture<[UInt8]>] = []
-    private var (delivered, bytesAhead) = (0, 0)
+    private var delivered = 0
+    private var bytesAhead = 0
     private var lastBytes: [UInt8] = []
 
     init(_ parts: [(task: Int, part: Blob.Part)], from results: RemoteResults) {
-        (self.parts, self.results) = (parts, results)
+        self.parts = parts
+        self.results = results
     }
 
     /// Returns the bytes of the next part, which the caller names as a check of the order.
@@ -109,7 +112,8 @@ final class RemoteParts {
             pendingReads.append(results.request(task, start..<start + part.length))
             bytesAhead += part.length
         }
-        (delivered, bytesAhead) = (delivered + 1, bytesAhead - part.length)
+        delivered += 1
+        bytesAhead -= part.length
         lastBytes = try pendingReads.removeFirst().wait()
         guard lastBytes.count == part.length else { throw MissingBlobs(tasks: [task]) }
         return lastBytes

@@ -41,7 +41,10 @@ final class TaskBlobs: Sendable {
     private struct WeakFiles { weak var files: Files? }
 
     init(plan: MosaicPlan, results: [StoredTask], store: BlobStore, remote: (RemoteResults, [Int])?) {
-        (self.plan, self.results, self.store, self.remote) = (plan, results, store, remote)
+        self.plan = plan
+        self.results = results
+        self.store = store
+        self.remote = remote
         let edge = plan.taskEdge
         let columns = (plan.grid.columns + edge - 1) / edge
         cellColumns = columns

@@ -28,7 +28,10 @@ final class UnfinishedTasks: Sendable {
         let grid = PixelWindow(
             x: 0, y: 0, width: grids.map(\.columns).max() ?? 0, height: grids.map(\.rows).max() ?? 0)
         let (columns, rows) = ((grid.width + edge - 1) / edge, (grid.height + edge - 1) / edge)
-        (self.grid, self.edge, self.columns, self.rows) = (grid, edge, columns, rows)
+        self.grid = grid
+        self.edge = edge
+        self.columns = columns
+        self.rows = rows
         let taskMosaics = zip(plan.mosaicsOfTasks, plan.tasks).map { $0 * grids.count + ($1.zone ?? 0) }
         cells = zip(taskMosaics, plan.tasks).map {
             ($0 &* rows &+ $1.window.y / edge) &* columns &+ $1.window.x / edge

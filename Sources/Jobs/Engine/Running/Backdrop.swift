@@ -33,14 +33,20 @@ public enum Backdrop {
         }
         try area.validate()
         var request = MosaicRequest()
-        (request.scenes, request.search, request.found) = (other.scenes, other.search, other.found)
-        (request.product, request.bands, request.offset) = (other.product, other.bands, other.offset)
-        (request.indices, request.mask, request.averaging) = ([OutputLayer.trueColour], .none, .overviews)
+        request.scenes = other.scenes
+        request.search = other.search
+        request.found = other.found
+        request.product = other.product
+        request.bands = other.bands
+        request.offset = other.offset
+        request.indices = [OutputLayer.trueColour]
+        request.mask = .none
+        request.averaging = .overviews
         let heights = [area.south, area.north].map { asinh(tan($0 * .pi / 180)) }
         let span = max((area.east - area.west) * .pi / 180, heights[1] - heights[0]) * 6_378_137
-        (request.area, request.crs, request.resolution) = (
-            area, "EPSG:3857", max(minPixelSize, span / maxSide)
-        )
+        request.area = area
+        request.crs = "EPSG:3857"
+        request.resolution = max(minPixelSize, span / maxSide)
         return request
     }
 
@@ -49,7 +55,10 @@ public enum Backdrop {
     /// - Throws: `RequestError` where no scene of it lies in the area.
     public static func request(below job: JobContent, in area: Area) throws -> MosaicRequest {
         var bare = job.request
-        (bare.scenes, bare.search, bare.found, bare.area) = ([], nil, nil, area)
+        bare.scenes = []
+        bare.search = nil
+        bare.found = nil
+        bare.area = area
         var request = try request(like: bare)
         let bounds = try area.bounds(in: job.plan.grid.crs)
         let near = zip(job.plan.scenes, job.plan.extents).filter { $1.intersects(bounds) }.map(\.0)
@@ -70,7 +79,8 @@ public enum Backdrop {
         // The search is repeated, because the job's search results list only the bands that it used.
         request.search?.datetime = request.datetime
         request.search?.limit = maxScenes
-        (request.mask, request.select) = (.automatic, .median)
+        request.mask = .automatic
+        request.select = .median
         return request
     }
 
@@ -84,7 +94,9 @@ public enum Backdrop {
         else {
             throw EngineError("the scenes are too large for an image of this area; choose a smaller area")
         }
-        let (columns, rows, edge) = (plan.grid.columns, plan.grid.rows, Grid.blockEdge)
+        let columns = plan.grid.columns
+        let rows = plan.grid.rows
+        let edge = Grid.blockEdge
         let renderer = try PaletteRenderer(plan: plan, cache: BlockCache(limit: 64 << 20), sources: sources)
         let count = columns * rows
         let colours = UnsafeMutablePointer<UInt8>.allocate(capacity: 3 * count)
@@ -95,7 +107,9 @@ public enum Backdrop {
         var planes = [UInt8](repeating: 0, count: 4 * count)
         for pixel in 0..<count {
             let (red, green, blue) = (colours[3 * pixel], colours[3 * pixel + 1], colours[3 * pixel + 2])
-            (planes[pixel], planes[count + pixel], planes[2 * count + pixel]) = (red, green, blue)
+            planes[pixel] = red
+            planes[count + pixel] = green
+            planes[2 * count + pixel] = blue
             planes[3 * count + pixel] = red | green | blue == 0 ? 0 : 255
         }
         return try SmallImage.png(columns: columns, rows: rows, planes: planes)

@@ -39,7 +39,10 @@ public final class JobRunner: Sendable {
         functions: FunctionTasks? = nil
     ) {
         self.functions = functions
-        (self.job, self.store, self.limits, self.isUnsplit) = (job, store, limits, isUnsplit)
+        self.job = job
+        self.store = store
+        self.limits = limits
+        self.isUnsplit = isUnsplit
     }
 
     /// The current progress, which any thread may read.
@@ -68,7 +71,8 @@ public final class JobRunner: Sendable {
         stop: @escaping @Sendable () -> Bool = { false }
     ) throws -> JobSummary {
         var facts = before ?? RunFacts()
-        (facts.tag, facts.isShared) = (.random(in: 1...TaskCounters.maxRunTag), isUnsplit)
+        facts.tag = .random(in: 1...TaskCounters.maxRunTag)
+        facts.isShared = isUnsplit
         let assembler = try JobAssembler(
             job: job, store: store, limits: limits, into: output, bypassingCache: true, stop: stop)
         facts.slots = assembler.threads
@@ -97,7 +101,10 @@ public final class JobRunner: Sendable {
             }
         } catch { throw assembly.fail(with: error) }
         facts.rendered = .now
-        state.withLock { ($0.progress.phase, $0.assembly) = (.assembling, assembly) }
+        state.withLock {
+            $0.progress.phase = .assembling
+            $0.assembly = assembly
+        }
         let summary = try assembler.finish(facts).summary
         isDone = true
         return summary

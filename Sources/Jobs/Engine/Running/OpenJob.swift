@@ -57,7 +57,9 @@ public final class OpenJob: Sendable {
         functions: FunctionTasks? = nil
     ) {
         self.functions = functions
-        (self.job, self.runTag, local) = (job, runTag, nil)
+        self.job = job
+        self.runTag = runTag
+        local = nil
         self.sources = CachingSourceOpener(sources ?? job.sources)
         openTasks = UnfinishedTasks(job.plan)
         // A node may render only a few tasks of a job, so it reuses the memory of blocks sooner than `run`.
@@ -78,7 +80,10 @@ public final class OpenJob: Sendable {
         functions: FunctionTasks?
     ) {
         self.functions = functions
-        (self.job, self.local, self.runTag, openTasks) = (job, local, runTag, local.openTasks)
+        self.job = job
+        self.local = local
+        self.runTag = runTag
+        openTasks = local.openTasks
         sources = CachingSourceOpener(job.sources)
         context = RenderContext(plan: job.plan, cache: local.cache, sources: sources, resources: resources)
         let chunkOfRead = context.input?.chunks.enumerated().flatMap { number, chunk in

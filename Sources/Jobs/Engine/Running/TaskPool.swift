@@ -109,8 +109,11 @@ public final class TaskPool: Sendable {
     ///   - givesWay: whether the process has other work, as a node does. Its other threads then have
     ///     priority, and a worker that waits is replaced.
     public init(threads: Int, store: BlobStore, givesWay: Bool = true) {
-        let (cores, batch) = (Cores(threads, hasLowPriority: givesWay), HashBatch(store))
-        (self.store, self.cores, self.batch) = (store, cores, batch)
+        let cores = Cores(threads, hasLowPriority: givesWay)
+        let batch = HashBatch(store)
+        self.store = store
+        self.cores = cores
+        self.batch = batch
         self.threads = WorkThreads(
             "worker", count: threads, hasLowPriority: givesWay, replacesBlocked: givesWay
         ) {
@@ -278,7 +281,8 @@ public final class TaskPool: Sendable {
         try job.job.verifyKey(ofTask: number)
         if job.local == nil { job.openTasks.add(job.job.plan.tasks[number].scenes, of: job.job.plan) }
         let meter = TaskMeter()
-        let (bytes, files) = (renderer.bytesRead, renderer.filesOpened)
+        let bytes = renderer.bytesRead
+        let files = renderer.filesOpened
         var steps = 0
         func isCancelled() -> Bool {
             progress(steps)
@@ -286,7 +290,8 @@ public final class TaskPool: Sendable {
             MemoryBudget.shared.shrinkCaches()
             return isStopped()
         }
-        let (task, reportFraction) = (job.job.plan.tasks[number], { job.local?.progress(number, $0) ?? () })
+        let task = job.job.plan.tasks[number]
+        let reportFraction = { job.local?.progress(number, $0) ?? () }
         let rendered = try meter.measuring { () -> RenderedTask? in
             guard job.job.plan.hasFunction else {
                 return renderer.render(task, progress: reportFraction, isCancelled: isCancelled)
@@ -300,7 +305,8 @@ public final class TaskPool: Sendable {
         job.ahead?.learn(scenesPerBlock: renderer.scenesPerBlock)
         guard let rendered else { return .ended(.stopped) }
         job.filesOpened.add(renderer.filesOpened - files, ordering: .relaxed)
-        let (key, blob) = (job.job.keys[number], rendered.blob.bytes)
+        let key = job.job.keys[number]
+        let blob = rendered.blob.bytes
         var counters = TaskCounters(
             bytesRead: renderer.bytesRead - bytes, assumedNodata: renderer.assumedFillCount,
             runTag: job.runTag)

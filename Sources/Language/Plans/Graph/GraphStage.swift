@@ -40,7 +40,8 @@ public struct GraphStage: Sendable {
     ) {
         var (sources, computed) = ([Source](), [Int]())
         var groups: [Int: (rows: [Int], source: Int)] = [:]
-        var (rows, needed) = ([Int](repeating: 0, count: graph.nodes.count), Set(targets))
+        var rows = [Int](repeating: 0, count: graph.nodes.count)
+        var needed = Set(targets)
         for (number, node) in graph.nodes.enumerated().reversed() where needed.contains(number) {
             rows[number] = graph.axes[number] == .pixel ? 1 : series[graph.axes[number]]?.count ?? 0
             let isInput = if case .read = node.operation { true } else { false }
@@ -62,9 +63,12 @@ public struct GraphStage: Sendable {
             groups[number] = group
             rows[number] = node.statistic == nil ? group.rows.count + 1 : max(1, node.components)
         }
-        (self.graph, self.series) = (graph, series)
-        (self.sources, self.targets) = (sources, targets)
-        (self.computed, self.groups) = (computed.reversed(), groups)
+        self.graph = graph
+        self.series = series
+        self.sources = sources
+        self.targets = targets
+        self.computed = computed.reversed()
+        self.groups = groups
         self.rows = rows
     }
 
@@ -96,7 +100,8 @@ public struct GraphStage: Sendable {
     /// The approximate number of arithmetic operations per pixel.
     public var cost: Int {
         computed.reduce(sources.reduce(0) { $0 + $1.rows }) { sum, number in
-            let (node, rowCount) = (graph.nodes[number], rows[number])
+            let node = graph.nodes[number]
+            let rowCount = rows[number]
             switch node.operation {
             case .reduce(let rule, _):
                 return sum + rule.statistic.cost(groups[number]?.rows.count ?? 0, node.operands.count)
@@ -123,7 +128,8 @@ public struct GraphStage: Sendable {
 
     /// Returns the rows of a node's series that some statistic uses, directly or through arithmetic.
     func wantedRows(of number: Int) -> Set<Int> {
-        var (dependents, wanted) = (Set([number]), Set<Int>())
+        var dependents = Set([number])
+        var wanted = Set<Int>()
         for (later, node) in graph.nodes.enumerated() where node.operands.contains(where: dependents.contains)
         {
             if node.isWindow { return Set(0..<rows[number]) }

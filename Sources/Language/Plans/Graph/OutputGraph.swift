@@ -50,7 +50,8 @@ public struct OutputGraph: Sendable {
         _ layers: [OutputLayer], _ rules: RenderRules, _ choices: SceneChoices,
         views: [(scope: Int, stripRows: Int)]
     ) {
-        (season, modelCosts) = (rules.season, rules.models?.mapValues(\.signature.cost) ?? [:])
+        season = rules.season
+        modelCosts = rules.models?.mapValues(\.signature.cost) ?? [:]
         for (number, (scope, stripRows)) in views.enumerated() {
             let sources = choices.outputs[number]
             if let formula = layers[number].formula.overTime {
@@ -62,7 +63,8 @@ public struct OutputGraph: Sendable {
                 addComposite(of: sources, choices, rules, scope: scope, stripRows: stripRows)
             }
         }
-        (nodes, builder) = (builder.all, GraphNodes())
+        nodes = builder.all
+        builder = GraphNodes()
         for node in nodes { axes.append(axis(of: node)) }
         selectLonePercentiles()
     }
@@ -76,7 +78,8 @@ public struct OutputGraph: Sendable {
     ///
     /// - Parameter isGiven: whether a node's values are known, so that its operands are not needed.
     func ancestors(of targets: [Int], upTo isGiven: (Int) -> Bool = { _ in false }) -> [Int] {
-        var (found, pending) = (Set<Int>(), targets)
+        var found = Set<Int>()
+        var pending = targets
         while let node = pending.popLast() {
             if found.insert(node).inserted, !isGiven(node) { pending += nodes[node].operands }
         }
@@ -118,7 +121,8 @@ public struct OutputGraph: Sendable {
         of sources: [SceneChoices.Source], _ choices: SceneChoices, _ rules: RenderRules, scope: Int,
         stripRows: Int
     ) {
-        let (rule, pick) = (rules.select, rules.select.pick)
+        let rule = rules.select
+        let pick = rules.select.pick
         var (planes, inputIndices) = ([Int](), [Int]())
         var provenance: Int?
         for source in sources {
@@ -161,7 +165,8 @@ public struct OutputGraph: Sendable {
             case .all: hasSteps && !rules.select.statistic.empty.isNaN ? .scope(scope) : .all
             }
         }
-        var (graphNumbers, remainingInputs) = ([Int](), inputIndices[...])
+        var graphNumbers = [Int]()
+        var remainingInputs = inputIndices[...]
         for var node in formula.nodes {
             switch node.operation {
             case .input: node.operation = .read(remainingInputs.removeFirst(), plane: 0)

@@ -9,14 +9,18 @@ public struct RowValues {
     fileprivate let present: UnsafePointer<UInt64>?
 
     /// - Parameter plane: all pixels of the block, or nil if the row is missing.
-    public init(_ plane: UnsafePointer<Float>?) { (values, present) = (plane, nil) }
+    public init(_ plane: UnsafePointer<Float>?) {
+        values = plane
+        present = nil
+    }
 
     /// - Parameters:
     /// - packed: a sparse row without its empty groups of pixels (`arb_pack_groups`), starting at the first
     ///   pixel to compute.
     ///   - present: a bit for each group of the block, which is set if the group is stored.
     public init(packed: UnsafePointer<Float>, present: UnsafePointer<UInt64>) {
-        (values, self.present) = (packed, present)
+        values = packed
+        self.present = present
     }
 }
 
@@ -67,7 +71,8 @@ private final class StageWorkspace {
     private let chosenDates: UnsafeMutablePointer<UInt16>
 
     init(_ stage: GraphStage, lanes: Int) {
-        (self.stage, self.lanes) = (stage, lanes)
+        self.stage = stage
+        self.lanes = lanes
         firstRows = stage.rows
         var rows = 0
         for node in stage.sources.map(\.node) + stage.computed {
@@ -102,7 +107,8 @@ private final class StageWorkspace {
 
     func step(_ number: Int, _ models: ModelEvaluators) -> Step {
         let node = stage.graph.nodes[number]
-        let (output, lanes) = (row(0, of: number), lanes)
+        let output = row(0, of: number)
+        let lanes = lanes
         let group = stage.groups[number] ?? ([], number)
         switch node.operation {
         case .input, .read, .apply(.layer): preconditionFailure("\(node) is a source")
@@ -133,13 +139,15 @@ private final class StageWorkspace {
             let given = planes(group.rows, of: [group.source])
             return { arb_sort_rows(given, given.count, output, lanes) }
         case .percentile(let percent):
-            let (sorted, count) = (row(0, of: node.operands[0]), stage.rows[node.operands[0]] - 1)
+            let sorted = row(0, of: node.operands[0])
+            let count = stage.rows[node.operands[0]] - 1
             return { arb_percentile(sorted, count, Int32(percent), output, lanes) }
         }
     }
 
     private func copyStep(_ rows: [(from: Int, to: Int)], to number: Int) -> Step {
-        let (source, lanes) = (stage.graph.nodes[number].operands[0], lanes)
+        let source = stage.graph.nodes[number].operands[0]
+        let lanes = lanes
         let pairs = rows.map { (row($0.from, of: source), row($0.to, of: number)) }
         return { for (from, to) in pairs { to.update(from: from, count: lanes) } }
     }
@@ -149,7 +157,8 @@ private final class StageWorkspace {
         _ apply:
             @escaping (UnsafeMutablePointer<Float>, UnsafePointer<Float>?, UnsafePointer<Float>?, Int) -> Void
     ) -> Step {
-        let (operands, rows) = (stage.graph.nodes[number].operands, stage.rows[number])
+        let operands = stage.graph.nodes[number].operands
+        let rows = stage.rows[number]
         // Rows are contiguous, so one call handles all of them unless an operand has fewer.
         let isSingleCall = operands.allSatisfy { stage.rows[$0] == rows }
         let size = isSingleCall ? rows * lanes : lanes
@@ -168,7 +177,8 @@ private final class StageWorkspace {
 
     private func alongStep(_ number: Int, _ window: SeriesWindow, _ rows: [Int]) -> Step {
         let operands = stage.graph.nodes[number].operands
-        let (given, covers) = (planes(rows, of: [operands[0]]), planes(rows, of: operands.dropFirst()))
+        let given = planes(rows, of: [operands[0]])
+        let covers = planes(rows, of: operands.dropFirst())
         let results: [UnsafeMutablePointer<Float>?] = rows.map { row($0, of: number) }
         var places = [UInt32](repeating: 0, count: rows.count)
         return { [lanes] in
@@ -182,7 +192,8 @@ private final class StageWorkspace {
 
     /// - Parameter model: is nil if the model could not be loaded. The batch then fails.
     private func modelStep(_ number: Int, by model: (any ModelEvaluator)?) -> Step {
-        let (nodes, siblings) = (stage.graph.nodes, stage.siblings(of: number))
+        let nodes = stage.graph.nodes
+        let siblings = stage.siblings(of: number)
         guard let model, siblings.first == number else { return {} }
         let calls = (0..<stage.rows[number]).map { place in
             let results = siblings.compactMap {
@@ -217,8 +228,10 @@ private final class StageWorkspace {
 
     /// Fills gaps only in the time steps that are used, because the mosaic of one period needs few of them.
     private func fillStep(_ number: Int, by rule: FillRule) -> Step {
-        let (output, given) = (row(0, of: number), row(0, of: stage.graph.nodes[number].operands[0]))
-        let (days, wanted) = (series(of: number).map { $0.time / 86_400 }, stage.wantedRows(of: number))
+        let output = row(0, of: number)
+        let given = row(0, of: stage.graph.nodes[number].operands[0])
+        let days = series(of: number).map { $0.time / 86_400 }
+        let wanted = stage.wantedRows(of: number)
         guard let low = wanted.min(), let high = wanted.max() else { return {} }
         switch rule {
         case .linear(let gap):
@@ -229,7 +242,8 @@ private final class StageWorkspace {
                 arb_fill_linear(given, offsets, days.count, gap, low, high + 1, output, lanes, &before)
             }
         case .gauss(let deviation):
-            var (first, end) = (0, 0)
+            var first = 0
+            var end = 0
             let windows = wanted.sorted().map { place in
                 while days[place] - days[first] > rule.reach { first += 1 }
                 while end < days.count, days[end] - days[place] <= rule.reach { end += 1 }
@@ -249,8 +263,10 @@ private final class StageWorkspace {
     private func reduceStep(_ number: Int, by statistic: Statistic, _ group: (rows: [Int], source: Int))
         -> Step
     {
-        let (operands, all) = (stage.graph.nodes[number].operands, series(of: group.source))
-        let (kernel, picked) = (statistic.kernel, stage.graph.nodes[number].picked)
+        let operands = stage.graph.nodes[number].operands
+        let all = series(of: group.source)
+        let kernel = statistic.kernel
+        let picked = stage.graph.nodes[number].picked
         let call = Statistic.Call(
             values: planes(group.rows, of: [group.source]),
             others: planes(

@@ -108,7 +108,8 @@ public struct Sweep: Sendable {
             guard case .read(let input, let plane) = graph.nodes[node].operation else { return }
             planes[input, default: []].append((node, plane))
         }
-        (self.graph, self.runs) = (graph, runs)
+        self.graph = graph
+        self.runs = runs
         self.reasons = reasons
         stopsEarly = shortcuts.contains(.earlyStop) && inputs.allSatisfy { $0.pick == .first }
     }
@@ -169,7 +170,8 @@ public struct Sweep: Sendable {
     private static func fold(
         _ number: Int, among needed: [Int], _ graph: OutputGraph, _ series: [GraphNode.Axis: [SeriesRow]]
     ) -> Fold? {
-        let (node, group) = (graph.nodes[number], graph.group(of: number, among: series))
+        let node = graph.nodes[number]
+        let group = graph.group(of: number, among: series)
         guard let running = node.statistic?.running, let rows = series[graph.axes[group.source]]
         else { return nil }
         var ranks = [Float?](repeating: nil, count: rows.count)

@@ -41,7 +41,8 @@ public struct TaskGraph: Sendable {
             output.inputs.map { inputsAndScopes.index(adding: [$0, output.scope]) }
         }
         (reasons, scopes) = (inputsAndScopes.map { $0[0] }, inputsAndScopes.map { $0[1] })
-        (self.graph, self.shortcuts) = (graph, shortcuts)
+        self.graph = graph
+        self.shortcuts = shortcuts
     }
 
     /// - Parameter scenes: the scenes, ordered by precedence within their satellite passes.
@@ -95,7 +96,8 @@ public struct TaskGraph: Sendable {
 
     /// Returns the sweep that computes a step. It has a status plane for each input.
     public func sweep(of step: Step) -> Sweep {
-        var (graph, scenes) = (graph, step.scenes)
+        var graph = graph
+        var scenes = step.scenes
         graph.inputs = zip(step.cacheKey.inputs, graph.inputs).map { $0 ?? $1 }
         let wanted = graph.inputs.indices.filter { step.cacheKey.inputs[$0] != nil }
         for place in scenes.indices { scenes[place].reasons = wanted }

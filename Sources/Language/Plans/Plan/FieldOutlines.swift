@@ -29,7 +29,8 @@ public struct FieldOutlines: Hashable, Sendable {
     /// The vertices of all fields, and each ring's end index within its field.
     private var (x, y, ends) = ([Double](), [Double](), [UInt32]())
     /// The index of each field's first vertex and first ring, followed by the end indices.
-    private var (firstVertices, firstRings) = ([0], [0])
+    private var firstVertices = [0]
+    private var firstRings = [0]
     /// The area of each field in pixels, including any part outside the grid.
     public private(set) var areas: [Double] = []
     /// The part of the grid that a field's polygons touch.
@@ -42,7 +43,10 @@ public struct FieldOutlines: Hashable, Sendable {
         public var x: [Double]
         public var y: [Double]
 
-        public init(x: [Double], y: [Double]) { (self.x, self.y) = (x, y) }
+        public init(x: [Double], y: [Double]) {
+            self.x = x
+            self.y = y
+        }
 
         /// The area, which is positive if the vertices run clockwise on the grid.
         public var signedArea: Double {
@@ -57,7 +61,10 @@ public struct FieldOutlines: Hashable, Sendable {
     }
 
     /// Creates an empty set of fields.
-    public init(columns: Int, rows: Int) { (self.columns, self.rows) = (columns, rows) }
+    public init(columns: Int, rows: Int) {
+        self.columns = columns
+        self.rows = rows
+    }
 
     /// One field that covers a whole grid.
     public init(covering grid: Grid) {
@@ -149,7 +156,9 @@ public struct FieldOutlines: Hashable, Sendable {
         guard isCropped, !numbers.isEmpty else { return numbers.isEmpty ? [] : [block] }
         let all = numbers.map { windows[Int($0)].intersection(block) }
         let whole = PixelWindow.around(all)
-        var (seen, distinct, cost) = (Set<PixelWindow>(), [PixelWindow](), 0)
+        var seen = Set<PixelWindow>()
+        var distinct = [PixelWindow]()
+        var cost = 0
         seen.reserveCapacity(min(all.count, 32))
         for window in all where seen.insert(window).inserted {
             // Each window has a fixed overhead, equal to the cost of several thousand pixels.
@@ -203,7 +212,8 @@ extension FieldOutlines {
             Int((min(maxCoordinate, max(-maxCoordinate, value)) * unitsPerPixel).rounded())
         }
         PackedNumbers.put(polygons.reduce(0) { $0 + $1.count }, &bytes)
-        var (lastX, lastY) = (0, 0)
+        var lastX = 0
+        var lastY = 0
         for polygon in polygons {
             for (place, ring) in polygon.enumerated() {
                 PackedNumbers.put(place == 0 ? ring.x.count : -ring.x.count, &bytes)
@@ -211,7 +221,8 @@ extension FieldOutlines {
                     let (x, y) = (fixedPoint(ring.x[vertex]), fixedPoint(ring.y[vertex]))
                     PackedNumbers.put(x - lastX, &bytes)
                     PackedNumbers.put(y - lastY, &bytes)
-                    (lastX, lastY) = (x, y)
+                    lastX = x
+                    lastY = y
                 }
             }
         }
@@ -224,13 +235,15 @@ extension FieldOutlines {
     private static func unpacked(_ numbers: inout PackedNumbers) -> DecodedOutline? {
         guard let rings = numbers.next(), rings >= 0 else { return nil }
         var found: DecodedOutline = ([], [], [], [])
-        var (lastX, lastY) = (0, 0)
+        var lastX = 0
+        var lastY = 0
         for ring in 0..<rings {
             guard let count = numbers.next() else { return nil }
             if count > 0 { found.outer.append(ring) }
             for _ in 0..<count.magnitude {
                 guard let right = numbers.next(), let down = numbers.next() else { return nil }
-                (lastX, lastY) = (lastX &+ right, lastY &+ down)
+                lastX = lastX &+ right
+                lastY = lastY &+ down
                 found.x.append(Double(lastX) / unitsPerPixel)
                 found.y.append(Double(lastY) / unitsPerPixel)
             }
@@ -243,7 +256,9 @@ extension FieldOutlines {
     private mutating func decodeField(_ name: String) -> Bool {
         var numbers = PackedNumbers(bytes, from: byteOffsets[byteOffsets.count - 1])
         guard let found = Self.unpacked(&numbers) else { return false }
-        var (area, begin, ringWindows) = (0.0, 0, [PixelWindow]())
+        var area = 0.0
+        var begin = 0
+        var ringWindows = [PixelWindow]()
         names.append(name)
         for (number, end) in found.ends.enumerated() {
             let range = begin..<Int(end)
@@ -323,7 +338,9 @@ public struct FieldColumn: Codable, Hashable, Sendable {
     public enum Kind: String, Codable, Sendable { case text, number, boolean, datetime }
 
     public init(name: String, values: [String], kind: Kind? = nil) {
-        (self.name, self.values, self.kind) = (name, values, kind)
+        self.name = name
+        self.values = values
+        self.kind = kind
     }
 }
 
@@ -333,7 +350,10 @@ struct PackedNumbers {
     private let bytes: [UInt8]
     private(set) var place: Int
 
-    init(_ bytes: [UInt8], from place: Int) { (self.bytes, self.place) = (bytes, place) }
+    init(_ bytes: [UInt8], from place: Int) {
+        self.bytes = bytes
+        self.place = place
+    }
 
     /// Appends a number in zigzag encoding (0, −1, 1, −2, …), so that numbers near 0 are short.
     static func put(_ number: Int, _ bytes: inout [UInt8]) {

@@ -20,8 +20,12 @@ public struct FieldZone: Hashable, Sendable {
     public init(
         grid: Grid, scenes: [Int], extents: [Bounds], rows: [Int], fields: FieldOutlines, maskBuffer: Double
     ) {
-        (self.grid, self.scenes, self.extents) = (grid, scenes, extents)
-        (self.rows, self.fields, self.maskBuffer) = (rows, fields, maskBuffer)
+        self.grid = grid
+        self.scenes = scenes
+        self.extents = extents
+        self.rows = rows
+        self.fields = fields
+        self.maskBuffer = maskBuffer
     }
 
     func isActive(in period: String?) -> Bool { periods?.contains(period ?? "") ?? true }

@@ -17,7 +17,10 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     /// belong to other periods.
     public internal(set) var span: ClosedRange<Double>?
 
-    public init(name: String, scenes: [Int]) { (self.name, self.scenes) = (name, scenes) }
+    public init(name: String, scenes: [Int]) {
+        self.name = name
+        self.scenes = scenes
+    }
 
     /// The maximum number of output rasters per job.
     public static let maxMosaics = 10_000

@@ -143,7 +143,8 @@ extension MosaicPlan {
 
     /// Validates a plan with a function that was loaded from storage or received from another node.
     func check(_ function: PlannedFunction, answering request: MosaicRequest) throws {
-        let (limit, reach) = (1 << 40, function.whole ?? grid.window)
+        let limit = 1 << 40
+        let reach = function.whole ?? grid.window
         guard let probe = function.probe, function.program != nil, request.function != nil,
             (0...MosaicRequest.maxMargin).contains(function.margin), taskEdge == Grid.blockEdge,
             (0...1 << 44).contains(function.allowance ?? 0), (1...1e6).contains(function.timeout),

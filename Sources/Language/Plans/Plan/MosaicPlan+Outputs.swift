@@ -32,7 +32,8 @@ extension MosaicPlan {
         guard !uses.needs.isEmpty, rules.select.statistic.minValues == 1 || rules.time?.step == nil else {
             return []
         }
-        let (most, step) = (maxDates, rules.time?.step)
+        let most = maxDates
+        let step = rules.time?.step
         return uses.needs.sorted { $0.key < $1.key }.filter { $0.value.values > most }.map { name, need in
             JobWarning(
                 .time,

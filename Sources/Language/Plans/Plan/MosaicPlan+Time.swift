@@ -18,7 +18,8 @@ extension MosaicPlan {
 
     /// The date selectors in the plan's expressions.
     public var brackets: [BracketCount] {
-        let (timeline, passNumbers) = (timeline, Overpasses(scenes).numbers)
+        let timeline = timeline
+        let passNumbers = Overpasses(scenes).numbers
         return timeline.brackets.map { bracket in
             let inside = scenes.indices.filter {
                 scenes[$0].acquired.map { timeline.holds($0, in: bracket) } == true
@@ -73,7 +74,8 @@ extension MosaicPlan {
                         + "\(statistic.maxValues); add `step=month` or `step=year`, or use slope"
                 )
             }
-            let (bytes, cost) = (stages.map(\.bytes).max() ?? 0, stages.map(\.cost).reduce(0, +))
+            let bytes = stages.map(\.bytes).max() ?? 0
+            let cost = stages.map(\.cost).reduce(0, +)
             guard bytes <= PlanGraph.maxBytes, cost <= PlanGraph.maxCost else {
                 throw PlanError(
                     "the expressions would take \(cost) operations for each pixel and \(bytes >> 20) MiB for "
@@ -102,7 +104,9 @@ extension MosaicPlan {
     public func withSceneInputsAsOutputs(allInputs: Bool = false) -> MosaicPlan {
         guard hasTimeFormulas else { return self }
         var plan = self
-        (plan.rules.select, plan.rules.guide, plan.rules.time) = (.first, nil, nil)
+        plan.rules.select = .first
+        plan.rules.guide = nil
+        plan.rules.time = nil
         guard !allInputs else {
             var seen: Set<TimeInput> = []
             plan.layers = layers.flatMap { layer in
@@ -125,13 +129,16 @@ extension MosaicPlan {
 
     /// A plan with one output for each distinct statistic in the expressions, or nil if they have none.
     public var statistics: MosaicPlan? {
-        var (plan, seen) = (self, Set<String>())
+        var plan = self
+        var seen = Set<String>()
         plan.layers = layers.flatMap { layer -> [OutputLayer] in
             guard case .overTime(let whole) = layer.formula else { return [] }
             return whole.statistics.filter { seen.insert($0.text).inserted }.map { part in
-                var (output, formula) = (layer, whole)
+                var output = layer
+                var formula = whole
                 formula.results = [part.node]
-                (output.name, output.formula) = (part.text, .overTime(formula))
+                output.name = part.text
+                output.formula = .overTime(formula)
                 return output
             }
         }

@@ -55,7 +55,8 @@ public struct MosaicPlan: Hashable, Sendable {
         self.taskEdge = taskEdge
         self.result = result
         tasks = []
-        let (bands, all) = (usedBands, Array(scenes.indices))
+        let bands = usedBands
+        let all = Array(scenes.indices)
         let zones = zones
         let areas = hasZones ? zones.map { ($0.grid, $0.scenes, $0.extents) } : [(grid, all, extents)]
         let cutters = areas.enumerated().map { [self] zone, area in
@@ -129,7 +130,10 @@ private struct TaskCutter {
         margin: Int
     ) {
         self.margin = margin
-        (self.grid, self.scenes, self.edge, self.order) = (grid, scenes, edge, order)
+        self.grid = grid
+        self.scenes = scenes
+        self.edge = edge
+        self.order = order
         cells = fields?.cells(edge: edge)
         places = Dictionary(grouping: scenes.indices) { scenes[$0].0 }
     }
@@ -174,7 +178,8 @@ public struct MosaicTask: Codable, Hashable, Sendable {
     public var zone: Int?
 
     public init(number: Int, window: PixelWindow, scenes: [Int], period: String? = nil, zone: Int? = nil) {
-        (self.period, self.zone) = (period, zone)
+        self.period = period
+        self.zone = zone
         self.number = number
         self.window = window
         self.scenes = scenes

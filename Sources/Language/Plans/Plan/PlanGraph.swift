@@ -29,8 +29,10 @@ public struct PlanGraph: Sendable {
 
     public init(_ plan: MosaicPlan) {
         self.plan = plan
-        (choices, passes) = (plan.choices, plan.overpasses)
-        let (rules, times) = (plan.rules.time ?? TimeRules(), plan.scenes.map { $0.acquired ?? .nan })
+        choices = plan.choices
+        passes = plan.overpasses
+        let rules = plan.rules.time ?? TimeRules()
+        let times = plan.scenes.map { $0.acquired ?? .nan }
         let numbers = passes?.numbers ?? Array(times.indices)
         firstScenes = Dictionary(zip(numbers, numbers.indices), uniquingKeysWith: min)
         let timesByPass = Dictionary(zip(numbers, times), uniquingKeysWith: min).mapValues { time in
@@ -38,7 +40,8 @@ public struct PlanGraph: Sendable {
             return PassTime(time: time, step: step, period: step?.period ?? rules.period(at: time))
         }
         passTimes = numbers.compactMap { timesByPass[$0] }
-        var (distinctViews, scopes) = ([Timeline.View](), [(timeline: Timeline, needsScene: [Bool])]())
+        var distinctViews = [Timeline.View]()
+        var scopes = [(timeline: Timeline, needsScene: [Bool])]()
         scopeNumbers = plan.layers.map { layer in
             let timeline = Timeline(rules, formulas: [layer.formula])
             let number = distinctViews.index(adding: timeline.view)

@@ -9,7 +9,8 @@ public struct SheetPosition: Hashable, Sendable {
     public let window: PixelWindow
 
     init(column: Int, row: Int, in whole: PixelWindow, side: Int) {
-        (self.column, self.row) = (column, row)
+        self.column = column
+        self.row = row
         window = PixelWindow(x: column * side, y: row * side, width: side, height: side).intersection(whole)
     }
 
@@ -66,7 +67,8 @@ extension MosaicPlan {
         guard !touching.isEmpty else { throw PlanError("no scene overlaps this sheet") }
         if rules.provenance {
             // Every sheet keeps all scenes of a period, so that `provenance.tif` numbers them consistently.
-            let (near, all) = (Set(touching), isSeries ? periods.map(\.scenes) : [Array(scenes.indices)])
+            let near = Set(touching)
+            let all = isSeries ? periods.map(\.scenes) : [Array(scenes.indices)]
             touching = Set(all.filter { $0.contains(where: near.contains) }.joined()).sorted()
         }
         var rules = rules

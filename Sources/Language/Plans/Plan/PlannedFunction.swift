@@ -12,7 +12,10 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
         public let source: String
         public let digest: String
 
-        public init(source: String, digest: String) { (self.source, self.digest) = (source, digest) }
+        public init(source: String, digest: String) {
+            self.source = source
+            self.digest = digest
+        }
     }
 
     /// The code, arguments and files that a process loads before its first chunk.
@@ -24,7 +27,10 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
         public let files: [String: File]
 
         public init(name: String, code: File, arguments: [String: String], files: [String: File]) {
-            (self.name, self.code, self.arguments, self.files) = (name, code, arguments, files)
+            self.name = name
+            self.code = code
+            self.arguments = arguments
+            self.files = files
         }
 
         /// A text that differs between programs that may give different results.
@@ -106,7 +112,8 @@ extension MosaicPeriod {
     /// The period without the numbers of its tasks.
     var withoutTasks: MosaicPeriod {
         var period = self
-        (period.taskCount, period.taskNumbers) = (0, nil)
+        period.taskCount = 0
+        period.taskNumbers = nil
         return period
     }
 }

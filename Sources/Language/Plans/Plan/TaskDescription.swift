@@ -11,7 +11,8 @@ extension MosaicPlan {
     ///
     /// - Parameter graph: the plan's graph, to avoid rebuilding it for each task.
     public func description(of task: MosaicTask, in graph: PlanGraph? = nil) -> CanonicalBytes {
-        let (graph, isOverTime) = (graph ?? PlanGraph(self), hasTimeFormulas)
+        let graph = graph ?? PlanGraph(self)
+        let isOverTime = hasTimeFormulas
         let hasComposites = layers.contains { !$0.isOverTime }
         // Methods that take the first valid scene differ only in the order of the scenes.
         let rule = rules.select.pick == .first ? "first" : rules.select.statistic.name
@@ -31,7 +32,8 @@ extension MosaicPlan {
         bytes.append(layers.count)
         for layer in layers { describe(layer, &bytes) }
         bytes.append(task.scenes.count)
-        let (bands, isDated) = (usedBands, isOverTime || usesDates || task.period != nil)
+        let bands = usedBands
+        let isDated = isOverTime || usesDates || task.period != nil
         if let period = task.period { bytes.append("period \(period)") }
         for number in numbers {
             describe(scenes[number], bands, &bytes)

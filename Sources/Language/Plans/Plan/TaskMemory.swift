@@ -59,7 +59,8 @@ public struct TaskMemory: Sendable {
     ///   - bytes: the memory available beyond a worker's reserve.
     ///   - diskBytes: the disk space for series that do not fit in memory.
     public func batches(of blocks: [PixelWindow], bytes: Int, diskBytes: Int) -> [[PixelWindow]] {
-        var (batches, pixels) = ([[PixelWindow]](), 0)
+        var batches = [[PixelWindow]]()
+        var pixels = 0
         for block in blocks {
             pixels += block.count
             if batches.isEmpty || borrowedResultBytes(pixels: pixels) > bytes

@@ -13,7 +13,8 @@ enum TaskOrder: Equatable {
     ///     pixels, or a part of it.
     ///   - edge: side of a task in pixels of `grid`.
     init(_ grid: Grid, sources: [Grid], edge: Int) {
-        var (isSharedAcross, isSharedDown) = (false, false)
+        var isSharedAcross = false
+        var isSharedDown = false
         for source in sources {
             let isFine =
                 source.crs == grid.crs && source.pixelWidth < 1.001 * grid.pixelWidth

@@ -15,8 +15,11 @@ public struct BandChunks: Codable, Hashable, Sendable {
     public static let tileBytes = 8 << 20
 
     public init(columns: Int, rows: Int, depth: Int, count: Int, isVariable: Bool) {
-        (self.columns, self.rows, self.depth) = (columns, rows, depth)
-        (self.count, self.isVariable) = (count, isVariable)
+        self.columns = columns
+        self.rows = rows
+        self.depth = depth
+        self.count = count
+        self.isVariable = isVariable
     }
 
     /// Samples in a chunk.

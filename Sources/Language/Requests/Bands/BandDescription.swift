@@ -40,9 +40,8 @@ public struct BandDescription: Codable, Hashable, Sendable {
         // The first source wins, but must not turn a file's fill value into data, so the declared values are
         // added: under an option the conventional fill values, and otherwise all but 0, which is often
         // declared by mistake.
-        let (isOption, disablesNodata) = (
-            merged.origin == .option, merged.value.isEmpty && merged.origin != .item
-        )
+        let isOption = merged.origin == .option
+        let disablesNodata = merged.value.isEmpty && merged.origin != .item
         for value in declared.flatMap(\.value) where !disablesNodata && !merged.value.contains(value) {
             if isOption ? sample.usualFill?.contains(value) == true : value != 0 {
                 merged.value.append(value)

@@ -20,8 +20,13 @@ public struct BandFacts: Codable, Hashable, Sendable {
         scale: Double? = nil, offset: Double? = nil, nodata: [Double]? = nil, valid: ValueRange? = nil,
         unit: String? = nil, isClasses: Bool? = nil, isReflectance: Bool? = nil
     ) {
-        (self.scale, self.offset, self.nodata, self.valid) = (scale, offset, nodata, valid)
-        (self.unit, self.isClasses, self.isReflectance) = (unit, isClasses, isReflectance)
+        self.scale = scale
+        self.offset = offset
+        self.nodata = nodata
+        self.valid = valid
+        self.unit = unit
+        self.isClasses = isClasses
+        self.isReflectance = isReflectance
     }
 
     /// A copy without an invalid or identity scale and offset. Programs write 1 and 0 when they know neither.
@@ -61,5 +66,8 @@ public struct Fact<Value: Codable & Hashable & Sendable>: Codable, Hashable, Sen
     public var value: Value
     public var origin: FactOrigin
 
-    public init(_ value: Value, _ origin: FactOrigin) { (self.value, self.origin) = (value, origin) }
+    public init(_ value: Value, _ origin: FactOrigin) {
+        self.value = value
+        self.origin = origin
+    }
 }

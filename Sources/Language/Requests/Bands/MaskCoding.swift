@@ -12,7 +12,10 @@ public struct MaskCoding: Codable, Hashable, Sendable {
         public var sclClass: UInt8
 
         public init(_ meaning: Meaning, band: Int? = nil, bits: [Int]? = nil, values: [Int]? = nil) {
-            (self.band, self.bits, self.values, sclClass) = (band, bits, values, meaning.sclClass)
+            self.band = band
+            self.bits = bits
+            self.values = values
+            sclClass = meaning.sclClass
         }
 
         fileprivate func isSet(in sample: Int) -> Bool {
@@ -54,7 +57,8 @@ public struct MaskCoding: Codable, Hashable, Sendable {
     public let otherwise: UInt8
 
     public init(_ flags: [Flag], otherwise: Meaning = .clear) {
-        (self.flags, self.otherwise) = (flags, otherwise.sclClass)
+        self.flags = flags
+        self.otherwise = otherwise.sclClass
     }
 
     /// Whether the coding is within the decoder's limits. Received plans are checked with this.

@@ -13,7 +13,10 @@ public struct Nodata: Hashable, Sendable {
     /// file.
     public var companions: [SourceFile] = []
 
-    public init(_ value: Double?, zero: ZeroMeaning? = nil) { (self.value, self.zero) = (value, zero) }
+    public init(_ value: Double?, zero: ZeroMeaning? = nil) {
+        self.value = value
+        self.zero = zero
+    }
 
     /// Whether 0 and 65535 are nodata in integer bands.
     public var includesZero: Bool { zero == nil || zero == .dark }

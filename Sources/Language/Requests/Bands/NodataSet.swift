@@ -6,7 +6,8 @@ public struct NodataSet: Codable, Hashable, Sendable {
     /// Returns nil if the set would be empty.
     public init?(values: [Double], valid: ValueRange?) {
         guard !values.isEmpty || valid != nil else { return nil }
-        (self.values, self.valid) = (values, valid)
+        self.values = values
+        self.valid = valid
     }
 
     /// Returns whether a sample is nodata.

@@ -6,6 +6,7 @@ public struct PassRule: Codable, Hashable, Sendable {
     public let seconds: Double
 
     public init(constellation: String, seconds: Double) {
-        (self.constellation, self.seconds) = (constellation, seconds)
+        self.constellation = constellation
+        self.seconds = seconds
     }
 }

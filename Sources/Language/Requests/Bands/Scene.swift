@@ -117,7 +117,8 @@ public struct Band: Hashable, Sendable {
         var band = self
         let cell = 1 << times
         let shift = levels == .wavelet ? Double(cell - 1) / 2 : 0
-        (band.halvings, band.coarser) = (times, levels)
+        band.halvings = times
+        band.coarser = levels
         band.grid.originX -= shift * grid.pixelWidth
         band.grid.originY += shift * grid.pixelHeight
         band.grid.pixelWidth *= Double(cell)
@@ -239,7 +240,8 @@ extension Scene {
     /// chunks and servers, but not their files or positions.
     public var outline: Scene {
         var scene = self
-        (scene._bands, scene._classification) = (_bands.template, _classification.template)
+        scene._bands = _bands.template
+        scene._classification = _classification.template
         return scene
     }
 

@@ -38,6 +38,8 @@ public struct SceneRecognition: Codable, Hashable, Sendable {
     }
 
     public init(product: String, title: String, evidence: Evidence) {
-        (self.product, self.title, self.evidence) = (product, title, evidence)
+        self.product = product
+        self.title = title
+        self.evidence = evidence
     }
 }

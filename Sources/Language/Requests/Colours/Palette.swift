@@ -34,7 +34,8 @@ public struct Palette: Hashable, Sendable {
         var entries = [RGB(0, 0, 0), anchors[0].colour]
         for (from, to) in zip(anchors, anchors.dropFirst()) {
             for entry in (from.entry + 1)...to.entry {
-                let (step, span) = (entry - from.entry, to.entry - from.entry)
+                let step = entry - from.entry
+                let span = to.entry - from.entry
                 entries.append(
                     RGB(
                         Self.between(from.colour.red, to.colour.red, step, span),

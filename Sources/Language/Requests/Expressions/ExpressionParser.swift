@@ -95,7 +95,8 @@ struct ExpressionParser {
     private var operandTypes: [OperandType] = []
 
     private init(_ text: String, in scope: ExpressionScope) throws {
-        (scanner, self.scope) = (try ExpressionScanner(text), scope)
+        scanner = try ExpressionScanner(text)
+        self.scope = scope
     }
 
     /// - Parameter isOutput: false for a part of other formulas, which may be a number or a series.
@@ -263,9 +264,8 @@ struct ExpressionParser {
         if scope.models.contains(name) { return try model(name, at: start) }
         if name == "probability" { return try probability(at: start) }
         if name == "lag" || name == "moving" { return try window(name, at: start) }
-        let (function, statistic) = (
-            Self.functions[name], Statistic.named(name).flatMap { $0.isFunction ? SelectionRule($0) : nil }
-        )
+        let function = Self.functions[name]
+        let statistic = Statistic.named(name).flatMap { $0.isFunction ? SelectionRule($0) : nil }
         guard function != nil || statistic != nil else {
             let known = Self.functionNames.union(scope.models).sorted()
             throw scanner.failure(

@@ -16,7 +16,8 @@ struct ExpressionScanner {
             throw RequestError(
                 "expression of \(text.utf8.count) bytes is too long; use at most \(Self.maxLength) bytes")
         }
-        (self.text, bytes) = (text, text.map(FormulaSymbol.byte))
+        self.text = text
+        bytes = text.map(FormulaSymbol.byte)
     }
 
     /// The next byte that is not white space.

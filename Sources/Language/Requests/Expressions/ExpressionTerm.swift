@@ -124,7 +124,8 @@ extension [ExpressionTerm] {
                 preconditionFailure("\(term) in one scene")
             }
         }
-        var (height, deepest) = (0, 0)
+        var height = 0
+        var deepest = 0
         for operation in operations {
             height += 1 - operation.operands
             deepest = Swift.max(deepest, height)

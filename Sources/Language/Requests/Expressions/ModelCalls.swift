@@ -90,7 +90,8 @@ extension ExpressionParser {
             throw scanner.failure(
                 "probability takes a model and one of its classes, such as probability(crop(), 3)", at: start)
         }
-        let (place, text) = (scanner.position, try scanner.quotedName())
+        let place = scanner.position
+        let text = try scanner.quotedName()
         let number = text == nil ? scanner.integer() : nil
         guard text != nil || number != nil else {
             throw scanner.unexpected("a class: its number, or its name in quotes")

@@ -12,7 +12,8 @@ public struct OutputClass: Codable, Hashable, Sendable {
     public let name: String?
 
     public init(value: Int, name: String?) {
-        (self.value, self.name) = (value, name.map { String($0.prefix(200).filter(\.isPrintable)) })
+        self.value = value
+        self.name = name.map { String($0.prefix(200).filter(\.isPrintable)) }
     }
 
     /// The text for legends: `2 maize`.
@@ -38,8 +39,12 @@ public struct ModelSignature: Codable, Hashable, Sendable {
     public init(
         arguments: Int, names: [String]?, results: Int, classes: [OutputClass]?, cost: Int, bytes: Int
     ) {
-        (self.arguments, self.names, self.results) = (arguments, names, results)
-        (self.classes, self.cost, self.bytes) = (classes, cost, bytes)
+        self.arguments = arguments
+        self.names = names
+        self.results = results
+        self.classes = classes
+        self.cost = cost
+        self.bytes = bytes
     }
 
     /// Whether all counts and values are within their limits.
@@ -79,7 +84,9 @@ public struct PlannedModel: Codable, Hashable, Sendable {
     public var loadingBytes: Int?
 
     public init(source: String, digest: String, signature: ModelSignature) {
-        (self.source, self.digest, self.signature) = (source, digest, signature)
+        self.source = source
+        self.digest = digest
+        self.signature = signature
     }
 
     /// Returns whether a source refers to a file, as opposed to an embedded model.

@@ -17,7 +17,8 @@ public struct MonthSet: Codable, Hashable, Sendable, CustomStringConvertible {
             "`months` \(RequestError.quoted(text)) is invalid; use numbers from 1 to 12 or names, such as "
                 + "6-8, jun-aug, 1,7 or 11-3")
         let plain = String(decoding: text.prefix(200).map(FormulaSymbol.byte), as: UTF8.self).lowercased()
-        var (chosen, start) = (Set<Int>(), 1)
+        var chosen = Set<Int>()
+        var start = 1
         for part in plain.filter({ $0 != " " }).split(separator: ",", omittingEmptySubsequences: false) {
             let ends = part.split(separator: "-", omittingEmptySubsequences: false).map(Self.month)
             guard ends.count <= 2, let first = ends[0], let last = ends[ends.count - 1] else { throw invalid }

@@ -94,7 +94,8 @@ extension ValueMeaning {
         self.init()
         guard let values = classes?.map({ Double($0.value) }), let low = values.min(), let high = values.max()
         else { return }
-        (range, self.classes) = (ValueRange(low: low, high: max(high, low + 1)), classes)
+        range = ValueRange(low: low, high: max(high, low + 1))
+        self.classes = classes
         if result > 0 { self = ValueMeaning(.probability, 0, 1) }
     }
 

@@ -53,8 +53,12 @@ struct TimeCompiler {
         _ time: TimeRules, rule: SelectionRule, guide: IndexFormula?, spectrum: [String],
         reflectances: [String], canMaskSnow: Bool
     ) {
-        (self.time, self.rule, self.guide, self.spectrum) = (time, rule, guide, spectrum)
-        (self.reflectances, self.canMaskSnow) = (reflectances, canMaskSnow)
+        self.time = time
+        self.rule = rule
+        self.guide = guide
+        self.spectrum = spectrum
+        self.reflectances = reflectances
+        self.canMaskSnow = canMaskSnow
     }
 
     /// - Parameter planes: the terms of each channel of the output.
@@ -62,7 +66,8 @@ struct TimeCompiler {
     mutating func formula(of planes: [[ExpressionTerm]]) throws -> TimeFormula {
         var formula = TimeFormula()
         formula.results = try planes.map { try output(of: $0) }
-        (formula.nodes, formula.statistics) = (nodes.all, statistics)
+        formula.nodes = nodes.all
+        formula.statistics = statistics
         formula.recurringBrackets = allRecurring.isEmpty ? nil : allRecurring
         let hasRule = time.steps != nil || planes.contains { !$0.hasStatistic || $0.hasOutput }
         let bands = rule == .geomedian ? spectrum : rule == .medoid ? reflectances : []
@@ -84,11 +89,11 @@ struct TimeCompiler {
     private mutating func output(of written: [ExpressionTerm], as trained: TrainingColumn = TrainingColumn())
         throws -> Int
     {
-        let (terms, savedState) = (
-            time.steps == nil ? written.withDifferences : written, (presence, rule, column, recurring)
-        )
+        let terms = time.steps == nil ? written.withDifferences : written
+        let savedState = (presence, rule, column, recurring)
         defer { (presence, rule, column, recurring) = savedState }
-        (rule, column) = (trained.rule ?? rule, trained.period ?? column)
+        rule = trained.rule ?? rule
+        column = trained.period ?? column
         recurring = recurringBrackets(in: terms)
         if column == nil { allRecurring += recurring }
         presence = terms.inputs.isEmpty ? [.reflectance([spectrum[0]])] : terms.inputs
@@ -213,7 +218,8 @@ struct TimeCompiler {
     ///
     /// - Parameter terms: the terms that follow the value.
     private static func brackets(ahead terms: ArraySlice<ExpressionTerm>) -> [DateRange] {
-        var (brackets, valuesAbove) = ([DateRange](), 0)
+        var brackets = [DateRange]()
+        var valuesAbove = 0
         for term in terms {
             if case .statistic = term, term.operands > valuesAbove { break }
             if case .during(let dates) = term, valuesAbove == 0 { brackets.append(dates) }
@@ -225,7 +231,8 @@ struct TimeCompiler {
     private mutating func along(_ operand: Value, _ window: SeriesWindow, within outer: [DateRange]) throws
         -> Value
     {
-        var (result, operands) = (operand, [operand.node])
+        var result = operand
+        var operands = [operand.node]
         if time.steps == nil {
             let input = time.isLegacy ? presence[0] : operand.input ?? presence[0]
             let cover = IndexProgram(bands: input.bands, operations: [.cover], stackDepth: 1)

@@ -21,7 +21,10 @@ public struct TimeRules: Codable, Hashable, Sendable {
     public init(
         months: MonthSet? = nil, each: PeriodRule? = nil, step: PeriodRule? = nil, fill: FillRule? = nil
     ) {
-        (self.months, self.each, self.step, self.fill) = (months, each, step, fill)
+        self.months = months
+        self.each = each
+        self.step = step
+        self.fill = fill
     }
 
     /// The effective resampling period. Without `step`, gap filling acts on the periods of `each`.

@@ -26,9 +26,8 @@ public struct ColumnPeriod: Codable, Hashable, Sendable {
         let pattern = compiled(
             /(.+?)_((\d{4})(?:-(\d\d)(?:-(\d\d)(?:_\d{4}-\d\d-\d\d)?)?)?|month-\d\d|day-\d{3})/)
         guard let match = column.wholeMatch(of: pattern) else { return nil }
-        let (name, numbers) = (
-            String(match.2), [match.3, match.4, match.5].map { $0.flatMap { Int($0) } ?? 1 }
-        )
+        let name = String(match.2)
+        let numbers = [match.3, match.4, match.5].map { $0.flatMap { Int($0) } ?? 1 }
         guard numbers[0] > 0, (1...12).contains(numbers[1]) else { return nil }
         let first = CivilDate(numbers[0], numbers[1], numbers[2])
         let candidates = [known].compactMap(\.self) + PeriodRule.allCases + (1...366).map(PeriodRule.span)

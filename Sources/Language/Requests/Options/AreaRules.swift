@@ -16,9 +16,8 @@ public struct AreaRules: Codable, Hashable, Sendable {
     public init?(of request: MosaicRequest) {
         guard request.by != nil || request.columns != nil else { return nil }
         let requested = (request.columns ?? []).compactMap(AreaColumn.init(word:))
-        (by, columns) = (
-            request.by, request.by == nil || requested.contains(.area) ? requested : [.area] + requested
-        )
+        by = request.by
+        columns = request.by == nil || requested.contains(.area) ? requested : [.area] + requested
     }
 }
 

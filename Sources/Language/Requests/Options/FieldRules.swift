@@ -70,7 +70,8 @@ extension OutputLayer {
     /// Returns a copy with another name.
     public func renamed(_ name: String, title: String? = nil) -> OutputLayer {
         var layer = self
-        (layer.name, layer.title) = (name, title ?? name)
+        layer.name = name
+        layer.title = title ?? name
         return layer
     }
 }

@@ -19,11 +19,18 @@ extension MosaicRequest {
     /// The request for the function's input alone.
     public var withoutFunction: MosaicRequest {
         var request = self
-        (request.function, request.functionCode, request.functionProbe) = (nil, nil, nil)
-        (request.functionArguments, request.functionFiles) = (nil, nil)
-        (request.functionMemory, request.functionTimeout) = (nil, nil)
+        request.function = nil
+        request.functionCode = nil
+        request.functionProbe = nil
+        request.functionArguments = nil
+        request.functionFiles = nil
+        request.functionMemory = nil
+        request.functionTimeout = nil
         // The job groups by an output of the function, which its input lacks.
-        if function != nil, by != nil { (request.by, request.columns) = (nil, columns ?? ["area"]) }
+        if function != nil, by != nil {
+            request.by = nil
+            request.columns = columns ?? ["area"]
+        }
         return request
     }
 

@@ -38,7 +38,10 @@ public struct RequestOption: Sendable {
 
         /// - Parameter name: the flag's name, which defaults to the option's key with hyphens.
         init(_ group: Group, _ valueName: String = "", name: String? = nil, completion: Completion? = nil) {
-            (self.group, self.valueName, self.name, self.completion) = (group, valueName, name, completion)
+            self.group = group
+            self.valueName = valueName
+            self.name = name
+            self.completion = completion
         }
     }
 
@@ -84,7 +87,10 @@ public struct RequestOption: Sendable {
         get: @escaping @Sendable (MosaicRequest) -> Value?,
         set: @escaping @Sendable (inout MosaicRequest, Value) -> Void
     ) {
-        (self.key, self.help, self.flag, form) = (key, help, flag, type.form)
+        self.key = key
+        self.help = help
+        self.flag = flag
+        form = type.form
         let description = [help, type.remark].compactMap(\.self).joined(separator: " ")
         schema = #"{\#(type.schema(get(MosaicRequest()) == nil)), "description": "\#(description)"}"#
         let written = StringCodingKey(stringValue: key)

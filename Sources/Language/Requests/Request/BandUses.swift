@@ -58,7 +58,8 @@ public struct BandUses: Sendable {
         let rules = request.select.rules
         for named in outputs.all where named.planes.count == 1 {
             for rule in rules {
-                (select, fillsGaps) = (rule, request.fill != nil)
+                select = rule
+                fillsGaps = request.fill != nil
                 let name = rules.count == 1 ? named.name : "\(named.name)_\(rule.rawValue)"
                 let reduces = request.step != nil || !named.hasStatistic
                 let outputTerms = named.isCustomIndex ? named.inputs[0].termsOfBands : named.planes[0].terms
@@ -133,7 +134,9 @@ public struct BandUses: Sendable {
         guard var source = operand.source else { return .other }
         switch rule.statistic.unit {
         case .count, .perYear, .probability: return .other
-        case .sum, .spread: (source.isExact, source.isWithin) = (false, false)
+        case .sum, .spread:
+            source.isExact = false
+            source.isWithin = false
         case .mean: source.isExact = false
         case .input: break
         }

@@ -12,9 +12,8 @@ extension OutputLayer {
         let values = classes?.map(\.value) ?? []
         guard let classes, let low = values.min(), let high = values.max() else { return [] }
         return classes.enumerated().map { place, member in
-            let (round, base) = (
-                place / Self.baseColours.count, Self.baseColours[place % Self.baseColours.count]
-            )
+            let round = place / Self.baseColours.count
+            let base = Self.baseColours[place % Self.baseColours.count]
             // When the base colours repeat, each round shifts the channels by different odd amounts.
             func shifted(_ level: UInt8, _ step: Int) -> UInt8 { level &+ UInt8(round * step % 256) }
             let colour = RGB(shifted(base.red, 97), shifted(base.green, 59), shifted(base.blue, 151))

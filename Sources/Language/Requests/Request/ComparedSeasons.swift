@@ -50,7 +50,8 @@ private struct TimeOfYear {
 extension [ExpressionTerm] {
     /// The periods whose statistics are subtracted from, or divided by, each other.
     fileprivate var comparedPeriods: [[DateRange]] {
-        var (stack, pairs) = ([Set<DateRange>](), [[DateRange]]())
+        var stack = [Set<DateRange>]()
+        var pairs = [[DateRange]]()
         for term in self {
             // Models use seasonal differences on purpose.
             if case .operation(.model) = term { return [] }

@@ -72,7 +72,9 @@ public struct FunctionResult: Codable, Hashable, Sendable {
     public let hasTime: Bool
 
     public init(variable: String, period: String?, hasTime: Bool) {
-        (self.variable, self.period, self.hasTime) = (variable, period, hasTime)
+        self.variable = variable
+        self.period = period
+        self.hasTime = hasTime
     }
 }
 

@@ -15,7 +15,9 @@ public struct GuideIndex: Codable, Hashable, Sendable {
         guard request.select.guide != nil, let (formula, named) = try RequestedOutputs(request).guide() else {
             return nil
         }
-        (self.formula, text, canMaskSnow) = (formula, named.fullText, !named.planes[0].showsSnow)
+        self.formula = formula
+        text = named.fullText
+        canMaskSnow = !named.planes[0].showsSnow
     }
 }
 

@@ -51,7 +51,8 @@ extension MosaicRequest {
         func span(_ from: Season, _ to: Season) -> String {
             "`datetime=\(Season.text(from.first))/\(Season.text(to.last))`"
         }
-        let (noun, them) = (rule == .year && months == nil ? "year" : "season", cut.count > 1 ? "them" : "it")
+        let noun = rule == .year && months == nil ? "year" : "season"
+        let them = cut.count > 1 ? "them" : "it"
         let times = scenes.compactMap(\.acquired)
         let findings = cut.map { season -> String in
             let cause: String

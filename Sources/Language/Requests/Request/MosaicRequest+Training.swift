@@ -37,11 +37,14 @@ extension MosaicRequest {
         if select == .first || select.rules.count > 1 {
             select = recipe?.select.flatMap { $0.rules.count == 1 ? $0 : nil } ?? .first
         }
-        (step, fill, months) = (step ?? recipe?.step, fill ?? recipe?.fill, months ?? recipe?.months)
+        step = step ?? recipe?.step
+        fill = fill ?? recipe?.fill
+        months = months ?? recipe?.months
         condition = condition ?? recipe?.condition
         // Each period supplies arguments to the model, so the job makes one result instead of one per period.
         guard let period, each == nil || each == period.rule else { return }
-        (each, step) = (nil, step ?? (fill == nil ? nil : period.rule))
+        each = nil
+        step = step ?? (fill == nil ? nil : period.rule)
     }
 
     /// Compares the job's options with those of the training tables.

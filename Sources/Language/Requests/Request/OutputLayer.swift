@@ -66,7 +66,10 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     /// A copy without the display metadata that older releases do not plan.
     package var basic: OutputLayer {
         var layer = self
-        (layer.ownColormap, layer.kind, layer.bandUnit, layer.isClasses) = (nil, nil, nil, nil)
+        layer.ownColormap = nil
+        layer.kind = nil
+        layer.bandUnit = nil
+        layer.isClasses = nil
         return layer
     }
 

@@ -125,9 +125,8 @@ package struct RequestedOutputs {
     }
 
     private mutating func define(_ expression: NamedExpression, isWritten: Bool) throws {
-        let (name, parsed) = (
-            expression.name, try ExpressionParser.parse(expression.formula, in: scope, isOutput: isWritten)
-        )
+        let name = expression.name
+        let parsed = try ExpressionParser.parse(expression.formula, in: scope, isOutput: isWritten)
         scope.expressions[name] = (expression.formula, parsed)
         guard isWritten else { return }
         all.append(
@@ -255,7 +254,8 @@ package struct RequestedOutputs {
             ownColormap: request.colormap == nil ? inferredColormap ?? named.specificColormap : nil,
             canMaskSnow: !named.planes.contains(where: \.showsSnow), kind: meaning.kind,
             isOwnIndex: named.isCustomIndex ? true : nil)
-        (layer.classes, layer.channels) = (meaning.classes, named.channels)
+        layer.classes = meaning.classes
+        layer.channels = named.channels
         if named.channels != nil, given != nil || meaning.colormap != .grey { layer.isStretched = true }
         return (layer, given == nil && meaning.range == nil)
     }
@@ -304,7 +304,8 @@ package struct RequestedOutputs {
             return areReflectances
                 ? ValueMeaning(range: ValueRange(low: 0, high: 1), colormap: .grey) : ValueMeaning()
         }
-        let (terms, hasSteps) = (named.planes[0].terms, request.timeRules.steps != nil)
+        let terms = named.planes[0].terms
+        let hasSteps = request.timeRules.steps != nil
         var meaning = ValueMeaning(
             of: named.isExpression && !isOverTime(named) ? terms : terms.withDifferences,
             models: request.formulaNames.models
@@ -357,10 +358,8 @@ package struct RequestedOutputs {
         guard let known = BuiltInIndex.named(name) else {
             let isBand = formulaNames.sceneBands?.contains(name) ?? true
             if isBand, isLabel ? FormulaNames.isBand(name) : FormulaNames.isName(name) {
-                let (text, file) = (
-                    FormulaNames.quotedIfNeeded(name),
-                    String(name.map { $0.isASCII ? $0 : "_" }.suffix(OutputLayer.maximumNameLength))
-                )
+                let text = FormulaNames.quotedIfNeeded(name)
+                let file = String(name.map { $0.isASCII ? $0 : "_" }.suffix(OutputLayer.maximumNameLength))
                 return ParsedOutput(
                     name: reservedNames.contains(file) ? file + "_band" : file, title: name, text: text,
                     planes: try planes([text]), basicColormap: .viridis)

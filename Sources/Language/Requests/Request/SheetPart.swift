@@ -13,7 +13,10 @@ public struct SheetPart: Codable, Hashable, Sendable {
     public var scale: Int
 
     public init(plan: String, window: PixelWindow, side: Int, scale: Int = 1) {
-        (self.plan, self.window, self.side, self.scale) = (plan, window, side, scale)
+        self.plan = plan
+        self.window = window
+        self.side = side
+        self.scale = scale
     }
 
     /// The approximate maximum of an overview's longer side, in pixels.

@@ -42,12 +42,15 @@ public struct Timeline: Sendable {
             seesPeriod: timeFormulas.count < max(1, formulas.count)
                 || timeFormulas.contains(where: \.seesPeriod))
         for formula in timeFormulas {
-            let (recurring, reach) = (formula.recurringBrackets ?? [], formula.reach)
+            let recurring = formula.recurringBrackets ?? []
+            let reach = formula.reach
             view.fixed.formUnion(Set(formula.brackets).subtracting(recurring))
             view.recurring.formUnion(recurring)
             (view.back, view.ahead) = (max(view.back, reach.back), max(view.ahead, reach.ahead))
         }
-        (self.rules, self.view, self.steps) = (rules, view, steps)
+        self.rules = rules
+        self.view = view
+        self.steps = steps
         brackets = timeFormulas.flatMap(\.brackets).filter { seen.insert($0).inserted }
         bracketed = steps.indices.filter { view.fixed.contains(where: steps[$0].lies) }
         byPeriod = Dictionary(grouping: steps.indices) { steps[$0].period }
@@ -103,9 +106,9 @@ public struct Timeline: Sendable {
         // Each selected step also needs the steps in its windows, and those from which gaps in these are
         // filled.
         for place in Set(selected).sorted() {
-            let (low, high, lastAdded) = (
-                max(0, place - back), min(steps.count - 1, place + ahead), wanted.last ?? -1
-            )
+            let low = max(0, place - back)
+            let high = min(steps.count - 1, place + ahead)
+            let lastAdded = wanted.last ?? -1
             var (first, last) = (max(low, lastAdded + 1), max(high, lastAdded))
             while first > lastAdded + 1, steps[low].middle - steps[first - 1].middle <= rules.reach {
                 first -= 1
@@ -150,7 +153,8 @@ public struct Timeline: Sendable {
 
     /// Returns the chronological indices of the scenes that `lag` and `moving` may reach from the given ones.
     private func inWindows(of ranks: [Int], count: Int, time: (Int) -> Double) -> [Int] {
-        let (given, reach) = (Set(ranks), rules.windowSeconds ?? .infinity)
+        let given = Set(ranks)
+        let reach = rules.windowSeconds ?? .infinity
         let directions = (view.back > 0 ? [-1] : []) + (view.ahead > 0 ? [1] : [])
         return directions.flatMap { direction in
             given.flatMap { rank in
@@ -165,7 +169,8 @@ public struct Timeline: Sendable {
 extension SeasonStart {
     /// - Parameter scenes: the job's scenes. The earliest starts the season if the request sets no start.
     public init(of request: MosaicRequest, scenes: [Scene]) {
-        (each, months) = (request.each ?? request.formulaNames.columnPeriods, request.months)
+        each = request.each ?? request.formulaNames.columnPeriods
+        months = request.months
         let start =
             (request.datetime ?? request.search?.datetime)?.start ?? scenes.compactMap(\.acquired).min()
         first = each == nil && months == nil ? start : nil

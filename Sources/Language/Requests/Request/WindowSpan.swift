@@ -34,7 +34,10 @@ private struct Visit {
         guard let time = scene.acquired, let band = scene.bands.min(by: { $0.key < $1.key }) else {
             return nil
         }
-        (self.time, self.pass, self.band, grid) = (time, pass, band.key, band.value.grid)
+        self.time = time
+        self.pass = pass
+        self.band = band.key
+        grid = band.value.grid
     }
 
     private func covers(_ other: Visit) -> Bool {

@@ -55,7 +55,9 @@ public struct FoundScene: Codable, Hashable, Sendable {
 
     /// Creates a scene without bands or further metadata.
     public init(id: String, collection: String, sensor: Scene.Sensor) {
-        (self.id, self.collection, self.sensor) = (id, collection, sensor)
+        self.id = id
+        self.collection = collection
+        self.sensor = sensor
         bands = [:]
     }
 
@@ -130,7 +132,10 @@ public struct FoundBand: Codable, Hashable, Sendable {
     }
 
     /// Creates a band without metadata.
-    public init(asset: String, href: String) { (self.asset, self.href) = (asset, href) }
+    public init(asset: String, href: String) {
+        self.asset = asset
+        self.href = href
+    }
 }
 
 /// A time as a catalogue writes it: `2023-08-15T09:57:57.246000Z`.
@@ -142,7 +147,8 @@ public struct SceneTime: Codable, Hashable, Sendable {
     /// Returns nil for an invalid timestamp.
     public init?(_ text: String) {
         guard let seconds = Timestamp.seconds(text) else { return nil }
-        (self.text, self.seconds) = (text, seconds)
+        self.text = text
+        self.seconds = seconds
     }
 
     public init(from decoder: any Decoder) throws {

@@ -273,7 +273,8 @@ extension ItemFilter.Value {
         guard case .text(let whole) = self else { return nil }
         let text = Array(whole)
         // `ends` has the lengths of the prefixes that the pattern matches so far.
-        var (ends, rest) = ([0], pattern[...])
+        var ends = [0]
+        var rest = pattern[...]
         while let mark = rest.popFirst(), let first = ends.first {
             if mark == "%" { rest = rest.drop { $0 == "%" } }
             let literal = mark == "\\" ? rest.popFirst() : mark

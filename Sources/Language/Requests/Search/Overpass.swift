@@ -28,10 +28,13 @@ public struct Overpass: Hashable {
         guard let time = scene.acquired else { return nil }
         // Scenes that are dated only by a period in their names, such as a year, do not form one pass.
         if scene.until != nil, scene.pass == nil, scene.reading?.dates == .name { return nil }
-        (self.time, datatake, maxDuration) = (time, scene.datatake, scene.pass?.seconds ?? Self.maxDuration)
+        self.time = time
+        datatake = scene.datatake
+        maxDuration = scene.pass?.seconds ?? Self.maxDuration
         let named = [scene.datatake, scene.id].lazy.compactMap { $0.flatMap(Self.satellite) }.first
         if let rule = scene.pass {
-            (constellation, satellite) = (Constellation(name: rule.constellation), named?.satellite)
+            constellation = Constellation(name: rule.constellation)
+            satellite = named?.satellite
             return
         }
         switch (named?.constellation, scene.sensor) {

@@ -20,7 +20,10 @@ public struct SceneFilter: Hashable, Sendable {
 
     /// Creates the filter of a query, optionally restricted to an area.
     public init(_ query: SceneQuery, in area: Area?) {
-        (self.area, dates, maxCloud, limit) = (area, query.datetime, query.maxCloud, query.limit)
+        self.area = area
+        dates = query.datetime
+        maxCloud = query.maxCloud
+        limit = query.limit
         collections = query.collections
     }
 
@@ -33,7 +36,8 @@ public struct SceneFilter: Hashable, Sendable {
 
         init?(_ scene: FoundScene) {
             guard let time = scene.acquired else { return nil }
-            (self.time, satellite) = (time, Overpass.satellite(named: [scene.datatake, scene.id]))
+            self.time = time
+            satellite = Overpass.satellite(named: [scene.datatake, scene.id])
         }
 
         /// Catalogues give a tile's sensing time or its datatake's start, up to 13 minutes apart, while two

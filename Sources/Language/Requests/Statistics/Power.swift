@@ -20,7 +20,9 @@ public enum Power {
     }
 
     private static func product(_ base: Float, _ exponent: Int) -> Float {
-        var (result, factor, rest) = (1.0, Double(base), exponent.magnitude)
+        var result = 1.0
+        var factor = Double(base)
+        var rest = exponent.magnitude
         while rest > 0 {
             if rest & 1 == 1 { result *= factor }
             factor *= factor
@@ -44,8 +46,12 @@ public enum Power {
     public static func exp(_ value: Double) -> Double { value.isFinite ? exp2(value / ln2) : .nan }
 
     private static func log2(_ base: Double) -> Double {
-        var (mantissa, whole) = (base.significand, Double(base.exponent))
-        if mantissa > 1.5 { (mantissa, whole) = (mantissa / 2, whole + 1) }
+        var mantissa = base.significand
+        var whole = Double(base.exponent)
+        if mantissa > 1.5 {
+            mantissa /= 2
+            whole += 1
+        }
         // ln m = 2 · artanh((m − 1) / (m + 1))
         let part = (mantissa - 1) / (mantissa + 1)
         let square = part * part

@@ -9,7 +9,8 @@ public struct SelectionRule: Sendable {
     public let guide: String?
 
     package init(_ statistics: Statistic..., guide: String? = nil) {
-        (self.statistics, self.guide) = (statistics, guide)
+        self.statistics = statistics
+        self.guide = guide
     }
 
     public static let first = Self(Statistic.first)
@@ -75,14 +76,16 @@ extension SelectionRule: RawRepresentable, Hashable, CaseIterable, Codable, Cust
             let words = rawValue.split(separator: ",", omittingEmptySubsequences: false)
             let all = words.prefix(100).compactMap { Statistic.named($0.filter { $0 != " " }) }
             guard Set(all).count == words.count, !all.contains(where: \.givesBands) else { return nil }
-            (statistics, guide) = (all, nil)
+            statistics = all
+            guide = nil
             return
         }
         let parts = rawValue.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
         guard let statistic = Statistic.named(parts[0]),
             parts.count == 1 || parts.count == 2 && !parts[1].isEmpty && [.min, .max].contains(statistic)
         else { return nil }
-        (statistics, guide) = ([statistic], parts.dropFirst().first)
+        statistics = [statistic]
+        guide = parts.dropFirst().first
     }
 }
 

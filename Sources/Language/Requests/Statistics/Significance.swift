@@ -38,22 +38,26 @@ enum Significance {
         guard score < 4 else {
             return density / (1...24).reversed().reduce(score) { score + Double($1) / $0 }
         }
-        var (sum, term, odd) = (0.0, score, 1.0)
+        var sum = 0.0
+        var term = score
+        var odd = 1.0
         while term > 1e-15 * sum {
             odd += 2
-            (sum, term) = (sum + term, term * score * score / odd)
+            sum += term
+            term = term * score * score / odd
         }
         return 1 - density * sum
     }
 
     static func welch(_ a: arb_moments, _ b: arb_moments) -> Double {
         guard a.count > 1, b.count > 1 else { return .nan }
-        let (u, v, meanDifference) = (a.variance / a.count, b.variance / b.count, a.mean - b.mean)
+        let u = a.variance / a.count
+        let v = b.variance / b.count
+        let meanDifference = a.mean - b.mean
         guard u + v > 0 else { return meanDifference == 0 ? .nan : 0 }
         let spread: Double = u * u / (a.count - 1) + v * v / (b.count - 1)
-        let (degreesOfFreedom, tSquared) = (
-            (u + v) * (u + v) / spread, meanDifference * meanDifference / (u + v)
-        )
+        let degreesOfFreedom = (u + v) * (u + v) / spread
+        let tSquared = meanDifference * meanDifference / (u + v)
         return tSquared > 1
             ? beta(degreesOfFreedom / (degreesOfFreedom + tSquared), degreesOfFreedom / 2, 0.5)
             : 1 - beta(tSquared / (degreesOfFreedom + tSquared), 0.5, degreesOfFreedom / 2)
@@ -62,9 +66,12 @@ enum Significance {
     /// The regularised incomplete beta function, by its continued fraction (8.17.22).
     private static func beta(_ x: Double, _ a: Double, _ b: Double) -> Double {
         guard x > 0 else { return 0 }
-        var (fraction, upper, lower) = (1.0, 1.0, 0.0)
+        var fraction = 1.0
+        var upper = 1.0
+        var lower = 0.0
         for step in 1...2000 {
-            let (m, n) = (Double(step / 2), a + Double(step))
+            let m = Double(step / 2)
+            let n = a + Double(step)
             let top: Double = step % 2 == 0 ? m * (b - m) : -(a + m) * (a + b + m)
             let term = top * x / ((n - 1) * n)
             (upper, lower) = (1 + term / upper, 1 / (1 + term * lower))
@@ -77,7 +84,8 @@ enum Significance {
 
     /// Computes the log-gamma function by Stirling's series (5.11.1).
     private static func logGamma(_ value: Double) -> Double {
-        var (x, product) = (value, 1.0)
+        var x = value
+        var product = 1.0
         while x < 12 { (x, product) = (x + 1, product * x) }
         let r = 1 / (x * x)
         let series: Double = (1 - r / 30 + r * r / 105) / (12 * x)

@@ -118,10 +118,12 @@ extension Statistic {
                 }
                 var sorted = UnsafeMutableBufferPointer(start: values, count: count)
                 sorted.sort()
-                var (best, length) = (Float.nan, 0)
+                var best = Float.nan
+                var length = 0
                 // If a value equals the one `length` positions earlier, its run is the longest so far.
                 for place in 0..<count where values[place] == values[place - length] {
-                    (best, length) = (values[place], length + 1)
+                    best = values[place]
+                    length += 1
                 }
                 call.results[0]?[pixel] = best
             }

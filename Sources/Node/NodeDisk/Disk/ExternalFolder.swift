@@ -50,7 +50,8 @@ package struct ExternalFolder: Sendable {
     /// Gives a file or folder the read permissions of `folder`, regardless of the umask, which is restrictive
     /// for a service.
     static func inheritReadAccess(_ item: String, as folder: String) {
-        var (parent, info) = (stat(), stat())
+        var parent = stat()
+        var info = stat()
         guard stat(folder, &parent) == 0, lstat(item, &info) == 0 else { return }
         let isFolder = info.st_mode & S_IFMT == S_IFDIR
         guard isFolder || info.st_mode & S_IFMT == S_IFREG else { return }

@@ -17,7 +17,9 @@ package struct TaskCrashLog: Sendable {
         var text: String { "\(job)-\(plan.hash)-\(task.index)" }
 
         package init(_ job: JobID, _ plan: Digest, _ task: TaskID) {
-            (self.job, self.plan, self.task) = (job, plan, task)
+            self.job = job
+            self.plan = plan
+            self.task = task
         }
 
         /// Parses a file name, or returns nil for an unrelated file.
@@ -42,7 +44,8 @@ package struct TaskCrashLog: Sendable {
     private let crashFolder: String
 
     package init(folder: String) throws {
-        (runningFolder, crashFolder) = ("\(folder)/at-work", "\(folder)/died")
+        runningFolder = "\(folder)/at-work"
+        crashFolder = "\(folder)/died"
         for path in [runningFolder, crashFolder] {
             do {
                 try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)

@@ -21,7 +21,9 @@ package final class DiskSurvey: Sendable {
     private let queue = DispatchQueue(label: "arbutus survey", qos: .utility)
 
     package init(data: String, outputs: OutputStore, store: BlobStore) {
-        (self.data, self.outputs, self.store) = (data, outputs, store)
+        self.data = data
+        self.outputs = outputs
+        self.store = store
     }
 
     /// The result of the latest scan, or nil before the first one finishes.

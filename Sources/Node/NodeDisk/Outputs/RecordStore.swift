@@ -33,7 +33,8 @@ package struct RecordStore {
     /// - Parameter content: returns the request or plan with a digest, or nil if it is unavailable.
     /// - Throws: an error if a file operation fails.
     package func keep(_ header: JobHeader, content: (Digest) throws -> [UInt8]?) throws {
-        let (job, digests) = (header.id, header.files?.contents ?? [])
+        let job = header.id
+        let digests = header.files?.contents ?? []
         for place in ["\(folder)/records", path(job, "")] where mkdir(place, 0o755) == 0 {
             ExternalFolder.inheritReadAccess(place, as: folder)
         }

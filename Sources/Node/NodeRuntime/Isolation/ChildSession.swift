@@ -30,7 +30,8 @@ final class ChildSession {
 
     /// - Throws: `RuntimeError` if the child cannot be started; `MemoryShortage`.
     init(_ command: [String], files: any PeerFileSource) throws {
-        (self.files, reserved) = (files, 2 * Self.margin)
+        self.files = files
+        reserved = 2 * Self.margin
         try MemoryAccount.reserve(reserved, for: Self.purpose)
         var ends: [Int32] = [-1, -1]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
@@ -87,7 +88,8 @@ final class ChildSession {
                 case .waits(let wait): Waits.announce(wait)
                 case .shortage(var shortage):
                     let limit = budget.limit ?? shortage.limit
-                    (shortage.needed, shortage.limit) = (shortage.needed + limit - shortage.limit, limit)
+                    shortage.needed = shortage.needed + limit - shortage.limit
+                    shortage.limit = limit
                     throw shortage
                 case .status(let node, let path):
                     try answer {
@@ -127,9 +129,8 @@ final class ChildSession {
 
     private func followMemory() throws {
         guard let limit = MemoryBudget.shared.limit else { return }
-        let (resident, capacity) = (
-            ResidentMemory.bytes(ofProcess: "\(child.id)"), MemoryBudget.shared.capacity
-        )
+        let resident = ResidentMemory.bytes(ofProcess: "\(child.id)")
+        let capacity = MemoryBudget.shared.capacity
         guard resident.all <= limit - Self.nodeBytes + limit / 8 else {
             throw ChildDeath(description: "it exceeded the node's memory limit of \(limit / 1_000_000) MB")
         }

@@ -31,7 +31,8 @@ struct TaskIsolation: Sendable {
         _ number: Int, of job: OpenJob, content: [UInt8], cacheBytes: Int, progress: (Int) -> Void,
         isStopped: () -> Bool
     ) throws -> TaskPool.Outcome {
-        let (key, started) = (job.job.keys[number], ContinuousClock.now)
+        let key = job.job.keys[number]
+        let started = ContinuousClock.now
         // Pin the result against eviction here, because the child's pin ends when it exits.
         store.pin(key)
         defer { store.unpin(key) }

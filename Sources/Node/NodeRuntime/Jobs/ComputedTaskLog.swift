@@ -27,7 +27,9 @@ final class ComputedTaskLog: Sendable {
     private let state = Mutex(State())
 
     init(journal: Journal, disks: DiskMonitor, logger: Logger) {
-        (self.journal, self.disks, self.logger) = (journal, disks, logger)
+        self.journal = journal
+        self.disks = disks
+        self.logger = logger
     }
 
     /// Records a finished task, and ignores all other events.

@@ -54,9 +54,10 @@ final class JobHistories: @unchecked Sendable {
     private var isClosed = false
 
     init(_ resources: NodeResources, contents: JobContents, name: String) {
-        (localID, journal, disks, peers) = (
-            resources.localID, resources.journal, resources.disks, resources.peers
-        )
+        localID = resources.localID
+        journal = resources.journal
+        disks = resources.disks
+        peers = resources.peers
         self.contents = contents
         log = { [logger = resources.logger] in logger.warning("\($0)") }
         if !name.isEmpty { names["\(resources.localID)"] = name }

@@ -22,7 +22,10 @@ final class JobStartTimes: Sendable {
     /// The retry schedule for fetching histories, whose nodes may have been offline.
     private let retries = Mutex<[JobID: (next: ContinuousClock.Instant, pause: Duration)]>([:])
 
-    init(localID: NodeID, loop: NodeLoop) { (self.localID, self.loop) = (localID, loop) }
+    init(localID: NodeID, loop: NodeLoop) {
+        self.localID = localID
+        self.loop = loop
+    }
 
     /// Sets the start time of a running job that this node coordinates, if its header has none.
     func headerChanged(_ header: JobHeader) {

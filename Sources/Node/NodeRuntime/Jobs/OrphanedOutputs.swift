@@ -36,7 +36,8 @@ struct OrphanedOutputs {
     /// - Throws: `JournalError` if the disk fails.
     func restore() throws -> [JobID: Set<ContentHash>] {
         let jobs = try journal.jobs()
-        let (known, owned) = (Set(jobs.compactMap { JobID(bytes: $0.id) }), outputs.references())
+        let known = Set(jobs.compactMap { JobID(bytes: $0.id) })
+        let owned = outputs.references()
         var found = owned.filter { !known.contains($0.key) }
         found.merge(try unreferencedOutputs(beside: jobs, owned).filter { !known.contains($0.key) }) {
             $0.union($1)
@@ -105,7 +106,8 @@ struct OrphanedOutputs {
             id: job, title: stored.title, request: stored.request, termState: stored.termState,
             state: stored.state,
             note: stored.note, outputReplicas: [localID], origin: stored.origin)
-        (header.dates, header.owner) = (stored.dates, stored.owner)
+        header.dates = stored.dates
+        header.owner = stored.owner
         let contents = files.contents.compactMap { content in
             outputs.records.content(content, of: job).map { (content.bytes, $0) }
         }

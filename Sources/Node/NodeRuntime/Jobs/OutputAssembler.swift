@@ -241,9 +241,8 @@ final class OutputAssembler: Sendable {
         defer { threads.close() }
         let futures = children.compactMap { child -> BlockingFuture<Answer>? in
             guard let outputs = child.state.outcome.outputs else { return nil }
-            let (future, replicas) = (
-                BlockingFuture<Answer>(), child.outputReplicas.filter { $0 != resources.localID }
-            )
+            let future = BlockingFuture<Answer>()
+            let replicas = child.outputReplicas.filter { $0 != resources.localID }
             threads.add { future.resolve(Result { try query(child, outputs, replicas) }) }
             return future
         }

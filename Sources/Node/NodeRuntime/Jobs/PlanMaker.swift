@@ -177,7 +177,8 @@ final class PlanMaker: Sendable {
         if request.hasPendingSearch { allowCredentialHosts(settled.addresses, job) }
         let helpers = PeerPlanning(resources.scenes)
         var work = work
-        (work.helpers, work.cache) = (helpers, service.cache)
+        work.helpers = helpers
+        work.cache = service.cache
         work.willRead = { allowCredentialHosts($0, job) }
         var content =
             try isolated

@@ -26,7 +26,8 @@ struct SceneSearch: Sendable {
         guard request.hasPendingSearch else { return request }
         var request = request
         if let former = formerRequest(), former.found != nil {
-            (request.search, request.found) = (former.search, former.found)
+            request.search = former.search
+            request.found = former.found
             return request
         }
         let area = try request.searchedArea(providers)

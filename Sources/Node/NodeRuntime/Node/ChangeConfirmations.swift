@@ -63,7 +63,8 @@ public struct ChangeConfirmations: Sendable {
     }
 
     private func wait(for change: @escaping @Sendable () -> StateChange?) throws -> [UnconfirmedNode] {
-        let (start, local) = (ContinuousClock.now, resources.localID)
+        let start = ContinuousClock.now
+        let local = resources.localID
         let expected = loop.readStateBlocking(within: Self.diskTimeout) { node in
             node.membership.expectedMembers.filter {
                 $1 != .left && !node.membership.keys.table.isDenied($0.id)
@@ -71,7 +72,8 @@ public struct ChangeConfirmations: Sendable {
         }
         guard let members = expected else { throw ChangeNotStored("node \(local) is busy; try again") }
         let asked = [local] + members.filter(\.status.isPresent).map(\.record.id)
-        let (statuses, isOver) = (Monitor(Statuses()), Monitor(false))
+        let statuses = Monitor(Statuses())
+        let isOver = Monitor(false)
         defer { isOver.withLock { $0 = true } }
         for node in asked {
             // Each node has a thread, so that a frozen one delays no other.
@@ -88,7 +90,8 @@ public struct ChangeConfirmations: Sendable {
         }
         while true {
             Thread.sleep(forTimeInterval: 0.005)
-            let (latest, elapsed) = (statuses.withLock { $0 }, ContinuousClock.now - start)
+            let latest = statuses.withLock { $0 }
+            let elapsed = ContinuousClock.now - start
             let hasConfirmed = { (node: NodeID) in [.stored, .known].contains(latest[node]) }
             if hasConfirmed(local), latest.values.contains(.stored) {
                 guard asked.allSatisfy(hasConfirmed) || elapsed > Self.peerTimeout else { continue }

@@ -138,7 +138,10 @@ extension ClusterNode {
 
     /// Tells the others where this node's web API listens.
     public func serveWeb(at host: String, port: Int, isEncrypted: Bool = false) {
-        endpoints.web.withLock { ($0.listener, $0.isEncrypted) = ((host, port), isEncrypted) }
+        endpoints.web.withLock {
+            $0.listener = (host, port)
+            $0.isEncrypted = isEncrypted
+        }
     }
 
     /// When the TLS certificate of the HTTP API expires, in seconds since 1970.

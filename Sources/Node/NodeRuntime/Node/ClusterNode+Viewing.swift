@@ -14,7 +14,8 @@ extension ClusterNode {
     public static func viewing(_ result: ResultFolder, planned content: JobContent, _ setup: NodeSetup) throws
         -> (node: ClusterNode, job: JobID)
     {
-        let (job, manifest) = (JobID.new(), OutputManifest(files: try result.files()))
+        let job = JobID.new()
+        let manifest = OutputManifest(files: try result.files())
         guard manifest.isValid else {
             throw RuntimeError("mosaic.json lists files that are not valid job outputs")
         }

@@ -15,7 +15,8 @@ public struct JobFacts: Sendable {
 
     /// Returns when each job was created, started and finished.
     public func times(of jobs: [JobView]) async -> [JobID: JobTimes] {
-        let (now, clock) = (Date().timeIntervalSince1970, MonotonicClock().now)
+        let now = Date().timeIntervalSince1970
+        let clock = MonotonicClock().now
         let ids = jobs.map(\.id)
         let ages = await loop.readState { node in
             ids.map { id in node.jobs?.jobTable.age(ofEnded: id, now: clock).map(\.seconds) }

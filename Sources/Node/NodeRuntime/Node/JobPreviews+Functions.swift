@@ -17,13 +17,15 @@ extension JobPreviews {
     /// - Throws: `RequestError`, or an error about a scene.
     public func sample(of request: MosaicRequest) async throws -> [UInt8] {
         try request.validate()
-        let (locator, cache) = (node.resources.scenes, node.shell.planner.service.cache)
+        let locator = node.resources.scenes
+        let cache = node.shell.planner.service.cache
         return try await node.peerQueries.blocking {
             guard node.loop.readStateBlocking({ $0.pythonGroups.isEmpty }) != true else {
                 throw RequestError(NodeFunctions.noPython)
             }
             var work = PlanningWork(threads: MachineSize.cores)
-            (work.helpers, work.cache) = (PeerPlanning(locator), cache)
+            work.helpers = PeerPlanning(locator)
+            work.cache = cache
             let resolved = try locator.resolveSearch(request).request
             let (plan, sources) = try JobPlanner(
                 resolved, providers: locator.fileProviders(of: resolved), signer: locator.services

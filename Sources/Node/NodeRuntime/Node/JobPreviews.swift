@@ -74,10 +74,12 @@ public struct JobPreviews: Sendable {
         let members = await node.cluster.all()
         let slots = max(
             1, members.filter { $0.status == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
-        let (locator, cache) = (node.resources.scenes, node.shell.planner.service.cache)
+        let locator = node.resources.scenes
+        let cache = node.shell.planner.service.cache
         return try await node.peerQueries.blocking {
             var work = PlanningWork(threads: MachineSize.cores)
-            (work.helpers, work.cache) = (PeerPlanning(locator), cache)
+            work.helpers = PeerPlanning(locator)
+            work.cache = cache
             let resolved = try locator.resolveSearch(request).request
             let asksNodes = resolved.hasListedScenes || locator.allowedPaths.isSet
             let providers = asksNodes ? try locator.fileProviders(of: resolved) : locator.localProviders

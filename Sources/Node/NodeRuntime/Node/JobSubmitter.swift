@@ -88,7 +88,8 @@ struct JobSubmitter: Sendable {
     {
         let time = resources.clock.timestamp
         let start = ContinuousClock.now
-        let (content, owner) = (try request.jobContent(), CurrentClient.token?.name ?? "")
+        let content = try request.jobContent()
+        let owner = CurrentClient.token?.name ?? ""
         // A known job's request is already stored, and a different request with its id is refused.
         let isKnown = await loop.readState { node in node.jobs?.jobTable[job] != nil }
         let digest = try isKnown ? Digest(of: content) : await records.keep(content, of: job)

@@ -37,8 +37,11 @@ final class NodeLinks: Sendable {
     init(
         identity: NodeIdentity, transport: Transport, tally: NodeCounters, nodeLog: NodeLog, logger: Logger
     ) {
-        (self.identity, self.transport, self.tally) = (identity, transport, tally)
-        (self.nodeLog, self.logger) = (nodeLog, logger)
+        self.identity = identity
+        self.transport = transport
+        self.tally = tally
+        self.nodeLog = nodeLog
+        self.logger = logger
     }
 
     /// Records the port on which this node listens.

@@ -45,10 +45,14 @@ final class NodeLog: Sendable {
         ]
         if let address { metadata["address"] = "\(address)" }
         var (level, message, reason) = Self.logEntry(old, change)
-        if hasShutDown { (level, reason) = (.notice, "it was shut down") }
+        if hasShutDown {
+            level = .notice
+            reason = "it was shut down"
+        }
         if isGuest {
             state.withLock { _ = $0.guests.insert(change.id) }
-            (level, message) = (min(level, .info), message.replacing("node", with: "guest"))
+            level = min(level, .info)
+            message = message.replacing("node", with: "guest")
             if change.status == .left { reason = nil }
         }
         if let reason { metadata["reason"] = "\(reason)" }

@@ -50,11 +50,11 @@ public struct NodeMeter: Sendable {
     public func figures() async -> NodeFigures {
         let snapshot = await node.loop.readState { Snapshot($0) }
         let network = await node.network.transport.counts()
-        let (counts, checks) = (node.tally.counts, node.scrubber.findings)
+        let counts = node.tally.counts
+        let checks = node.scrubber.findings
         let states = node.resources.disks.disks
-        let (folders, cache) = (
-            [("data", node.setup.data), ("mosaics", node.resources.outputs.folder)], node.resources.store
-        )
+        let folders = [("data", node.setup.data), ("mosaics", node.resources.outputs.folder)]
+        let cache = node.resources.store
         async let disks = node.caches.diskFigures.value { folders.compactMap { DiskFigures($0, $1) } }
         async let usage = node.caches.storeUsage.value { cache.usage() }
         let isolation = await node.cluster.isolationReason()

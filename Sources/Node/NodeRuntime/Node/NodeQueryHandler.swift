@@ -33,10 +33,17 @@ final class NodeQueryHandler: Sendable {
         status: @escaping @Sendable (StateChange) -> StateChange.Status,
         facts: @escaping @Sendable () -> NodeFacts?
     ) {
-        (self.status, self.functions) = (status, functions)
-        (self.live, self.histories, self.images) = (live, histories, images)
-        (self.services, self.scenes, self.planning) = (services, scenes, planning)
-        (self.copies, self.nodeExtension, self.facts) = (copies, nodeExtension, facts)
+        self.status = status
+        self.functions = functions
+        self.live = live
+        self.histories = histories
+        self.images = images
+        self.services = services
+        self.scenes = scenes
+        self.planning = planning
+        self.copies = copies
+        self.nodeExtension = nodeExtension
+        self.facts = facts
         encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
     }

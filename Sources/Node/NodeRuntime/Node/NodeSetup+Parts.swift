@@ -57,7 +57,8 @@ extension NodeSetup {
         var engine = EngineState(
             fingerprint: Digest(of: Array(storage.fingerprint.utf8)), slots: limits.threads,
             memory: MemoryNeed.forWorkers(within: limits))
-        (engine.isGuest, engine.python) = (isGuest, python?.environment?.fingerprint)
+        engine.isGuest = isGuest
+        engine.python = python?.environment?.fingerprint
         // Cooperating `arbutus run` processes write one output folder, so they use no partitions.
         engine.supportsPartitions = delegate == nil
         if delegate == nil {

@@ -81,8 +81,14 @@ public struct NodeSetup: Sendable {
         name: String = "", data: String, listen: Address, seeds: [Address], secret: [UInt8],
         limits: MachineLimits, outputs: String, logger: Logger
     ) {
-        (self.data, self.listen, self.seeds, self.secret) = (data, listen, seeds, secret)
-        (self.name, self.limits, self.outputs, self.logger) = (name, limits, outputs, logger)
+        self.data = data
+        self.listen = listen
+        self.seeds = seeds
+        self.secret = secret
+        self.name = name
+        self.limits = limits
+        self.outputs = outputs
+        self.logger = logger
     }
 
     /// - Throws: `RuntimeError` if the cluster key or an address has an invalid length.

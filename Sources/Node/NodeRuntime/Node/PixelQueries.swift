@@ -74,9 +74,8 @@ public struct PixelQueries: Sendable {
             partitionValues.append(try JSONDecoder().decode(PointAnswer.self, from: Data(bytes)))
         }
         guard var answer = partitionValues.first else { return nil }
-        (answer.values, answer.doubt) = (
-            partitionValues.flatMap(\.values), partitionValues.compactMap(\.doubt).first
-        )
+        answer.values = partitionValues.flatMap(\.values)
+        answer.doubt = partitionValues.compactMap(\.doubt).first
         // Only the coordinator knows which node computed the task. The answer is valid without that.
         if let states = try? await node.monitor.taskStates(of: job),
             let task = answer.task, states.tasks.indices.contains(task), states.tasks[task].node >= 0

@@ -72,7 +72,8 @@ struct Port {
             if connect(file, endpoint.ai_addr, endpoint.ai_addrlen) == 0 { return true }
             guard errno == EINPROGRESS else { return false }
             var waiting = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
-            var (error, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+            var error = Int32(0)
+            var size = socklen_t(MemoryLayout<Int32>.size)
             return poll(&waiting, 1, seconds * 1000) == 1
                 && getsockopt(file, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0
         } ?? false

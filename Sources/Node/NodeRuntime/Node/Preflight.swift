@@ -11,7 +11,10 @@ public struct PreflightFinding: Equatable, Sendable {
     public let text: String
 
     /// Creates a finding with the given message.
-    public init(_ text: String, isFatal: Bool = false) { (self.text, self.isFatal) = (text, isFatal) }
+    public init(_ text: String, isFatal: Bool = false) {
+        self.text = text
+        self.isFatal = isFatal
+    }
 }
 
 extension NodeSetup {

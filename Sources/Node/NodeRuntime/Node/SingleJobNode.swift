@@ -53,7 +53,8 @@ public struct SingleJobNode: Sendable {
             let tasks = contents.plan(inMemory: done.plan)?.renderPlan.plan.tasks
         else { return state }
         var progress = RenderProgress()
-        (progress.tasksTotal, progress.tasksDone) = (tasks.count, done.done.count)
+        progress.tasksTotal = tasks.count
+        progress.tasksDone = done.done.count
         progress.pixelsTotal = tasks.reduce(0) { $0 + $1.window.count }
         progress.pixelsDone = done.done.tasks.reduce(0) { $0 + tasks[$1.index].window.count }
         state.progress = progress

@@ -148,7 +148,8 @@ public struct TaskVerifier: Sendable {
     private func render(_ verification: Verification, _ task: Int, on checker: NodeID) async throws
         -> Recomputations.Status
     {
-        let (job, plan) = (verification.job, verification.plan)
+        let job = verification.job
+        let plan = verification.plan
         guard checker == node.id else {
             let answer = try await node.orders.instruct(checker, .render(job, plan: plan, TaskID(task)))
             return try JSONDecoder().decode(Recomputations.Status.self, from: answer)

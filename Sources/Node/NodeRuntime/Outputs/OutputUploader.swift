@@ -21,7 +21,9 @@ public struct StoreSettings: Equatable, Sendable {
     public var readsBack: Bool
 
     public init(_ address: StoreAddress, url: String? = nil, readsBack: Bool = false) {
-        (self.address, self.url, self.readsBack) = (address, url, readsBack)
+        self.address = address
+        self.url = url
+        self.readsBack = readsBack
     }
 }
 
@@ -59,9 +61,10 @@ final class OutputUploader: Sendable {
         self.settings = settings
         store = StoreFolder(settings.address)
         peerOutputs = PeerOutputs(peers: resources.peers)
-        (localID, journal, disk, logger) = (
-            resources.localID, resources.journal, resources.outputs, resources.logger
-        )
+        localID = resources.localID
+        journal = resources.journal
+        disk = resources.outputs
+        logger = resources.logger
         self.name = name.isEmpty ? "\(resources.localID)" : name
         var copied: Set<String> = []
         var isMarked = false
@@ -70,7 +73,8 @@ final class OutputUploader: Sendable {
                 try JSONDecoder().decode(SavedState.self, from: Data($0))
             }
             if let saved, saved.store == "\(settings.address)" {
-                (copied, isMarked) = (saved.copied, saved.isMarked == true)
+                copied = saved.copied
+                isMarked = saved.isMarked == true
             }
         } catch {
             resources.logger.warning("checking again which mosaics are in object storage: \(error)")
@@ -131,9 +135,8 @@ final class OutputUploader: Sendable {
         }
         for job in due where !isClosing.isSet {
             guard let parent = parent(job), let address = place(job)?.address else { continue }
-            let (statuses, ownPartitions) = (
-                await replicaStatuses(of: job, at: address, cluster), partitions[job.id] ?? []
-            )
+            let statuses = await replicaStatuses(of: job, at: address, cluster)
+            let ownPartitions = partitions[job.id] ?? []
             var turn = CopyTracker.turn(of: localID, among: job.outputReplicas, statuses: statuses)
             if turn == .copy, await mustWaitForPartitions(ownPartitions, of: job, at: address, cluster) {
                 turn = .wait

@@ -150,7 +150,8 @@ final class Scrubber: Sendable {
 
     /// Runs one round: a quick search for missing files in all mosaics, and then a full read of each.
     func round() {
-        let (store, journal) = (resources.outputs, resources.journal)
+        let store = resources.outputs
+        let journal = resources.journal
         let owned = store.references().sorted { $0.key < $1.key }
         for (job, digests) in owned
         where shouldContinue(after: .zero) && digests.contains(where: { store.manifest($0) == nil }) {
@@ -178,7 +179,8 @@ final class Scrubber: Sendable {
     }
 
     private func check(_ job: JobID, isThrottled: Bool) -> CheckedCopy {
-        let (node, store) = ("\(resources.localID)", resources.outputs)
+        let node = "\(resources.localID)"
+        let store = resources.outputs
         if case let folder = resources.disks.disks.mosaics, folder == .hung || folder == .missing {
             return CheckedCopy(node: node, .unchecked, reason: "its folder of mosaics is \(folder)")
         }

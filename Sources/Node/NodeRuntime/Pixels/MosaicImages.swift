@@ -41,8 +41,12 @@ final class MosaicImages: Sendable {
         remote: RemotePixels,
         header: @escaping @Sendable (JobID) -> JobHeader?
     ) {
-        (self.contents, self.store, self.outputs, self.scenes) = (contents, store, outputs, scenes)
-        (self.header, self.remote) = (header, remote)
+        self.contents = contents
+        self.store = store
+        self.outputs = outputs
+        self.scenes = scenes
+        self.header = header
+        self.remote = remote
         pool = PixelPool(threads: min(4, MachineSize.cores))
     }
 

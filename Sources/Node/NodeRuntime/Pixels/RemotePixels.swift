@@ -24,7 +24,9 @@ final class RemotePixels: Sendable {
 
     /// - Parameter holders: looks up who holds the results of a job that this node coordinates; may block.
     init(localID: NodeID, peers: any PeerFiles, holders: @escaping @Sendable (JobID) -> BlobLocations?) {
-        (self.localID, self.peers, self.holders) = (localID, peers, holders)
+        self.localID = localID
+        self.peers = peers
+        self.holders = holders
         MemoryBudget.shared.onShortage(.idle, of: self) { pixels, _ in pixels.cache.withLock { $0 = ([:], 0) }
         }
     }

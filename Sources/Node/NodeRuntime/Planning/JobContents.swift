@@ -24,8 +24,10 @@ final class JobContents: Sendable {
         /// - Parameter scenes: checks whether this node also has the files that the plan assigns to others.
         /// - Parameter size: the bytes of the encoded plan.
         init(_ content: JobContent, _ digest: Digest, size: Int = 0, _ scenes: SceneLocator? = nil) {
-            (self.content, renderPlan) = (content, content.job)
-            var (places, lacksFiles) = (content.inputLocality.places, false)
+            self.content = content
+            renderPlan = content.job
+            var places = content.inputLocality.places
+            var lacksFiles = false
             for (number, place) in places.enumerated() {
                 guard let scenes, !(place.readers + [place.provider]).contains(scenes.localID.short) else {
                     continue
@@ -36,9 +38,8 @@ final class JobContents: Sendable {
                     lacksFiles = true
                 }
             }
-            (plan, readsPeers) = (
-                JobPlan(content, renderPlan, digest: digest, size: size, places: places), lacksFiles
-            )
+            plan = JobPlan(content, renderPlan, digest: digest, size: size, places: places)
+            readsPeers = lacksFiles
         }
     }
 
@@ -77,7 +78,8 @@ final class JobContents: Sendable {
         /// Adds a plan, and evicts the least recently used ones.
         mutating func add(_ plan: LoadedPlan, _ digest: Digest) {
             useCounter += 1
-            (plans[digest], lastAdded) = ((plan, useCounter), .now)
+            plans[digest] = (plan, useCounter)
+            lastAdded = .now
             var scenes = 0
             for (rank, entry) in plans.sorted(by: { $0.value.lastUse > $1.value.lastUse }).enumerated() {
                 scenes += entry.value.plan.content.plan.scenes.count

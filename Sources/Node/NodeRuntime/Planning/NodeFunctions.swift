@@ -36,7 +36,11 @@ final class NodeFunctions: Sendable {
         echo: (@Sendable (String) -> Void)?, pixels: @escaping Pixels
     ) {
         self.pixels = pixels
-        (self.pool, self.localID, self.peers, self.loop, self.echo) = (pool, localID, peers, loop, echo)
+        self.pool = pool
+        self.localID = localID
+        self.peers = peers
+        self.loop = loop
+        self.echo = echo
     }
 
     func answer(_ question: FunctionQuestion) throws -> FunctionAnswer {

@@ -98,7 +98,10 @@ public final class NodeLoop: Sendable {
         let take = { (state: inout State) -> Waiting?? in
             guard !state.isStopped else { return .some(nil) }
             guard !state.waiting.isEmpty || !state.readers.isEmpty else { return nil }
-            defer { (state.waiting, state.readers) = ([], []) }
+            defer {
+                state.waiting = []
+                state.readers = []
+            }
             return (state.waiting, state.readers)
         }
         guard let deadline else { return state.wait { take(&$0) } }

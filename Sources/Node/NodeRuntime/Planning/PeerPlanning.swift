@@ -26,7 +26,8 @@ struct PeerPlanning: PlanningPeers {
         .Answer?
     {
         let ticket = UInt64.random(in: 0 ... .max)
-        var (answer, lastProgress) = (ask(.start(ticket: ticket, batch), node), ContinuousClock.now)
+        var answer = ask(.start(ticket: ticket, batch), node)
+        var lastProgress = ContinuousClock.now
         while answer.isRunning == true, shouldContinue(answer.progress),
             .now - lastProgress < Self.stallTimeout
         {

@@ -13,7 +13,10 @@ struct PlanningOrder: Codable {
     private let fingerprint: String
 
     init(_ request: MosaicRequest, _ disks: SceneProviders, on node: NodeID, fingerprint: String) {
-        (self.request, self.disks, self.node, self.fingerprint) = (request, disks, "\(node)", fingerprint)
+        self.request = request
+        self.disks = disks
+        self.node = "\(node)"
+        self.fingerprint = fingerprint
     }
 
     func content(signer: any FileSigner, work: PlanningWork) throws -> JobContent {

@@ -26,7 +26,8 @@ final class PlanningService: Sendable {
     private let runs = Monitor<[UInt64: Run]>([:])
 
     init(_ scenes: SceneLocator, limits: MachineLimits) {
-        (self.scenes, threads) = (scenes, limits.threads)
+        self.scenes = scenes
+        threads = limits.threads
         cache = DescriptionCache(bytes: min(limits.memory / 32, 512 << 20))
         // Parse the product profiles now, or the first job would wait for that on each node in turn.
         DispatchQueue.global().async { _ = Product.builtIn }
@@ -82,7 +83,8 @@ final class PlanningService: Sendable {
             }
             runs.change { $0[ticket]?.answer = PlanningAnswer(batch: answer) }
         }
-        (thread.name, thread.stackSize) = ("arbutus batch", 4 << 20)
+        thread.name = "arbutus batch"
+        thread.stackSize = 4 << 20
         thread.start()
     }
 

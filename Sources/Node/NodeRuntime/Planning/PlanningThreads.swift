@@ -26,7 +26,8 @@ final class PlanningThreads: Sendable {
                     plan()
                     state.change { $0.running[job] = nil }
                 }
-                (thread.name, thread.stackSize) = ("arbutus planning", 4 << 20)
+                thread.name = "arbutus planning"
+                thread.stackSize = 4 << 20
                 thread.start()
             }
         }
@@ -58,7 +59,10 @@ final class PlanningThreads: Sendable {
 
     /// Drops the queued plans, and waits for the running ones to end unless a read hangs.
     func shutDown() {
-        state.change { ($0.isClosed, $0.waiting) = (true, []) }
+        state.change {
+            $0.isClosed = true
+            $0.waiting = []
+        }
         while state.wait(atMost: .seconds(3), for: { $0.running.isEmpty ? true : nil }) == nil,
             !HungReads.mayExist
         {}

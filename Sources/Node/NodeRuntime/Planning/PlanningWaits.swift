@@ -28,7 +28,10 @@ struct PlanningWaits {
                 "waiting for memory that other jobs use, for \(shortage.purpose)", code: .waitingForMemory)
         }
         let reached = reached + ((error as? ScenesUnlisted)?.listed ?? 0)
-        if reached > furthest { (limits, furthest) = ([:], reached) }
+        if reached > furthest {
+            limits = [:]
+            furthest = reached
+        }
         let isSlowToReturn =
             error is SceneAbsent || error is ScenesUnlisted || error is RasterError || error is JournalError
         let span = isSlowToReturn ? Self.forScenes : Self.forRest

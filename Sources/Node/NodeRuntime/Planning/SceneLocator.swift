@@ -45,7 +45,8 @@ struct SceneLocator: Sendable {
     /// The file providers for a request whose paths are all local.
     var localProviders: SceneProviders {
         var providers = SceneProviders()
-        (providers.fence, providers.fieldLimit) = (allowedPaths, .nodeLimit)
+        providers.fence = allowedPaths
+        providers.fieldLimit = .nodeLimit
         return providers
     }
 
@@ -62,7 +63,8 @@ struct SceneLocator: Sendable {
     /// - Throws: `RequestError` when the request's clip or fields cannot be read.
     private func searchedArea(of request: MosaicRequest) throws -> SearchedArea {
         var shapes = MosaicRequest()
-        (shapes.clip, shapes.fields) = (request.clip, request.fields)
+        shapes.clip = request.clip
+        shapes.fields = request.fields
         do { return try request.searchedArea(try fileProviders(of: shapes)) } catch {
             throw RequestError("\(error)")
         }
@@ -81,7 +83,8 @@ struct SceneLocator: Sendable {
         var candidates: [NodeID]?
         // Offline nodes are noted before the queries, because they may return in the meantime.
         var offline: OfflineProviders?
-        let (paths, shared) = (try SceneProviders.paths(of: request), SharedPaths(peers))
+        let paths = try SceneProviders.paths(of: request)
+        let shared = SharedPaths(peers)
         shared.upcoming = paths.map(\.file)[...]
         for (address, file) in paths {
             defer { shared.upcoming = shared.upcoming.dropFirst() }

@@ -71,7 +71,8 @@ extension JobPlan {
                     PlannedSheet(number: sheet.number, key: $0, readers: readers)
                 }
             })
-        (sharedMemory, assemblyMemory) = (shared, shared + job.memoryNeed.worker)
+        sharedMemory = shared
+        assemblyMemory = shared + job.memoryNeed.worker
         if case .function(let function) = job.plan.computation, !job.plan.isFunctionOverview {
             python = function.environment
         }

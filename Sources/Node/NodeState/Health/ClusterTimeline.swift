@@ -13,8 +13,10 @@ public struct ClusterTimeline: Sendable {
         package init(
             status: MemberStatus, start: StartID, isDraining: Bool = false, hasShutDown: Bool = false
         ) {
-            (self.status, self.start) = (status, start)
-            (self.isDraining, self.hasShutDown) = (isDraining, hasShutDown)
+            self.status = status
+            self.start = start
+            self.isDraining = isDraining
+            self.hasShutDown = hasShutDown
         }
     }
 

@@ -31,7 +31,9 @@ struct DelayAnalysis {
         seconds: Double, phases: [JobTimeline.Phase], rows: [JobTimeline.Row],
         missing: [Absence]
     ) {
-        (self.seconds, self.phases, self.missing) = (seconds, phases, missing)
+        self.seconds = seconds
+        self.phases = phases
+        self.missing = missing
         work = rows.flatMap { row in
             row.bars.filter { !["transfer", "reused"].contains($0.kind) }.map { (node: row.name, bar: $0) }
         }.sorted { $0.bar.begin < $1.bar.begin }
@@ -116,7 +118,8 @@ struct DelayAnalysis {
 
     /// Returns the seconds for which a node was working between `begin` and `end`.
     private func workingSeconds(_ name: String, from begin: Double, to end: Double = .infinity) -> Double {
-        var (time, reached) = (0.0, begin)
+        var time = 0.0
+        var reached = begin
         for (node, bar) in work where node == name {
             time += max(0, min(bar.end, end) - max(bar.begin, reached))
             reached = max(reached, bar.end)
@@ -126,7 +129,8 @@ struct DelayAnalysis {
 
     /// The delay caused by an interval in which tasks remained but none was running.
     private var pause: Finding? {
-        var (end, longest) = (Double.infinity, (from: 0.0, to: 0.0))
+        var end = Double.infinity
+        var longest = (from: 0.0, to: 0.0)
         for (_, bar) in work {
             if bar.begin - end > longest.to - longest.from { longest = (end, bar.begin) }
             end = end == .infinity ? bar.end : max(end, bar.end)

@@ -100,7 +100,8 @@ public struct JobHistory: Codable, Equatable, Sendable {
     }
 
     package init(requests: [Request] = [], chapters: [HistoryChapter] = []) {
-        (self.requests, self.chapters) = (requests, chapters)
+        self.requests = requests
+        self.chapters = chapters
     }
 }
 
@@ -162,7 +163,9 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
     }
 
     init(term: UInt64, node: String, begin: Double) {
-        (self.term, self.node, self.begin) = (term, node, begin)
+        self.term = term
+        self.node = node
+        self.begin = begin
     }
 
     /// Adds a step. A repetition within a minute only increases the count of the earlier step.
@@ -261,7 +264,8 @@ public struct HistoryStep: Codable, Equatable, Sendable {
 
     func with(_ reason: JobReason) -> HistoryStep {
         var step = self
-        (step.text, step.code) = (reason.text, reason.code.rawValue)
+        step.text = reason.text
+        step.code = reason.code.rawValue
         return step
     }
 
@@ -309,8 +313,13 @@ public struct HistoryWork: Codable, Equatable, Sendable {
     public let end: Int
 
     init(_ kind: Kind, participant: Int, lane: Int = 0, task: Int, count: Int = 1, begin: Int, end: Int) {
-        (self.kind, self.participant, self.lane, self.task) = (kind, participant, lane, task)
-        (self.count, self.begin, self.end) = (count, begin, max(begin, end))
+        self.kind = kind
+        self.participant = participant
+        self.lane = lane
+        self.task = task
+        self.count = count
+        self.begin = begin
+        self.end = max(begin, end)
     }
 
     func joined(with next: HistoryWork) -> HistoryWork {

@@ -46,7 +46,10 @@ public struct JobHistoryReport: Codable, Equatable, Sendable {
     init(
         _ history: JobHistory, id: JobID, title: String, state: JobState, run: UInt32, now: Double
     ) {
-        (job, self.title, self.state, self.run) = ("\(id)", title, state, run)
+        job = "\(id)"
+        self.title = title
+        self.state = state
+        self.run = run
         let history = history.withoutStaleSteps
         let formatter = HistoryFormatter(history)
         events = formatter.events
@@ -119,7 +122,8 @@ struct HistoryFormatter {
         _ step: HistoryStep, of chapter: HistoryChapter, isFirst: Bool
     ) -> (text: String, isBad: Bool)? {
         let node = name(step.node)
-        let (task, count) = (step.task ?? 0, step.count)
+        let task = step.task ?? 0
+        let count = step.count
         let reason = step.text.map { ": \($0)" } ?? ""
         let span =
             step.last - step.time < 1 ? "" : " within \(JobTimeline.durationText(step.last - step.time))"

@@ -51,7 +51,8 @@ public struct JobTimeline: Codable, Equatable, Sendable {
         let ended = steps.last { $0.kind == .end }?.time
         let end = max(begin, isLive ? now : ended ?? steps.last?.time ?? now)
         let duration = Self.rounded(end - begin)
-        (self.begin, seconds) = (begin, duration)
+        self.begin = begin
+        seconds = duration
         let phaseChanges = steps.filter { $0.kind == .phase }
         phases = phaseChanges.enumerated().compactMap { index, step in
             let name = step.text ?? ""

@@ -41,7 +41,9 @@ public struct JobGrid: Sendable {
 
     /// - Throws: `RasterError` when PROJ cannot transform the grid's CRS to degrees.
     package init(_ plan: MosaicPlan) throws {
-        (grid, taskEdge, layers) = (plan.grid, plan.taskEdge, plan.outputs)
+        grid = plan.grid
+        taskEdge = plan.taskEdge
+        layers = plan.outputs
         let results = layers.map { $0.result?.period }
         periods =
             results.contains { $0 != nil }
@@ -51,7 +53,8 @@ public struct JobGrid: Sendable {
             }
         scenes = try JobPreview.Footprint.all(of: plan)
         taskPeriods = plan.mosaicsOfTasks.compactMap { plan.period(ofMosaic: $0)?.name }
-        (warnings, brackets) = (plan.mergedWarnings, plan.timeline.brackets)
+        warnings = plan.mergedWarnings
+        brackets = plan.timeline.brackets
         windows = plan.tasks.map(\.window)
         var outlines = [[Double]](repeating: [], count: windows.count)
         for (crs, tasks) in Dictionary(grouping: plan.tasks, by: { plan.grid(of: $0).crs }) {

@@ -10,7 +10,10 @@ public struct LiveEventID: Hashable, Comparable, Codable, Sendable, CustomString
     /// The sequence number within the term, starting at 1.
     public let number: UInt64
 
-    public init(term: UInt64, number: UInt64) { (self.term, self.number) = (term, number) }
+    public init(term: UInt64, number: UInt64) {
+        self.term = term
+        self.number = number
+    }
 
     /// An id that precedes every event.
     public static let none = LiveEventID(term: 0, number: 0)
@@ -37,7 +40,9 @@ public struct LiveEvent: Equatable, Sendable {
     public let what: LiveEventPayload
 
     public init(id: LiveEventID, time: Double, what: LiveEventPayload) {
-        (self.id, self.time, self.what) = (id, time, what)
+        self.id = id
+        self.time = time
+        self.what = what
     }
 }
 

@@ -24,17 +24,29 @@ public struct MemberView: Sendable {
 
     /// Creates the view of the queried node itself.
     package init(local record: AliveRecord) {
-        (id, name, status, version) = (record.id, record.claim.name, .alive, record.version)
-        (address, engine, seconds, isSelf) = (record.address, record.claim.engine, 0, true)
+        id = record.id
+        name = record.claim.name
+        status = .alive
+        version = record.version
+        address = record.address
+        engine = record.claim.engine
+        seconds = 0
+        isSelf = true
     }
 
     package init(_ member: Member, isDenied: Bool, at now: Instant) {
         let record = member.record
-        (id, name, status, version) = (member.id, record.claim.name, member.status, member.version)
-        (address, engine, isSelf) = (record.address, record.claim.engine, false)
+        id = member.id
+        name = record.claim.name
+        status = member.status
+        version = member.version
+        address = record.address
+        engine = record.claim.engine
+        isSelf = false
         seconds = max(0, (now - member.since).seconds)
         silence = member.status == .alive ? 0 : max(0, (now - member.silentSince).seconds)
-        (hasShutDown, isRefused) = (member.hasShutDown, member.dialFailure == .refused)
+        hasShutDown = member.hasShutDown
+        isRefused = member.dialFailure == .refused
         self.isDenied = isDenied
     }
 }

@@ -5,7 +5,10 @@ public struct NodeOrder: Comparable, Sendable {
     private let name: String?
     private let id: String
 
-    public init(name: String?, id: String) { (self.name, self.id) = (name, id) }
+    public init(name: String?, id: String) {
+        self.name = name
+        self.id = id
+    }
 
     public static func < (a: NodeOrder, b: NodeOrder) -> Bool {
         guard let one = a.name, let other = b.name else {

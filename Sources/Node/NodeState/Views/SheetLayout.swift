@@ -30,7 +30,10 @@ package struct SheetLayout: Sendable {
     let side: Int
 
     init(grid: Grid, scale: Int, window: PixelWindow, side: Int) {
-        (self.grid, self.scale, self.window, self.side) = (grid, scale, window, side)
+        self.grid = grid
+        self.scale = scale
+        self.window = window
+        self.side = side
     }
 
     /// Returns nil for a mosaic without sheets.

@@ -37,9 +37,11 @@ public struct AccessRules: Sendable {
         isOwnUserOnly: Bool = false
     ) {
         self.isOwnUserOnly = isOwnUserOnly
-        (adminToken, self.names) = (AdminToken(token), Set(names))
+        adminToken = AdminToken(token)
+        self.names = Set(names)
         self.origins = Set(origins.compactMap { PageOrigin($0) })
-        (hasAllOrigins, self.isPrivate) = (origins.contains("*"), isPrivate)
+        hasAllOrigins = origins.contains("*")
+        self.isPrivate = isPrivate
     }
 
     // MARK: Users

@@ -11,7 +11,8 @@ struct Authority: Sendable {
         let close = text.hasPrefix("[") ? text.firstIndex(of: "]").map { text.index(after: $0) } : nil
         let end = close ?? text.firstIndex(of: ":") ?? text.endIndex
         guard let host = HostName(text[..<end]) else { return nil }
-        (self.host, name) = (host, String(text[..<end]))
+        self.host = host
+        name = String(text[..<end])
         let rest = text[end...]
         guard rest.isEmpty || rest.first == ":" else { return nil }
         let digits = rest.dropFirst()

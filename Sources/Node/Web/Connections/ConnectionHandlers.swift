@@ -12,7 +12,8 @@ final class ConnectionHandlers: ChannelInboundHandler, RemovableChannelHandler {
     private let base: BasePath
 
     init(limit: ConnectionLimit, access: AccessRules, base: String, isEncrypted: Bool) {
-        (self.limit, self.access) = (limit, access)
+        self.limit = limit
+        self.access = access
         self.base = BasePath(advertised: base, isEncrypted: isEncrypted)
     }
 

@@ -17,7 +17,9 @@ final class RefusedBody: ChannelDuplexHandler, RemovableChannelHandler {
         switch unwrapInboundIn(data) {
         case .head: isArriving = true
         case .body: if isDropping { return }
-        case .end: (isArriving, isDropping) = (false, false)
+        case .end:
+            isArriving = false
+            isDropping = false
         }
         context.fireChannelRead(data)
     }

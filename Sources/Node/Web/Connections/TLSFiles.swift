@@ -39,7 +39,9 @@ package final class TLSFiles: Sendable {
         let paths = [certificate, key]
         let contents = paths.map(FileManager.default.contents)
         let pair = try Self.load(contents, paths, logger)
-        (self.paths, self.hosts, self.logger) = (paths, hosts, logger)
+        self.paths = paths
+        self.hosts = hosts
+        self.logger = logger
         state = Mutex(State(contents: contents, current: pair))
     }
 
@@ -81,7 +83,8 @@ package final class TLSFiles: Sendable {
         state.withLock { state in
             let contents = paths.map(FileManager.default.contents)
             if contents != state.contents {
-                (state.contents, state.next) = (contents, nil)
+                state.contents = contents
+                state.next = nil
                 do { state.next = try Self.load(contents, paths, logger) } catch {
                     logger.warning("keeping the previous certificate: \(error)")
                 }
@@ -90,7 +93,8 @@ package final class TLSFiles: Sendable {
                 }
             }
             if let next = state.next, next.start <= time(nil) {
-                (state.current, state.next) = (next, nil)
+                state.current = next
+                state.next = nil
                 logger.notice("using the renewed certificate \(paths[0])")
             }
             return state.current

@@ -13,7 +13,8 @@ package final class BasePath: ChannelInboundHandler, RemovableChannelHandler {
 
     /// - Parameter advertised: the path of `web.advertise`; may be empty.
     init(advertised: String, isEncrypted: Bool) {
-        (self.advertised, self.isEncrypted) = (advertised, isEncrypted)
+        self.advertised = advertised
+        self.isEncrypted = isEncrypted
     }
 
     package func channelRead(context: ChannelHandlerContext, data: NIOAny) {

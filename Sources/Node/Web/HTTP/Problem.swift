@@ -11,7 +11,8 @@ package struct Problem: Error {
     let detail: String
 
     package init(_ status: HTTPResponse.Status, _ detail: String) {
-        (self.status, self.detail) = (status.code, detail)
+        self.status = status.code
+        self.detail = detail
         title = status.reasonPhrase
     }
 

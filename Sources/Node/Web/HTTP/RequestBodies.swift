@@ -46,7 +46,8 @@ final class RequestBodies: Sendable {
                     + "and this node's memory allows \(Self.budgets[sizeClass] >> 20) MiB; "
                     + "pass large files by path, or use a node with more memory")
         }
-        var (bytes, counted) = ([UInt8](), 0)
+        var bytes = [UInt8]()
+        var counted = 0
         defer { bytesInFlight.withLock { $0[sizeClass] -= counted } }
         for try await piece in request.body {
             guard bytes.count + piece.readableBytes <= limit.bytes else { throw tooLarge }

@@ -119,7 +119,8 @@ final class JobStreams: Sendable {
     /// number of writes. An ended job has no new events until it is resumed.
     private func follow(_ id: JobID, _ watch: Watch, isRunning: Bool) async {
         var wasRunning = isRunning
-        var (lastActive, lastWrite) = (ContinuousClock.now, ContinuousClock.now)
+        var lastActive = ContinuousClock.now
+        var lastWrite = ContinuousClock.now
         var idlePolls = 0
         while idlePolls < 20 {
             let clients = watch.broadcaster.count
@@ -130,7 +131,8 @@ final class JobStreams: Sendable {
             if job.state == .running { lastActive = .now }
             defer { wasRunning = job.state == .running }
             if .now - lastActive < Self.gracePeriod, await publishNewEvents(of: job, watch) {
-                (lastActive, lastWrite) = (.now, .now)
+                lastActive = .now
+                lastWrite = .now
             } else if wasRunning, job.state != .running, watch.lastSent.number == 0 {
                 // A job that ends within a moment leaves no events.
                 let text = ServerSentEvent.text(

@@ -36,7 +36,10 @@ final class MemberCache: Sendable {
     private static let refreshInterval = Duration.seconds(2)
     private static let maxEvents = 256
 
-    init(_ node: ClusterNode, for location: ClientLocation) { (self.node, self.location) = (node, location) }
+    init(_ node: ClusterNode, for location: ClientLocation) {
+        self.node = node
+        self.location = location
+    }
 
     /// Returns the members with statistics at most some seconds old, without waiting for unresponsive ones.
     func list() async -> MembersReport {

@@ -10,7 +10,9 @@ struct ReportPage {
     var conclusion: String?
 
     init(_ history: JobHistoryReport, styles: String, now: Date) {
-        (self.history, self.styles, self.now) = (history, styles, now)
+        self.history = history
+        self.styles = styles
+        self.now = now
     }
 
     /// The kinds of bars in the timeline, with their titles in the legend.
@@ -139,7 +141,8 @@ struct ReportPage {
         _ kind: String, _ begin: Double, _ end: Double, of totalSeconds: Double, y: Int, height: Int,
         _ tooltip: String
     ) -> String {
-        let (x, width) = (100 * begin / totalSeconds, max(0.2, 100 * (end - begin) / totalSeconds))
+        let x = 100 * begin / totalSeconds
+        let width = max(0.2, 100 * (end - begin) / totalSeconds)
         return "<rect class=\"\(escaped(kind))\" x=\"\(percent(x))\" width=\"\(percent(width))\" y=\"\(y)\" "
             + "height=\"\(height)\"><title>\(escaped(tooltip))</title></rect>"
     }

@@ -33,7 +33,8 @@ struct SheetFiles {
             for name in ["proj:shape", "proj:transform"] { overviewAsset[name] = properties[name] }
             if keepsOverview { assets["\(key)-overview"] = .object(overviewAsset) }
         }
-        let (bounds, height) = (grid.bounds, -grid.pixelHeight)
+        let bounds = grid.bounds
+        let height = -grid.pixelHeight
         properties["proj:shape"] = Self.list([Double(grid.rows), Double(grid.columns)])
         properties["proj:transform"] = Self.list([grid.pixelWidth, 0, grid.originX, 0, height, grid.originY])
         properties["proj:bbox"] = Self.list([bounds.left, bounds.bottom, bounds.right, bounds.top])
@@ -51,8 +52,10 @@ struct SheetFiles {
 
     private func vrtAsset(_ asset: [String: JSONValue], _ href: String) -> JSONValue {
         var updated = asset
-        (updated["href"], updated["type"]) = (.text(href.dropLast(3) + "vrt"), .text(Self.vrtType))
-        (updated["file:size"], updated["file:checksum"]) = (nil, nil)
+        updated["href"] = .text(href.dropLast(3) + "vrt")
+        updated["type"] = .text(Self.vrtType)
+        updated["file:size"] = nil
+        updated["file:checksum"] = nil
         let bands = (asset["bands"]?.list ?? []).map { band -> JSONValue in
             guard var updated = band.fields, updated["raster:spatial_resolution"] != nil else { return band }
             updated["raster:spatial_resolution"] = .number(grid.pixelWidth)

@@ -39,14 +39,24 @@ struct TaskGridAnswer: Codable {
 
     /// A job without a plan.
     init(_ job: JobView) {
-        (jobID, title, state) = ("\(job.id)", job.title, job.state)
-        (last, crs, bbox, progress, doubt) = (nil, nil, nil, nil, nil)
-        (indices, nodes, tasks) = ([], [], [])
+        jobID = "\(job.id)"
+        title = job.title
+        state = job.state
+        last = nil
+        crs = nil
+        bbox = nil
+        progress = nil
+        doubt = nil
+        indices = []
+        nodes = []
+        tasks = []
     }
 
     /// - Parameter missing: the tasks that the outputs lack, for when the task states are no longer known.
     init(_ job: JobView, _ grid: JobGrid, _ states: TaskStates?, missing: TaskSet, doubt: String?) {
-        (jobID, title, state) = ("\(job.id)", job.title, job.state)
+        jobID = "\(job.id)"
+        title = job.title
+        state = job.state
         last = states.map { "\($0.last)" }
         crs = grid.grid.crs.name
         bbox = grid.area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] }
@@ -115,10 +125,13 @@ struct LayerDescription: Codable {
     }
 
     init(_ layer: OutputLayer, period: String? = nil) {
-        (name, title, self.period) = (layer.name, layer.title, period)
+        name = layer.name
+        title = layer.title
+        self.period = period
         (low, high) = (layer.range.low, layer.range.high)
         hasAreas = layer.hasAreas ? true : nil
-        (kind, unit) = (layer.kind?.rawValue, layer.unit)
+        kind = layer.kind?.rawValue
+        unit = layer.unit
         colormap = layer.isTrueColour ? nil : layer.colormap.rawValue
         colours = layer.isTrueColour ? [] : layer.colormap.ramp
         classes =

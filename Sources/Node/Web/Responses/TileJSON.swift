@@ -20,7 +20,9 @@ struct TileJSON: Codable {
     init(
         _ job: JobView, _ grid: JobGrid, _ index: Int, _ colours: MapColours? = nil, tiles address: String
     ) {
-        (tilejson, scheme, minzoom) = ("3.0.0", "xyz", 0)
+        tilejson = "3.0.0"
+        scheme = "xyz"
+        minzoom = 0
         name = "\(job.title): \(grid.layers[index].title)"
         var query = grid.layers.count > 1 ? ["index=\(grid.layers[index].name)"] : []
         if let colours { query += ["range=\(colours.low),\(colours.high)", "colormap=\(colours.colormap)"] }
@@ -28,7 +30,8 @@ struct TileJSON: Codable {
         bounds = grid.area.map(Self.bounds)
         attribution = "arbutus"
         guard let area = grid.area else {
-            (maxzoom, center) = (18, nil)
+            maxzoom = 18
+            center = nil
             return
         }
         let width = max(1e-9, area.unwrappedEast - area.west)

@@ -11,7 +11,10 @@ package struct ZipArchive: Sendable {
         let name: String
         let bytes: Int
 
-        package init(name: String, bytes: Int) { (self.name, self.bytes) = (name, bytes) }
+        package init(name: String, bytes: Int) {
+            self.name = name
+            self.bytes = bytes
+        }
     }
 
     let files: [File]
@@ -21,7 +24,8 @@ package struct ZipArchive: Sendable {
 
     /// - Parameter time: the modification time of all files.
     package init(_ files: [File], time: Date) {
-        (self.files, self.time) = (files, DosTime(time))
+        self.files = files
+        self.time = DosTime(time)
         offsets = files.reduce(into: [0]) { offsets, file in
             // A header's length does not depend on the time.
             let overhead = Self.header(of: file, DosTime(time)).count + Self.trailer(of: file, sum: 0).count
@@ -48,7 +52,9 @@ package struct ZipArchive: Sendable {
         for ((file, sum), offset) in zip(zip(files, sums), offsets) {
             add(file, sum: sum, at: offset, to: &directory)
         }
-        let (start, length, count) = (offsets[files.count], directory.bytes.count, files.count)
+        let start = offsets[files.count]
+        let length = directory.bytes.count
+        let count = files.count
         if start >= Self.zip64Threshold || length >= Self.zip64Threshold || count >= 0xFFFF {
             directory.add(UInt32(0x0606_4B50))  // Zip64 end of central directory (section 4.3.14)
             directory.add(UInt64(44))  // the length of the rest of this record

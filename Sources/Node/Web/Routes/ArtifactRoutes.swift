@@ -46,9 +46,8 @@ extension WebServer {
     private func tableForExcel(_ file: JobOutput, of job: JobView, _ context: some RequestContext)
         async throws -> Response
     {
-        let (byteOrderMark, table) = (
-            ByteBuffer(bytes: [0xEF, 0xBB, 0xBF]), try await body(of: file, of: job, nil, context)
-        )
+        let byteOrderMark = ByteBuffer(bytes: [0xEF, 0xBB, 0xBF])
+        let table = try await body(of: file, of: job, nil, context)
         let body = ResponseBody(contentLength: byteOrderMark.readableBytes + file.bytes) { writer in
             try await writer.write(byteOrderMark)
             try await table.write(PartWriter(response: writer))

@@ -89,7 +89,10 @@ struct WorldCoast: Sendable {
     let bytes: [UInt8]
     let svg: String
 
-    init(_ coast: Coastline) { (bytes, svg) = (coast.bytes, WorldImage(coast).text) }
+    init(_ coast: Coastline) {
+        bytes = coast.bytes
+        svg = WorldImage(coast).text
+    }
 }
 
 /// The answer to a search of places.

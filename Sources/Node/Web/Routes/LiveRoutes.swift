@@ -106,7 +106,8 @@ extension WebServer {
         do {
             states = try await node.monitor.taskStates(of: job)
         } catch let failure as BulkFailure {
-            (states, staleReason) = (nil, "\(failure)")
+            states = nil
+            staleReason = "\(failure)"
         }
         let missing = states == nil ? await node.monitor.missingTasks(of: job) : nil
         return try Self.json(

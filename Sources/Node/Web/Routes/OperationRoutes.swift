@@ -33,7 +33,8 @@ extension WebServer {
             }
         }
         router.post("members/:node/drain") { request, context in
-            let (id, forced) = (try Self.node(context), request.uri.queryParameters["forced"] == "true")
+            let id = try Self.node(context)
+            let forced = request.uri.queryParameters["forced"] == "true"
             var response = try await self.command(id) {
                 try await self.node.drains.begin(id, forced: forced).rawValue
             }

@@ -42,7 +42,8 @@ extension WebServer {
             wanted.isEmpty
             ? [] : try await node.files.bytes(wanted.prefix(Self.pieceBytes), of: file, of: job)
         return ResponseBody(contentLength: wanted.count) { [node] writer in
-            var (piece, offset) = (first, wanted.lowerBound)
+            var piece = first
+            var offset = wanted.lowerBound
             while true {
                 offset += piece.count
                 let next = (offset..<wanted.upperBound).prefix(Self.pieceBytes)

@@ -24,7 +24,8 @@ extension WebServer {
                 SheetsReport(sheets: sheets, bounds: whole.map { [$0.left, $0.bottom, $0.right, $0.top] }))
         }
         router.get("artifacts/:id/sheets/:place/:file") { request, context in
-            let (job, place) = (try await self.job(context), try context.parameters.require("place"))
+            let job = try await self.job(context)
+            let place = try context.parameters.require("place")
             let sheets = try await self.withGatewayErrors { try await self.node.sheets.all(of: job) }
             guard let sheet = sheets.first(where: { "\($0.column)-\($0.row)" == place }) else {
                 throw Problem(.notFound, "job \(job.id) has no sheet \(place.prefix(20))")

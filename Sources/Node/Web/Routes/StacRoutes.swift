@@ -58,7 +58,8 @@ extension WebServer {
                 in: name)
         }
         router.get("stac/collections/:collection/items/:item") { request, context in
-            let (origin, id) = (Self.origin(request), try context.parameters.require("item"))
+            let origin = Self.origin(request)
+            let id = try context.parameters.require("item")
             let item: JSONValue?
             switch try await self.collection(context, origin) {
             case .mosaics: item = try await self.mosaic(id, origin)

@@ -47,8 +47,12 @@ public struct WebServer: Sendable {
         _ node: ClusterNode, host: String, port: Int, access: AccessRules, parts: [any WebExtension] = [],
         logger: Logger
     ) {
-        (self.node, self.host, self.port, self.parts) = (node, host, port, parts)
-        (self.access, self.logger) = (access, logger)
+        self.node = node
+        self.host = host
+        self.port = port
+        self.parts = parts
+        self.access = access
+        self.logger = logger
         streams = JobStreams(node)
         (members, remoteMembers) = (MemberCache(node, for: .here), MemberCache(node, for: .elsewhere))
         taskProgress = TaskProgress(node)
@@ -60,7 +64,8 @@ public struct WebServer: Sendable {
     /// - Parameter listening: called with the port when the server listens.
     /// - Throws: when the address cannot be bound.
     public func run(listening: @escaping @Sendable (Int) async -> Void = { _ in }) async throws {
-        let (limit, access) = (ConnectionLimit(capacity: maxConnections), access)
+        let limit = ConnectionLimit(capacity: maxConnections)
+        let access = access
         let basePath = (advertised ?? "").split(separator: "/").dropFirst(2).map { "/" + $0 }.joined()
         let http = HTTP1Channel.Configuration(
             additionalChannelHandlers: [

@@ -12,7 +12,8 @@ struct SearchTime {
     ///
     /// - Throws: `Problem` when the time is used up; what `test` throws.
     mutating func filter<Item>(_ items: [Item], _ test: (Item) throws -> Bool) async throws -> [Item] {
-        var (found, start) = ([Item](), ContinuousClock.now)
+        var found = [Item]()
+        var start = ContinuousClock.now
         for item in items {
             if try test(item) { found.append(item) }
             let sinceYield = start.duration(to: .now)

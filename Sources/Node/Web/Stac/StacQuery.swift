@@ -52,7 +52,8 @@ struct StacQuery {
             let sides = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map {
                 String($0)
             }
-            let (name, text) = (sides[0].removingPercentEncoding ?? sides[0], sides.count > 1 ? sides[1] : "")
+            let name = sides[0].removingPercentEncoding ?? sides[0]
+            let text = sides.count > 1 ? sides[1] : ""
             guard let kind = Self.supported.first(where: { $0.name == name })?.kind else {
                 throw Self.unknown(name)
             }
@@ -261,7 +262,8 @@ struct StacQuery {
     /// Returns the link to the next page.
     func next(after start: Int, _ address: String, isPost: Bool) throws -> JSONValue {
         var body = parameters
-        (body["limit"], body["token"]) = (.number(Double(limit)), .text("\(start)"))
+        body["limit"] = .number(Double(limit))
+        body["token"] = .text("\(start)")
         let geo = JSONValue.text("application/geo+json")
         guard !isPost else {
             return .object([

@@ -14,7 +14,8 @@ struct StacScenes {
     private let duplicateIDs: Set<String>
 
     init(_ listing: NodesScenes, _ origin: String) {
-        (self.listing, self.origin) = (listing, origin)
+        self.listing = listing
+        self.origin = origin
         var known: Set<String> = []
         duplicateIDs = Set(listing.scenes.map(\.id).filter { !known.insert($0).inserted })
     }
@@ -72,7 +73,8 @@ struct StacScenes {
     /// Converts a scene to a STAC item with URLs that point to this server.
     func item(of scene: FoundScene) -> JSONValue {
         var fields = FoundItems.feature(scene, nodes: listing.names).fields ?? [:]
-        let (id, collection) = (id(of: scene), "\(origin)/stac/collections/\(Self.collection)")
+        let id = id(of: scene)
+        let collection = "\(origin)/stac/collections/\(Self.collection)"
         fields["id"] = .text(id)
         fields["collection"] = .text(Self.collection)
         if scene.acquired == nil, case .object(var properties)? = fields["properties"] {

@@ -17,7 +17,8 @@ struct StacSeries {
         else { return nil }
         self.name = name
         title = fields["properties"]?["title"]?.text ?? name
-        var (periods, recordsByPeriod) = ([String](), [String: [JSONValue]]())
+        var periods = [String]()
+        var recordsByPeriod = [String: [JSONValue]]()
         // A mosaic without valid pixels has no files.
         for record in records where record["href"] != nil {
             let period = record["period"]?.text ?? ""

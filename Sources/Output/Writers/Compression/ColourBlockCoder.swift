@@ -16,7 +16,9 @@ public struct ColourPixel: OutputPixel, Hashable {
     public var isValid: Bool { red != 0 }
 
     public init(red: UInt16, green: UInt16, blue: UInt16) {
-        (self.red, self.green, self.blue) = (red, green, blue)
+        self.red = red
+        self.green = green
+        self.blue = blue
     }
 
     /// Converts reflectances to samples. A NaN in any channel makes the pixel nodata.

@@ -34,7 +34,8 @@ struct HuffmanCode {
         var weights = weights
         weights.reserveCapacity(2 * leaves)
         var parents = [Int](repeating: 0, count: 2 * leaves)
-        var (leaf, inner) = (0, leaves)
+        var leaf = 0
+        var inner = leaves
         for node in leaves..<(2 * leaves - 1) {
             var sum: UInt64 = 0
             for _ in 0..<2 {

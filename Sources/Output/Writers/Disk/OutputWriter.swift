@@ -116,7 +116,8 @@ public final class OutputWriter: Sendable {
 
     /// Waits for the previous write, starts writing the current buffer, and swaps the buffers.
     private func send(_ buffers: inout Buffers) throws {
-        let (buffer, length) = (buffers.current, buffers.filled)
+        let buffer = buffers.current
+        let length = buffers.filled
         let offset = buffers.byteCount - length
         writeSlot.wait()
         do { try check() } catch {

@@ -74,7 +74,8 @@ public struct Blob: Hashable, Sendable {
 
     /// Returns the number of levels, including full resolution, whose blocks lie within one task.
     public static func levelCount(taskEdge: Int) -> Int {
-        var (edge, count) = (taskEdge, 1)
+        var edge = taskEdge
+        var count = 1
         while edge > Grid.blockEdge { (edge, count) = (edge / 2, count + 1) }
         return count
     }

@@ -42,10 +42,12 @@ public struct BlockLocation: Sendable {
     public let length: Int
 
     public init(fileDescriptor: Int32, offset: Int, length: Int) {
-        (source, self.length) = (.file(descriptor: fileDescriptor, offset: offset), length)
+        source = .file(descriptor: fileDescriptor, offset: offset)
+        self.length = length
     }
 
     public init(_ part: Blob.Part, ofRemoteTask task: Int) {
-        (source, length) = (.remote(task: task, part), part.length)
+        source = .remote(task: task, part)
+        length = part.length
     }
 }

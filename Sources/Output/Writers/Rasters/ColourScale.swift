@@ -15,7 +15,8 @@ public struct ColourScale: Sendable {
     public init() {}
 
     public init(_ layer: OutputLayer) {
-        (names, isStretched) = (layer.channels ?? names, layer.isStretched == true)
+        names = layer.channels ?? names
+        isStretched = layer.isStretched == true
         guard isStretched else { return }
         scale = (layer.range.high - layer.range.low) / Double(Self.stretch.count - 1)
         offset = layer.range.low - Double(Self.stretch.lowerBound) * scale
@@ -41,11 +42,15 @@ extension OutputLayer {
         }
         let entries = Dictionary(legend.map { (Float($0.member.value), UInt8($0.entry)) }) { first, _ in first
         }
-        var (last, entry) = (Float.nan, UInt8(0))
+        var last = Float.nan
+        var entry = UInt8(0)
         for row in 0..<rows {
             for column in 0..<columns {
                 let value = values[row * columns + column]
-                if value.bitPattern != last.bitPattern { (last, entry) = (value, entries[value] ?? 0) }
+                if value.bitPattern != last.bitPattern {
+                    last = value
+                    entry = entries[value] ?? 0
+                }
                 target[row * rowBytes + column] = entry
             }
         }

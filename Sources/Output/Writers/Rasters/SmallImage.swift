@@ -15,7 +15,8 @@ public enum SmallImage {
         var pixels = planes
         for index in pixels.indices { pixels[index] = planes[index % 4 * count + index / 4] }
         var image = png_image()
-        (image.version, image.format) = (UInt32(PNG_IMAGE_VERSION), arb_png_rgba)
+        image.version = UInt32(PNG_IMAGE_VERSION)
+        image.format = arb_png_rgba
         (image.width, image.height) = (UInt32(columns), UInt32(rows))
         var length = arb_png_max_bytes(&image)
         var file = [UInt8](repeating: 0, count: length)

@@ -27,15 +27,20 @@ public enum WorldFile {
     }
 
     private static func bands(of layer: OutputLayer) -> String {
-        var (count, offset, scale) = (3, 0.0, QgisStyle.brightest / 255)
+        var count = 3
+        var offset = 0.0
+        var scale = QgisStyle.brightest / 255
         if let first = layer.legend.first {
-            (count, offset, scale) = (1, Double(first.member.value - first.entry), 1)
+            count = 1
+            offset = Double(first.member.value - first.entry)
+            scale = 1
         } else if layer.isStretched == true {
             (offset, scale) = (layer.range.low, (layer.range.high - layer.range.low) / 255)
         } else if !layer.isTrueColour {
             // Entry 1 of the palette is the low end of the range, and entry 255 the high one.
             scale = (layer.range.high - layer.range.low) / 254
-            (count, offset) = (1, layer.range.low - scale)
+            count = 1
+            offset = layer.range.low - scale
         }
         return (1...count).map { band in
             """

@@ -35,7 +35,9 @@ struct ActiveRun: Sendable {
 
     /// Creates a run that starts with the given results.
     init(_ stage: Stage, _ results: PlanResults, _ inherited: InheritedState, _ record: ReplicatedRecord) {
-        (self.stage, self.results, isInherited) = (stage, results, inherited.isInherited)
+        self.stage = stage
+        self.results = results
+        isInherited = inherited.isInherited
         scheduler = Scheduler(of: results.plan, inherited.speeds, fault: record.fault)
         self.results.staysInPlace = false
         if plan.sheets.isEmpty { scheduler.emit(.planned(count: plan.count)) }
@@ -147,7 +149,8 @@ struct ActiveRun: Sendable {
         let managedPhases: [JobPhase] = [.running, .waitingForInput, .assembling]
         guard managedPhases.contains(record.header.termState.phase), !publication.isAtWork else { return [] }
         if isPartitioned, isRendered { return record.enter(.assembling) }
-        let (phase, wait) = (scheduler.lacksInputs ? JobPhase.waitingForInput : .running, scheduler.wait)
+        let phase = scheduler.lacksInputs ? JobPhase.waitingForInput : .running
+        let wait = scheduler.wait
         guard phase != record.header.termState.phase || wait != record.header.termState.reason else {
             return []
         }
@@ -226,7 +229,8 @@ struct ActiveRun: Sendable {
         _ result: TaskResult, took: Span?, from node: NodeID, start: UInt64, sequence: UInt64?,
         _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        let (task, outcome) = (result.task, results.add(result))
+        let task = result.task
+        let outcome = results.add(result)
         switch outcome {
         case .outside: return [.drop(node, reason: "a result of task \(task) of \(plan.count)")]
         case .conflict where plan.python != nil:

@@ -52,10 +52,13 @@ extension Coordinator {
         actions += record.change {
             $0.state = RunState(run: $0.state.run.next, outcome: .running, author: $0.term)
             $0.note = .none
-            ($0.outputReplicas, $0.replicaRemovals) = ([], 0)
+            $0.outputReplicas = []
+            $0.replicaRemovals = 0
             $0.termState.phase = .accepted
             if !reusesPlan {
-                ($0.termState.plan, $0.termState.fingerprint, $0.termState.sheets) = (nil, nil, nil)
+                $0.termState.plan = nil
+                $0.termState.fingerprint = nil
+                $0.termState.sheets = nil
                 $0.termState.requirements = nil
             }
         }

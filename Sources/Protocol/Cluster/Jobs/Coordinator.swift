@@ -352,10 +352,12 @@ public struct Coordinator: Sendable {
     mutating func planFailed(_ reason: String, run: RunID) -> [JobAction] {
         guard case .planning(var inherited, _) = phase, run == header.state.run else { return [] }
         guard let former = inherited.formerPlan else { return fail(JobReason(reason)) }
-        (inherited.formerPlan, inherited.isInherited) = (nil, true)
+        inherited.formerPlan = nil
+        inherited.isInherited = true
         phase = .accepted(inherited)
         return record.change {
-            ($0.termState.plan, $0.termState.fingerprint) = (former.digest, former.fingerprint)
+            $0.termState.plan = former.digest
+            $0.termState.fingerprint = former.fingerprint
             $0.termState.phase = .accepted
         } + [.fetchPlan(job, former.digest, from: record.recordReplicas.ids)]
     }
@@ -366,7 +368,8 @@ public struct Coordinator: Sendable {
     ) -> [JobAction] {
         guard plan == nil, new.digest == header.termState.plan else { return [] }
         var inherited = phase.inherited
-        (inherited.results, inherited.planMissing) = (PlanResults(of: new, known: log), nil)
+        inherited.results = PlanResults(of: new, known: log)
+        inherited.planMissing = nil
         switch phase {
         case .storing: phase = .storing(inherited)
         case .ended(_, let failures): phase = .ended(inherited, failures)

@@ -30,9 +30,13 @@ extension JobHeader {
     /// Makes a tombstone. Since it is kept for ever, all text from users is removed.
     private func with(_ state: RunState) -> JobHeader {
         var new = self
-        (new.state, new.note) = (state, Self.deletionNote)
-        (new.outputReplicas, new.replicaRemovals) = ([], 0)
-        (new.title, new.dates, new.termState.reason) = ("", nil, .none)
+        new.state = state
+        new.note = Self.deletionNote
+        new.outputReplicas = []
+        new.replicaRemovals = 0
+        new.title = ""
+        new.dates = nil
+        new.termState.reason = .none
         new.owner = ""
         return new
     }
@@ -62,7 +66,9 @@ extension NodeJobs {
     mutating func discardDeletedJob(_ header: JobHeader, _ now: Instant) -> [JobAction] {
         let id = header.id
         let awaited = coordinators[id].flatMap { $0.diskCount == 0 ? $0.header.request : nil }
-        (records[id], takeoverMonitors[id], coordinators[id]) = (nil, nil, nil)
+        records[id] = nil
+        takeoverMonitors[id] = nil
+        coordinators[id] = nil
         eclipsedJobs.remove(id)
         reconcile(id, now)
         reconcileRelatives(of: header, now)

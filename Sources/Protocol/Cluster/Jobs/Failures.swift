@@ -185,7 +185,8 @@ public struct Failures: Equatable, Sendable {
     mutating func advance(live: [NodeID], providers: [NodeID] = [], now: Instant) -> (
         retry: TaskSet, poisoned: TaskSet
     ) {
-        var (retry, poisoned) = (TaskSet(), TaskSet())
+        var retry = TaskSet()
+        var poisoned = TaskSet()
         for task in waiting.tasks {
             guard let wait = histories[task]?.waiting, wait.until <= now else { continue }
             waiting.remove(task)

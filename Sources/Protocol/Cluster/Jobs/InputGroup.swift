@@ -9,7 +9,8 @@ public struct InputGroup: Sendable {
 
     /// - Parameter bytes: what each task of the plan reads from these files.
     public init(provider: NodeID, readers: some Sequence<NodeID>, bytes: [Int]) {
-        (self.provider, self.readers) = (provider, Set(readers).union([provider]))
+        self.provider = provider
+        self.readers = Set(readers).union([provider])
         // Each size is clamped to 4 TiB, so that the sums cannot overflow.
         bytesBefore = bytes.reduce(into: [0]) { sums, size in
             sums.append(sums[sums.count - 1] + min(max(0, size), 1 << 42))

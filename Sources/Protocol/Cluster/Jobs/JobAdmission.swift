@@ -12,7 +12,9 @@ extension NodeJobs {
     mutating func admitWaitingJobs(_ now: Instant) -> [JobAction] {
         let waiting = coordinators.filter { $0.value.waitsForTurn }
         guard !waiting.isEmpty else { return [] }
-        var (jobs, tasks, owners) = (0, 0, [String: Int]())
+        var jobs = 0
+        var tasks = 0
+        var owners = [String: Int]()
         for coordinator in coordinators.values where coordinator.isAtWork {
             jobs += 1
             tasks += coordinator.openTasks

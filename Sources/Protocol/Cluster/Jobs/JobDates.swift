@@ -10,7 +10,10 @@ public struct JobDates: Hashable, Sendable {
     public var finished: UInt32?
 
     public init(created: UInt32?, run: RunID, started: UInt32? = nil, finished: UInt32? = nil) {
-        (self.created, self.run, self.started, self.finished) = (created, run, started, finished)
+        self.created = created
+        self.run = run
+        self.started = started
+        self.finished = finished
     }
 
     /// An upper estimate of the encoded size in bytes.

@@ -174,8 +174,11 @@ public struct JobHeader: Hashable, Sendable {
         var result = self
         result.dates = .merged(dates, other.dates)
         if other.termState.isNewer(than: termState) {
-            (result.termState, result.title, result.request) = (other.termState, other.title, other.request)
-            (result.origin, result.owner) = (other.origin, other.owner)
+            result.termState = other.termState
+            result.title = other.title
+            result.request = other.request
+            result.origin = other.origin
+            result.owner = other.owner
         } else if !termState.isNewer(than: other.termState) {
             result.termState.sheets = termState.sheets ?? other.termState.sheets
             result.termState.requirements = termState.requirements ?? other.termState.requirements
@@ -183,21 +186,20 @@ public struct JobHeader: Hashable, Sendable {
             result.termState.reason = .moreComplete(termState.reason, other.termState.reason)
         }
         if request == other.request {
-            (result.origin, result.owner) = (
-                ChildOrigin.moreComplete(origin, other.origin), max(owner, other.owner)
-            )
+            result.origin = ChildOrigin.moreComplete(origin, other.origin)
+            result.owner = max(owner, other.owner)
         }
         if state < other.state {
             result.state = other.state
             result.note = other.note
-            (result.outputReplicas, result.replicaRemovals) = (other.outputReplicas, other.replicaRemovals)
+            result.outputReplicas = other.outputReplicas
+            result.replicaRemovals = other.replicaRemovals
         } else if state == other.state {
             if replicaRemovals == other.replicaRemovals {
                 result.outputReplicas = Self.union(outputReplicas, other.outputReplicas)
             } else if replicaRemovals < other.replicaRemovals {
-                (result.outputReplicas, result.replicaRemovals) = (
-                    other.outputReplicas, other.replicaRemovals
-                )
+                result.outputReplicas = other.outputReplicas
+                result.replicaRemovals = other.replicaRemovals
             }
             result.note = .moreComplete(note, other.note)
         }
@@ -256,7 +258,8 @@ public struct JobRumour: Hashable, Sendable {
         self.term = term
         self.revision = revision
         self.run = state.run
-        (self.outputReplicaCount, self.replicaRemovals) = (outputReplicaCount, replicaRemovals)
+        self.outputReplicaCount = outputReplicaCount
+        self.replicaRemovals = replicaRemovals
         stateStamp = Self.stamp(state)
     }
 
@@ -264,8 +267,13 @@ public struct JobRumour: Hashable, Sendable {
         job: JobID, term: Term, revision: UInt32, stateStamp: UInt64, run: RunID, outputReplicaCount: Int,
         replicaRemovals: UInt32 = 0
     ) {
-        (self.job, self.term, self.revision, self.stateStamp) = (job, term, revision, stateStamp)
-        (self.run, self.outputReplicaCount, self.replicaRemovals) = (run, outputReplicaCount, replicaRemovals)
+        self.job = job
+        self.term = term
+        self.revision = revision
+        self.stateStamp = stateStamp
+        self.run = run
+        self.outputReplicaCount = outputReplicaCount
+        self.replicaRemovals = replicaRemovals
     }
 
     /// The size in bytes: job 16, term 24, revision 4, stamp 8, run 4, replica count 1, removals 4.

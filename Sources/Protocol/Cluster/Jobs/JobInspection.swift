@@ -126,7 +126,8 @@ extension Coordinator {
         case .planning: return "planning, \(tasks)"
         case .ended: return "ended, \(tasks)"
         case .working(let work):
-            let (holders, claims) = (work.results.blobLocations, work.scheduler.claims)
+            let holders = work.results.blobLocations
+            let claims = work.scheduler.claims
             let failures = work.scheduler.failures
             return "\(work.stage), \(tasks), held \(holders.held), here \(holders.held(by: record.me)), "
                 + "open \(claims.open), free \(claims.free), waiting \(failures.waiting), "

@@ -31,7 +31,8 @@ struct JobLifetime: Sendable {
     private(set) var due: Instant?
 
     init(_ span: Span, now: Instant) {
-        (self.span, earliestExpiry) = (span, now + Self.startupGrace)
+        self.span = span
+        earliestExpiry = now + Self.startupGrace
         due = earliestExpiry
     }
 

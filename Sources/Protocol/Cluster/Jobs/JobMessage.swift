@@ -10,7 +10,10 @@ public struct JobMessage: Equatable, Sendable {
     public let body: Body
 
     public init(job: JobID, run: RunID, term: Term, body: Body) {
-        (self.job, self.run, self.term, self.body) = (job, run, term, body)
+        self.job = job
+        self.run = run
+        self.term = term
+        self.body = body
     }
 
     /// The maximum number of results in one message.

@@ -74,10 +74,13 @@ public struct JobPlan: Sendable {
         self.sheets = sheets
         self.digest = digest
         self.allowsHoles = allowsHoles
-        (self.inputs, inputProviders) = (inputs, Set(inputs.map(\.provider)).sorted())
+        self.inputs = inputs
+        inputProviders = Set(inputs.map(\.provider)).sorted()
         tasksByInput = InputGroup.mainTasks(of: inputs, count: tasks.count)
         self.fingerprint = fingerprint
-        var (cost, input, result) = ([0.0], [0], [0])
+        var cost = [0.0]
+        var input = [0]
+        var result = [0]
         for task in tasks {
             let validCost = task.cost.isFinite && task.cost > 0 ? min(task.cost, 1e18) : 1e-9
             cost.append(cost[cost.count - 1] + validCost)
@@ -90,7 +93,9 @@ public struct JobPlan: Sendable {
             return task
         }
         largestMemory = self.tasks.map(\.memory).max() ?? 0
-        (costBefore, inputBefore, resultBefore) = (cost, input, result)
+        costBefore = cost
+        inputBefore = input
+        resultBefore = result
         groupsByCostPerByte =
             inputProviders.isEmpty ? [TaskSet(0, tasks.count)] : Self.groupsByCostPerByte(cost, input)
     }

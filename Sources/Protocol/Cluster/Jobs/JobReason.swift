@@ -54,7 +54,10 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         public let count: Int
         public let total: Int
 
-        public init(_ count: Int, of total: Int) { (self.count, self.total) = (count, total) }
+        public init(_ count: Int, of total: Int) {
+            self.count = count
+            self.total = total
+        }
     }
 
     /// The maximum number of nodes that a reason names.
@@ -77,7 +80,9 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
     public init(
         _ text: String, code: Code = .other, tally: Tally? = nil, nodes: [NodeID] = [], file: String? = nil
     ) {
-        (self.text, self.code, self.tally) = (text, code, tally)
+        self.text = text
+        self.code = code
+        self.tally = tally
         self.nodes = Array(nodes.prefix(Self.maxNodes))
         self.file = file?.cut(toBytes: Self.maxFileBytes)
     }
@@ -133,9 +138,8 @@ extension JobReason: ExpressibleByStringInterpolation {
 extension JobReason {
     /// Says that a job needs a larger node. Both sizes are in the terms of `EngineState.memory`.
     public static func noMemory(needed: Int, largest: Int) -> JobReason {
-        let (need, limit) = (
-            (needed + EngineState.baseMemory) / 1_000_000 + 1, (largest + EngineState.baseMemory) / 1_000_000
-        )
+        let need = (needed + EngineState.baseMemory) / 1_000_000 + 1
+        let limit = (largest + EngineState.baseMemory) / 1_000_000
         return JobReason(
             "waiting for a node with \(need) MB of memory; the largest has \(limit) MB. "
                 + "Start one with --memory \(need)MB", code: .noMemory, tally: Tally(limit, of: need))

@@ -49,7 +49,8 @@ struct JobRecord: Sendable {
     mutating func coordinatorChanged(_ term: Term, now: Instant) -> Bool {
         guard reportedTo != term else { return false }
         reportedTo = term
-        (knowsSeen, holdingsSeen) = (false, false)
+        knowsSeen = false
+        holdingsSeen = false
         reportAgain = RetryBackoff(at: now)
         return true
     }

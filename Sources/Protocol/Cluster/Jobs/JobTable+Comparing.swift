@@ -72,7 +72,9 @@ extension JobTable {
         -> [Action]
     {
         let ours = sums(in: dialect)
-        var (sentSums, differing, slices) = (ours, [JobID](), [Action]())
+        var sentSums = ours
+        var differing = [JobID]()
+        var slices = [Action]()
         let first = nextBucket
         for step in 0..<Self.bucketCount {
             let bucket = (first + step) % Self.bucketCount

@@ -200,7 +200,8 @@ public struct JobTable: Sendable {
         if self[aged.header.id] == nil, aged.header.isLive, isFull {
             return [.drop(peer, reason: "more than \(Self.liveLimit) running jobs")]
         }
-        let (age, isGuess) = (aged.finishedFor, aged.finishedFor == .zero)
+        let age = aged.finishedFor
+        let isGuess = aged.finishedFor == .zero
         guard let merged = merge(aged.header, finishedFor: age, isGuess: isGuess, now: now) else {
             return answered(aged.header.id, now: now)
         }

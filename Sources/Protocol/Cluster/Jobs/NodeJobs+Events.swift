@@ -96,7 +96,9 @@ extension NodeJobs {
             header.outputReplicas.count >= ReplicaSet.wanted
             || nodes < ReplicaSet.wanted
         if case .complete = header.state.outcome, isSafe || hasObjectStore {
-            (record.plan, record.done, record.holdings) = (nil, nil, nil)
+            record.plan = nil
+            record.done = nil
+            record.holdings = nil
         }
         record.pinned = nil
         // Otherwise the job would be restored from disk as running at the next start.

@@ -38,9 +38,9 @@ extension NodeJobs {
         if let known = jobTable[id], known.isDeleted { return [.erase(known)] }
         // Nobody coordinates a partition, so its header has a term that no node uses.
         var termState = TermState(term: Term(counter: 0, node: parent.term.node, start: 0))
-        (termState.phase, termState.plan, termState.fingerprint) = (
-            .ended, order.plan, view.localPeer.fingerprint
-        )
+        termState.phase = .ended
+        termState.plan = order.plan
+        termState.fingerprint = view.localPeer.fingerprint
         var header = JobHeader(
             id: id, title: "partition \(order.number) of job \(parent.id)", request: parent.request,
             termState: termState,

@@ -13,7 +13,8 @@ extension NodeJobs {
         else { return [] }
         var header = JobHeader(
             id: id, title: title, request: request, term: Term(counter: 1, node: me, start: start))
-        (header.origin, header.owner) = (sheet, parent.owner)
+        header.origin = sheet
+        header.owner = parent.owner
         // All sheets must use the same rendering engine, or there would be seams.
         header.termState.fingerprint = parent.termState.fingerprint
         return accept(header, now)

@@ -144,8 +144,10 @@ public struct NodeJobs: Sendable {
         var actions = applyTableActions(jobTable.advance(now: now, view: view), now)
         backoff.decay(now)
         probation.note(view.localPeer, now: now)
-        let (isViewNew, changedJobs) = (isViewNew, changedJobIDs)
-        (self.isViewNew, self.changedJobIDs) = (false, [])
+        let isViewNew = isViewNew
+        let changedJobs = changedJobIDs
+        self.isViewNew = false
+        self.changedJobIDs = []
         for id in coordinators.filter({ isViewNew || isDue($0.value.nextDeadline, now) }).keys.sorted() {
             actions += coordinate(id, now) { $0.advance($1, now: now) }
         }

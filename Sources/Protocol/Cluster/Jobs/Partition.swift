@@ -8,7 +8,10 @@ public struct PlannedPartition: Equatable, Sendable {
     /// An upper estimate of the size of its files.
     public let bytes: Int
 
-    public init(tasks: TaskSet, bytes: Int) { (self.tasks, self.bytes) = (tasks, bytes) }
+    public init(tasks: TaskSet, bytes: Int) {
+        self.tasks = tasks
+        self.bytes = bytes
+    }
 }
 
 /// Tells a node to assemble a partition.
@@ -29,8 +32,12 @@ public struct PartitionOrder: Equatable, Sendable {
     public init(
         plan: Digest, number: Int, count: Int, missing: TaskSet, sources: [NodeID: TaskSet], replica: NodeID?
     ) {
-        (self.plan, self.number, self.count) = (plan, number, count)
-        (self.missing, self.sources, self.replica) = (missing, sources, replica)
+        self.plan = plan
+        self.number = number
+        self.count = count
+        self.missing = missing
+        self.sources = sources
+        self.replica = replica
     }
 
     /// Identifies the files that will result.
@@ -48,7 +55,9 @@ public struct PartitionFailure: Equatable, Sendable {
     public var isFatal = false
 
     public init(reason: String, lost: TaskSet = TaskSet(), unreachable: TaskSet = TaskSet()) {
-        (self.reason, self.lost, self.unreachable) = (reason, lost, unreachable)
+        self.reason = reason
+        self.lost = lost
+        self.unreachable = unreachable
     }
 }
 

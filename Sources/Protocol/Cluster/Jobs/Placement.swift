@@ -7,7 +7,10 @@ public struct AssemblyNeed: Hashable, Sendable {
     public var memory: Int
     public var diskBytes: Int
 
-    public init(memory: Int = 0, diskBytes: Int = 0) { (self.memory, self.diskBytes) = (memory, diskBytes) }
+    public init(memory: Int = 0, diskBytes: Int = 0) {
+        self.memory = memory
+        self.diskBytes = diskBytes
+    }
 
     func isMet(by peer: Peer) -> Bool { memory <= peer.memory && diskBytes <= peer.freeBytes }
 }

@@ -27,7 +27,9 @@ struct ReplicatedRecord: Sendable {
     /// The record of a job that was accepted here.
     init(of new: JobHeader, start: UInt64, hasObjectStore: Bool, now: Instant) {
         header = new
-        (me, self.start, self.hasObjectStore) = (new.term.node, start, hasObjectStore)
+        me = new.term.node
+        self.start = start
+        self.hasObjectStore = hasObjectStore
         recordReplicas = RecordReplicas(job: new.id, now: now)
         nextHeartbeat = now
         lacksContent = false
@@ -112,8 +114,10 @@ struct ReplicatedRecord: Sendable {
         }
         let actions = change {
             if proposed > $0.state {
-                ($0.state, $0.note) = (proposed, note.forHeader)
-                ($0.outputReplicas, $0.replicaRemovals) = (replicas, 0)
+                $0.state = proposed
+                $0.note = note.forHeader
+                $0.outputReplicas = replicas
+                $0.replicaRemovals = 0
             } else {
                 $0.state = RunState(run: proposed.run, outcome: $0.state.outcome, author: $0.term)
             }
@@ -201,7 +205,8 @@ struct ReplicatedRecord: Sendable {
     }
 
     private mutating func fetchContent(from peer: NodeID) -> JobAction {
-        (lacksContent, hasFetched) = (false, true)
+        lacksContent = false
+        hasFetched = true
         return .persist(header, contentFrom: peer)
     }
 

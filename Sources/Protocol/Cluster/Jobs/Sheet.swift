@@ -7,7 +7,10 @@ public struct SheetTally: Hashable, Sendable {
     public let ended: Int
     public let count: Int
 
-    public init(ended: Int, count: Int) { (self.ended, self.count) = (ended, count) }
+    public init(ended: Int, count: Int) {
+        self.ended = ended
+        self.count = count
+    }
 }
 
 /// One sheet of a plan.
@@ -21,7 +24,9 @@ public struct PlannedSheet: Hashable, Sendable {
     public let readers: Set<NodeID>
 
     public init(number: Int, key: Digest, readers: Set<NodeID> = []) {
-        (self.number, self.key, self.readers) = (number, key, readers)
+        self.number = number
+        self.key = key
+        self.readers = readers
     }
 }
 

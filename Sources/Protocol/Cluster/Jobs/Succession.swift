@@ -40,7 +40,8 @@ struct Succession: Sendable {
         let needed = record.header.termState.fingerprint ?? view.commonestFingerprint
         let hasEngine = needed == nil || view.localPeer.fingerprint == needed
         guard !hasEngine || !view.localPeer.canCoordinateAndStore || !betterNodes.isEmpty else {
-            (asked, tried) = (nil, [])
+            asked = nil
+            tried = []
             let waited = [.waitingForRoom, .waitingForEngine].contains(record.header.termState.phase)
             return waited && isGranting ? record.enter(.running) : []
         }

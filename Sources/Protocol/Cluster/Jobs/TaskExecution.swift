@@ -4,5 +4,8 @@ public struct TaskExecution: Hashable, Sendable {
     public let node: NodeID
     public let took: Span
 
-    public init(node: NodeID, took: Span) { (self.node, self.took) = (node, took) }
+    public init(node: NodeID, took: Span) {
+        self.node = node
+        self.took = took
+    }
 }

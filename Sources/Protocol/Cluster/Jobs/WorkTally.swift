@@ -20,7 +20,8 @@ public struct WorkTally: Equatable, Sendable {
     mutating func granted(after wait: Span, byVictim: Bool) {
         grants += 1
         steals += byVictim ? 1 : 0
-        (lastWait, wasSteal) = (wait, byVictim)
+        lastWait = wait
+        wasSteal = byVictim
         waited = waited + wait
         waits[Self.waitBounds.firstIndex { wait <= $0 } ?? Self.waitBounds.count] += 1
     }

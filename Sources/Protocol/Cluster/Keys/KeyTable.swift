@@ -36,7 +36,9 @@ public struct ClusterKey: Equatable, Sendable {
     public internal(set) var stage: Stage
 
     public init(id: KeyID, secret: [UInt8], stage: Stage) {
-        (self.id, self.secret, self.stage) = (id, secret, stage)
+        self.id = id
+        self.secret = secret
+        self.stage = stage
     }
 }
 
@@ -54,7 +56,9 @@ public struct KeyTable: Equatable, Sendable {
         public let author: NodeID
 
         public init(key: KeyID, round: UInt32, author: NodeID) {
-            (self.key, self.round, self.author) = (key, round, author)
+            self.key = key
+            self.round = round
+            self.author = author
         }
 
         func beats(_ other: Use) -> Bool { (round, author, key) > (other.round, other.author, other.key) }

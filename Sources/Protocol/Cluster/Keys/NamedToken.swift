@@ -25,7 +25,10 @@ public struct NamedToken: Equatable, Sendable {
     public init(hash: Digest, name: String, role: Role, isRevoked: Bool = false, runsFunctions: Bool = false)
     {
         self.runsFunctions = runsFunctions
-        (self.hash, self.name, self.role, self.isRevoked) = (hash, name, role, isRevoked)
+        self.hash = hash
+        self.name = name
+        self.role = role
+        self.isRevoked = isRevoked
     }
 
     /// A valid name has up to 64 ASCII letters, digits and `._@-`, with a letter or digit first.

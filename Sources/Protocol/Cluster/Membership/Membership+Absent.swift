@@ -13,14 +13,18 @@ public struct Absentee: Equatable, Sendable {
 
     public init(id: NodeID, isSuspect: Bool = false, silentSince: Instant? = nil, engine: EngineState? = nil)
     {
-        (self.id, self.isSuspect, self.silentSince, self.engine) = (id, isSuspect, silentSince, engine)
+        self.id = id
+        self.isSuspect = isSuspect
+        self.silentSince = silentSince
+        self.engine = engine
     }
 }
 
 extension Membership {
     /// Members that are away, without guests and those whose address another node has now.
     public var absentees: [Absentee] {
-        let (replaced, taken) = (replaced, addressesInUse)
+        let replaced = replaced
+        let taken = addressesInUse
         let rows = table.rows.filter {
             [.suspect, .dead].contains($0.status) && !replaced.contains($0.id) && !$0.record.isGuest
         }

@@ -105,14 +105,17 @@ extension Membership {
     ) {
         var asked = [Bool](repeating: false, count: 256)
         for bucket in wanted { asked[Int(bucket)] = true }
-        var (rows, buckets, size) = ([TableEntry](), [UInt8](), 0)
+        var rows = [TableEntry]()
+        var buckets = [UInt8]()
+        var size = 0
         var current = -1
         for row in rowsWithOurs() {
             let bucket = MemberTable.bucket(row.id)
             guard asked[bucket], row.id != peer || !row.status.isPresent else { continue }
             if bucket != current, size > configuration.chunkLimit {
                 outbox.append(.sendFrame(.entries(rows, wanted: []), to: peer))
-                (rows, size) = ([], 0)
+                rows = []
+                size = 0
             }
             current = bucket
             if isNews(row) {

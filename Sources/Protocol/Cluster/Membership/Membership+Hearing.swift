@@ -272,8 +272,10 @@ extension Membership {
         forgetSilentOutdatedNodes()
         guard table.count(.dead) + table.count(.left) > 0 else { return }
         let now = now
-        let (afterDead, afterLeft) = (configuration.forgetDead, configuration.forgetLeft)
-        let (replaced, afterReplaced) = (replaced, configuration.forgetReplaced)
+        let afterDead = configuration.forgetDead
+        let afterLeft = configuration.forgetLeft
+        let replaced = replaced
+        let afterReplaced = configuration.forgetReplaced
         let afterGuest = configuration.forgetGuest
         let isOver = { (member: Member) -> Bool in
             switch member.status {

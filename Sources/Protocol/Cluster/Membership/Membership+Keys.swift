@@ -18,7 +18,8 @@ extension Membership {
 
     /// The other nodes that are present or may return. Replaced nodes and absent guests are excluded.
     public var expectedMembers: [(record: AliveRecord, status: MemberStatus)] {
-        let (replaced, taken) = (replaced, addressesInUse)
+        let replaced = replaced
+        let taken = addressesInUse
         let rows = table.ring.map { table.rows[Int($0)] }.filter {
             !replaced.contains($0.id) && ($0.status.isPresent || !$0.record.isGuest)
         }

@@ -42,8 +42,11 @@ struct BestVictim {
     }
 
     private init(_ node: NodeID, cost: Double, isPromising: Bool, tried: Instant?, load: Double) {
-        (self.node, self.cost, self.isPromising) = (node, cost, isPromising)
-        (self.tried, self.load) = (tried, load)
+        self.node = node
+        self.cost = cost
+        self.isPromising = isPromising
+        self.tried = tried
+        self.load = load
     }
 
     private func beats(_ other: BestVictim) -> Bool {

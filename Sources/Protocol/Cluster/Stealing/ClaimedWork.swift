@@ -52,7 +52,11 @@ public struct ClaimedWork: Sendable {
     var starvedSince: Instant?
 
     init(job: JobID, of node: NodeID, run: RunID, plan digest: Digest, known plan: JobPlan?) {
-        (self.job, self.node, self.run, self.digest, self.plan) = (job, node, run, digest, plan)
+        self.job = job
+        self.node = node
+        self.run = run
+        self.digest = digest
+        self.plan = plan
     }
 
     /// Whether other nodes may be reading inputs from this one.
@@ -136,7 +140,8 @@ public struct ClaimedWork: Sendable {
 
     mutating func progressed(_ task: TaskID, to progress: UInt32, now: Instant) {
         guard var work = running[task], work.progress != progress else { return }
-        (work.progress, work.changed) = (progress, now)
+        work.progress = progress
+        work.changed = now
         running[task] = work
     }
 

@@ -145,7 +145,8 @@ public struct Claims: Sendable {
         entry.claimedTasks = beat.claimedTasks
         entry.secondsPerCost = beat.secondsPerCost
         entry.isSaturated = beat.isSaturated
-        (entry.thieves, entry.costPromisedToThieves) = (0, 0)
+        entry.thieves = 0
+        entry.costPromisedToThieves = 0
         let started = beat.running.reduce(0) { $0 + plan.cost($1.task) }
         entry.queued = beat.claimedTasks.count - beat.running.count
         entry.queuedCost = entry.queued > 0 ? max(0, plan.cost(beat.claimedTasks) - started) : 0
@@ -309,7 +310,10 @@ public struct Claims: Sendable {
             var work =
                 before[item.task]
                 ?? Work(progress: item.progress, since: now, changed: now, isCopy: item.isCopy)
-            if work.progress != item.progress { (work.progress, work.changed) = (item.progress, now) }
+            if work.progress != item.progress {
+                work.progress = item.progress
+                work.changed = now
+            }
             result[item.task] = work
         }
         return result
@@ -388,7 +392,8 @@ extension Claims {
         for promise in promises {
             listed[promise.node] = promise.tasks.union(listed[promise.node] ?? TaskSet())
         }
-        var (claimed, count) = (TaskSet(), 0)
+        var claimed = TaskSet()
+        var count = 0
         for (index, all) in claimants.enumerated() where !all.isEmpty {
             claimed.insert(TaskRange(index, index + 1))
             count += all.count

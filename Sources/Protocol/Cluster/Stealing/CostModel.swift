@@ -26,7 +26,10 @@ public struct CostModel: Equatable, Sendable {
     /// A task of `predicted` units took `took`. The first measurement replaces the guess.
     public mutating func learn(predicted: Double, took: Span) {
         guard predicted > 0, predicted.isFinite, took > .zero else { return }
-        if measured == 0 { (seconds, cost) = (0, 0) }
+        if measured == 0 {
+            seconds = 0
+            cost = 0
+        }
         seconds = seconds * Self.decayFactor + took.seconds
         cost = cost * Self.decayFactor + predicted
         measured += 1
@@ -35,6 +38,7 @@ public struct CostModel: Equatable, Sendable {
     /// Uses another node's rate until there is a local measurement.
     public mutating func adopt(secondsPerCost rate: Double) {
         guard measured == 0, rate.isFinite, rate > 0 else { return }
-        (seconds, cost) = (rate, 1)
+        seconds = rate
+        cost = 1
     }
 }

@@ -53,7 +53,8 @@ public enum Offers {
 
     /// Cuts tasks into at most `count` contiguous parts of equal cost.
     private static func cut(_ tasks: TaskSet, of plan: JobPlan, into count: Int) -> [TaskSet] {
-        var (rest, parts) = (tasks, [TaskSet]())
+        var rest = tasks
+        var parts = [TaskSet]()
         for left in (1...count).reversed() where !rest.isEmpty {
             let part = left == 1 ? rest : plan.head(of: rest, cost: plan.cost(rest) / Double(left))
             parts.append(part)

@@ -22,7 +22,8 @@ struct Scheduler: Sendable {
     private var events: [TaskEvent] = []
 
     init(of plan: JobPlan, _ speeds: Speeds, fault: DeliberateFault?) {
-        (self.plan, self.speeds) = (plan, speeds)
+        self.plan = plan
+        self.speeds = speeds
         claims = Claims(open: TaskSet(), count: plan.count, fault: fault)
         taskCopies = TaskCopies(fault: fault)
     }

@@ -22,7 +22,8 @@ struct SlotTime: Sendable {
 
     /// Charges the time since the last call, and notes what users do from now on.
     mutating func update(_ current: [String: Use], now: Instant) {
-        let (elapsed, competing) = ((now - updated).seconds, uses.filter(\.value.competes))
+        let elapsed = (now - updated).seconds
+        let competing = uses.filter(\.value.competes)
         // A user without work is charged like the least served one, and so cannot save up credit.
         let fewestSlots = competing.values.map(\.running.count).min() ?? 0
         for (owner, use) in uses {
@@ -36,6 +37,7 @@ struct SlotTime: Sendable {
         seconds = current.reduce(into: [:]) {
             $0[$1.key] = seconds[$1.key] ?? startingSeconds - Self.headStart
         }
-        (uses, updated) = (current, now)
+        uses = current
+        updated = now
     }
 }

@@ -97,7 +97,8 @@ struct MedianSpeed: Equatable, Sendable {
     mutating func secondsPerCost(now: Instant) -> Double {
         if let computedAt, median > 0, now - computedAt < Self.freshFor { return median }
         let known = rates.values.sorted()
-        (median, computedAt) = (known.isEmpty ? 0 : known[known.count / 2], now)
+        median = known.isEmpty ? 0 : known[known.count / 2]
+        computedAt = now
         return median
     }
 

@@ -56,7 +56,8 @@ extension JobPlan {
     }
 
     private func ranked(_ set: TaskSet, by groupsByCostPerByte: [TaskSet], cost goal: Double) -> TaskSet {
-        var (ranked, left) = (TaskSet(), goal)
+        var ranked = TaskSet()
+        var left = goal
         for alike in groupsByCostPerByte {
             let some = set.intersection(alike)
             guard !some.isEmpty else { continue }

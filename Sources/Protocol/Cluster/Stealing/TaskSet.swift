@@ -144,7 +144,8 @@ public struct TaskSet: Hashable, Sendable, CustomStringConvertible {
     public func union(_ other: TaskSet) -> TaskSet {
         if isEmpty { return other }
         var result = TaskSet()
-        var (i, j) = (0, 0)
+        var i = 0
+        var j = 0
         while i < ranges.count || j < other.ranges.count {
             if j == other.ranges.count || (i < ranges.count && ranges[i].lower <= other.ranges[j].lower) {
                 result.append(ranges[i])
@@ -160,7 +161,8 @@ public struct TaskSet: Hashable, Sendable, CustomStringConvertible {
     /// The tasks of both.
     public func intersection(_ other: TaskSet) -> TaskSet {
         var result = TaskSet()
-        var (i, j) = (0, 0)
+        var i = 0
+        var j = 0
         while i < ranges.count, j < other.ranges.count {
             let (a, b) = (ranges[i], other.ranges[j])
             let (lower, upper) = (max(a.lower, b.lower), min(a.upper, b.upper))
@@ -220,7 +222,8 @@ extension TaskSet {
     public init?(decoding bytes: [UInt8], count: Int) {
         var at = 0
         func next() -> Int? {
-            var (value, shift) = (0, 0)
+            var value = 0
+            var shift = 0
             while at < bytes.count, shift < 35 {
                 value |= Int(bytes[at] & 127) << shift
                 at += 1

@@ -27,7 +27,8 @@ public struct Thief: Equatable, Sendable {
         let owner: String
 
         public init(job: JobID, coordinator: NodeID?, workers: [NodeID], owner: String = "") {
-            (self.job, self.owner) = (job, owner)
+            self.job = job
+            self.owner = owner
             self.coordinator = coordinator
             self.workers = workers
         }
@@ -99,7 +100,8 @@ public struct Thief: Equatable, Sendable {
             (turns[target.owner] ?? 0, lastJobs[target.owner].map { target.job > $0 } == false ? 1 : 0)
         }
         for (target, _) in zip(targets, priorities).sorted(by: { $0.1 < $1.1 }) {
-            (lastJobs[target.owner], turns[target.owner]) = (target.job, requests + 1)
+            lastJobs[target.owner] = target.job
+            turns[target.owner] = requests + 1
             if let coordinator = target.coordinator, coordinator != silent {
                 return ask(target.job, coordinator, asVictim: false, now)
             }

@@ -35,7 +35,9 @@ public struct Worker: Sendable {
 
     /// A node's worker, with this many slots and bytes for tasks.
     public init(of me: NodeID, slots: Int, memory: Int) {
-        (self.me, self.slots, self.memory) = (me, max(0, slots), max(0, memory))
+        self.me = me
+        self.slots = max(0, slots)
+        self.memory = max(0, memory)
     }
 
     /// When the next heartbeat is due, or a task has hung for too long.
@@ -107,7 +109,8 @@ public struct Worker: Sendable {
         if let crashingTasks = crashingTasks[grant.plan] {
             grant.isolated = grant.isolated.union(crashingTasks.intersection(grant.tasks))
         }
-        (share.isSaturated, share.owner) = (isSaturated, owner)
+        share.isSaturated = isSaturated
+        share.owner = owner
         share.granted(grant, held: held)
         claimedWork[job] = share
         if isNew, plan == nil { actions.append(.fetchPlan(job, grant.plan)) }
@@ -193,7 +196,9 @@ public struct Worker: Sendable {
     /// The configuration or the disk changed. Without disk space nothing is claimed that has not started.
     mutating func resized(slots: Int, memory: Int, hasRoom: Bool, now: Instant) -> [Action] {
         let lostRoom = self.hasRoom && !hasRoom
-        (self.slots, self.memory, self.hasRoom) = (max(0, slots), max(0, memory), hasRoom)
+        self.slots = max(0, slots)
+        self.memory = max(0, memory)
+        self.hasRoom = hasRoom
         guard lostRoom else { return startTasks(now) }
         for job in claimedWork.keys.sorted() { claimedWork[job]?.loseQueue() }
         return claimedWork.keys.sorted().flatMap { beat($0, now) }
@@ -276,7 +281,8 @@ public struct Worker: Sendable {
             let candidates = claimedWork.values.filter {
                 !$0.queue.isEmpty && !blocked.contains($0.job) && !isStalled($0.job)
             }
-            let (running, slotTime) = (running, slotTime)
+            let running = running
+            let slotTime = slotTime
             func priority(_ share: ClaimedWork) -> (Int, Double, Int, JobID) {
                 (
                     running[share.owner] ?? 0, slotTime[share.owner], share.running.count, share.job

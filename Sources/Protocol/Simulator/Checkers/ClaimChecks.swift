@@ -50,7 +50,8 @@ extension Checks {
     }
 
     private func updateLeader(_ machine: Machine, _ coordinator: Coordinator, _ world: World) {
-        let (time, nodes) = (world.time, world.machines.map(\.identity.id))
+        let time = world.time
+        let nodes = world.machines.map(\.identity.id)
         let header = coordinator.header
         var leader = JobObserver.Leader(
             machine: machine.index, generation: machine.generation, term: header.term, run: header.state.run)

@@ -27,7 +27,8 @@ extension Checks {
         guard world.time - observed.lastDisturbance > Checks.settlingTime, isConnected(world, loss: 0.05),
             world.machines.count <= 64, divergence(world) == nil
         else {
-            (observed.idleSince, observed.rivalsSince) = ([:], [:])
+            observed.idleSince = [:]
+            observed.rivalsSince = [:]
             return
         }
         checkIdling(world)

@@ -138,9 +138,12 @@ struct JobObserver {
 
     /// Forgets what was recorded about a machine's previous process.
     mutating func restarted(_ machine: Int) {
-        (observedClaims[machine], workRequestTimes[machine], beats[machine], logs[machine]) = (
-            nil, nil, nil, nil
-        )
-        (runs[machine], slotsChanged[machine], idleSince[machine]) = (nil, nil, nil)
+        observedClaims[machine] = nil
+        workRequestTimes[machine] = nil
+        beats[machine] = nil
+        logs[machine] = nil
+        runs[machine] = nil
+        slotsChanged[machine] = nil
+        idleSince[machine] = nil
     }
 }

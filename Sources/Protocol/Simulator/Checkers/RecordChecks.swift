@@ -143,7 +143,8 @@ extension Checks {
 
     /// Records the files of a partition. Their gaps are judged with the outputs of the job.
     func recordOutputs(_ order: PartitionOrder, of plan: JobPlan, blobs: [TaskID: Digest]) -> Digest {
-        let (partition, kind) = (plan.partitions[order.number - 1], UInt64(order.number))
+        let partition = plan.partitions[order.number - 1]
+        let kind = UInt64(order.number)
         let others = plan.all.subtracting(partition.tasks).union(order.missing)
         let outputs = Workload.outputs(of: plan, others, kind: kind) { blobs[$0] }
         observed.outputs[outputs] = JobObserver.Outputs(

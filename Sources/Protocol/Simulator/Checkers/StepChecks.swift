@@ -52,7 +52,8 @@ extension Checks {
     /// Compares the node after an input with the snapshot from before.
     func compare(_ before: StepSnapshot, _ machine: Machine, _ world: World) {
         guard machine.isRunning, let jobs = machine.node.jobs else { return }
-        let (message, job) = (before.message, before.message.job)
+        let message = before.message
+        let job = before.message.job
         let isCoordinator = jobs.coordinators[job] != nil
         let claimedTasks = jobs.worker.claimedTasks(of: job)
         let hasOlderTerm = message.term < before.term

@@ -94,7 +94,8 @@ extension FaultGenerator {
         guard chance.chance(0.5) else { return }
         // Half of the nodes are one version ahead. One node then goes two ahead, and reaches only that half.
         for index in 0..<nodes where chance.chance(0.5) { add(.zero, .release(index, 2)) }
-        let (index, at) = (machine(), moment())
+        let index = machine()
+        let at = moment()
         add(at, .release(index, 3))
         add(at + chance.span(from: .seconds(1), to: .seconds(60)), .release(index, 2))
     }
@@ -128,7 +129,8 @@ extension FaultGenerator {
             if chance.chance(0.25) { add(begin + chance.span(from: .zero, to: .seconds(4)), .undrain(index)) }
         }
         guard chance.chance(0.3) else { return }
-        let (dead, death) = (machine(), moment())
+        let dead = machine()
+        let death = moment()
         add(death, .crash(dead))
         add(death + .seconds(15), .remove(dead, by: machine()))
     }
@@ -148,7 +150,8 @@ extension FaultGenerator {
     /// Ends all guests at once, as a batch allocation does: by a clean shutdown, a kill or a crash.
     mutating func guests() {
         for _ in 0..<1 + chance.below(2) {
-            let (at, end) = (chance.chance(0.7) ? moment(of: job()) : moment(), chance.below(3))
+            let at = chance.chance(0.7) ? moment(of: job()) : moment()
+            let end = chance.below(3)
             for index in Self.hosts(among: nodes)..<nodes {
                 add(at, [.farewell(index, .left), .kill(index), .crash(index)][end])
                 // Seed nodes are replaced, or nodes that start later could not join.
@@ -219,7 +222,8 @@ extension FaultGenerator {
                 let after = chance.span(from: .zero, to: .milliseconds(400))
                 add(moment(of: job), .askDuringAssembly(job: job, machine(), .cancel, after: after))
             case 2:
-                let (at, here) = (moment(of: job), machine())
+                let at = moment(of: job)
+                let here = machine()
                 add(at, .ask(job: job, here, .cancel))
                 let again = at + chance.span(from: .zero, to: .seconds(5))
                 add(again, .ask(job: job, chance.chance(0.5) ? here : machine(), .resume))

@@ -166,7 +166,8 @@ struct FaultGenerator {
 
     mutating func effectKills() {
         for _ in 0..<count() {
-            let (index, at) = (machine(), moment())
+            let index = machine()
+            let at = moment()
             add(at, .killAfterEffects(index, 1 + chance.below(40)))
             add(at + .seconds(1 + chance.below(10)), .start(index))
         }
@@ -174,7 +175,8 @@ struct FaultGenerator {
 
     mutating func crashes() {
         for _ in 0..<count() {
-            let (index, at) = (machine(), moment())
+            let index = machine()
+            let at = moment()
             add(at, chance.chance(0.5) ? .crash(index) : .kill(index))
             if chance.chance(0.7) { add(at + chance.span(from: .zero, to: .seconds(60)), .start(index)) }
         }
@@ -194,7 +196,8 @@ struct FaultGenerator {
             }
         case 2:
             for _ in 0..<count() {
-                let (index, at) = (machine(), moment())
+                let index = machine()
+                let at = moment()
                 add(at, .kill(index))
                 add(at + .milliseconds(1 + chance.below(100)), .start(index))
             }
@@ -225,7 +228,8 @@ struct FaultGenerator {
             add(at + span * 0.4, .rollBack(index))
         }
         if chance.chance(0.5) {
-            let (full, at) = (machine(), moment())
+            let full = machine()
+            let at = moment()
             add(at, .diskFull(full, true))
             add(at + .milliseconds(1), .kill(full))
             add(at + .milliseconds(2), .start(full))
@@ -282,7 +286,8 @@ struct FaultGenerator {
 
     mutating func blocks() {
         for _ in 0..<count() {
-            let (index, at) = (machine(), moment())
+            let index = machine()
+            let at = moment()
             let udp = chance.chance(0.5)
             add(at, .block(index, udp: udp, tcp: !udp))
             add(at + chance.span(from: .seconds(1), to: .seconds(60)), .block(index, udp: false, tcp: false))

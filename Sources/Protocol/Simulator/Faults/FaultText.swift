@@ -167,7 +167,9 @@ private struct FaultParser {
             let duplicates = real(3), let reordered = real(4), let replayed = real(5)
         {
             var conditions = NetworkConditions()
-            (conditions.latency, conditions.jitter, conditions.loss) = (latency, jitter, loss)
+            conditions.latency = latency
+            conditions.jitter = jitter
+            conditions.loss = loss
             conditions.duplicates = duplicates
             conditions.reordered = reordered
             conditions.replayed = replayed

@@ -102,8 +102,10 @@ extension Simulation {
         outcome.control = world.machines.map { Double($0.datagramBytes + $0.frameBytes) }
         outcome.lostTasks = outcome.makespan == nil ? meter.jobs[id]?.left ?? job.tasks.count : 0
         let report = report()
-        (outcome.falseDeaths, outcome.detections) = (report.falseDeaths, report.detections)
-        (outcome.violation, outcome.events) = (report.violation, report.events)
+        outcome.falseDeaths = report.falseDeaths
+        outcome.detections = report.detections
+        outcome.violation = report.violation
+        outcome.events = report.events
         return outcome
     }
 }

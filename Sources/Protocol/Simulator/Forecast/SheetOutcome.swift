@@ -27,7 +27,8 @@ extension Simulation {
         var outcome = SheetOutcome()
         guard let job = options.jobs.first else { return outcome }
         outcome.disks = world.machines.map { _ in 0 }
-        let (id, end) = (Workload.id(0), (job.at + limit).nanoseconds)
+        let id = Workload.id(0)
+        let end = (job.at + limit).nanoseconds
         while world.checks.violation == nil, world.checks.completedAt[id] == nil, world.time < end {
             world.run(until: min(end, world.time + 1_000_000_000))
             for machine in world.machines {

@@ -10,7 +10,10 @@ public struct LinkCapacity: Equatable, Sendable {
     /// The download rate in bytes per second.
     public var down: Double
 
-    public init(up: Double, down: Double) { (self.up, self.down) = (up, down) }
+    public init(up: Double, down: Double) {
+        self.up = up
+        self.down = down
+    }
 
     /// Returns a symmetric link of `rate` gigabits per second.
     public static func gigabits(_ rate: Double) -> LinkCapacity {

@@ -94,7 +94,8 @@ struct VirtualNetwork {
         let exponent = Double(value.exponent)
         let z = (value.significand - 1) / (value.significand + 1)
         let square = z * z
-        var (term, sum) = (z, z)
+        var term = z
+        var sum = z
         for k in 1..<12 {
             term *= square
             sum += term / Double(2 * k + 1)

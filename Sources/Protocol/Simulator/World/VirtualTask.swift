@@ -53,7 +53,9 @@ public struct TaskCosts: Equatable, Sendable {
     public static func equal(seconds: Double) -> TaskCosts {
         var costs = TaskCosts()
         costs.meanSeconds = seconds
-        (costs.sigma, costs.costlyShare, costs.predictionError) = (0, 0, 0)
+        costs.sigma = 0
+        costs.costlyShare = 0
+        costs.predictionError = 0
         return costs
     }
 
@@ -112,7 +114,8 @@ public struct TaskCosts: Equatable, Sendable {
         let limited = min(max(x, -50), 50)
         let halvings = 8
         let small = limited / 256
-        var (term, sum) = (1.0, 1.0)
+        var term = 1.0
+        var sum = 1.0
         for k in 1..<10 {
             term *= small / Double(k)
             sum += term

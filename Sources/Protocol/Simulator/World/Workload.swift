@@ -43,7 +43,8 @@ public struct Workload: Equatable, Sendable {
 
     /// Plans a request. Task keys depend on the engine, because other libraries may give other bytes.
     func plan(of request: Digest, engine: Digest, inputHolders: [NodeID] = []) -> JobPlan {
-        let (number, sheet) = (request.words.1, Self.sheet(of: request))
+        let number = request.words.1
+        let sheet = Self.sheet(of: request)
         let planned = positions(sheet: sheet).map { position in
             let task = tasks[position]
             return PlannedTask(
@@ -60,7 +61,8 @@ public struct Workload: Equatable, Sendable {
                 InputGroup(provider: $0, readers: [], bytes: planned.map(\.inputBytes))
             },
             sheets: plannedSheets)
-        (plan.assemblyMemory, plan.python) = (memory, python)
+        plan.assemblyMemory = memory
+        plan.python = python
         plan.partitions = (0..<periods).map { period in
             let periodTasks = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
             return PlannedPartition(tasks: periodTasks, bytes: plan.resultBytes(periodTasks))

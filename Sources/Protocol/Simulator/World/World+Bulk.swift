@@ -9,12 +9,14 @@ extension World {
         let generations = (from.generation, to.generation)
         guard bulk.capacity != nil, from !== to else {
             let span = from === to ? Span.zero : .milliseconds(5)
-            let (source, target) = (from.index, to.index)
+            let source = from.index
+            let target = to.index
             return at(time + span.nanoseconds) { world in
                 done(world, world.isAlive(source, generations.0) && world.isAlive(target, generations.1))
             }
         }
-        let (source, target) = (from.index, to.index)
+        let source = from.index
+        let target = to.index
         let roundTrip = network.packetDelay() + network.packetDelay()
         at(time + roundTrip) { world in
             let transfer = BulkTraffic.Transfer(

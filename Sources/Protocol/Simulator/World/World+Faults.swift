@@ -24,9 +24,11 @@ extension World {
                 network.ports[index].group = index < groups.count ? groups[index] : 0
             }
         case .oneWay(let index, let mute, let deaf):
-            (network.ports[index].mute, network.ports[index].deaf) = (mute, deaf)
+            network.ports[index].mute = mute
+            network.ports[index].deaf = deaf
         case .block(let index, let udp, let tcp):
-            (network.ports[index].blocksUDP, network.ports[index].blocksTCP) = (udp, tcp)
+            network.ports[index].blocksUDP = udp
+            network.ports[index].blocksTCP = tcp
         case .keys(let index, let request):
             if machines[index].isRunning { deliver(machines[index], .keys(request)) }
         case .deny(let index, let by, let key):
@@ -94,7 +96,9 @@ extension World {
         copy.disk = original.disk
         copy.disk.isFaulty = false
         copy.clockOffset = original.clockOffset
-        (copy.work, copy.engine, copy.isGuest) = (original.work, original.engine, original.isGuest)
+        copy.work = original.work
+        copy.engine = original.engine
+        copy.isGuest = original.isGuest
         machines.append(copy)
         bulk.ports.append(BulkTraffic.Port())
         // The copy inherits no network blocks, because the schedule lifts them only from the original.

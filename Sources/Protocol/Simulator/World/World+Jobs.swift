@@ -5,7 +5,8 @@ import Cluster
 extension World {
     /// Schedules an action that runs only if the machine's current process is still alive by then.
     func scheduleWork(_ machine: Machine, after span: Span, _ action: @escaping (World, Machine) -> Void) {
-        let (index, generation) = (machine.index, machine.generation)
+        let index = machine.index
+        let generation = machine.generation
         let slot = workEvents.put { world in
             let machine = world.machines[index]
             if machine.isRunning, machine.generation == generation { action(world, machine) }
@@ -237,7 +238,9 @@ extension World {
                 world.deliver(machine, .job(.pulled(id, plan: plan, result, from: first, .unreachable)))
             }
         }
-        let (index, generation, peer) = (machine.index, machine.generation, source.identity.id)
+        let index = machine.index
+        let generation = machine.generation
+        let peer = source.identity.id
         transfer(bytes, from: source, to: machine, uses: [\.store]) { world, succeeded in
             let machine = world.machines[index]
             guard machine.isRunning, machine.generation == generation else { return }

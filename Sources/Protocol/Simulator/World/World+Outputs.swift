@@ -57,7 +57,8 @@ extension World {
         }
         let partition = plan.partitions[order.number - 1]
         var failure = PartitionFailure(reason: "cannot read a result, or write a file")
-        var (blobs, counts) = ([TaskID: Digest](), [Int: Int]())
+        var blobs = [TaskID: Digest]()
+        var counts = [Int: Int]()
         for task in partition.tasks.subtracting(order.missing).tasks {
             let providers = order.sources.filter { $0.value.contains(task) }.keys.sorted().map {
                 $0 == machine.identity.id ? machine : reachableMachine($0, from: machine)
@@ -121,9 +122,11 @@ extension World {
         _ parts: [(source: Machine, bytes: Int)], on machine: Machine, _ done: @escaping (World, Bool) -> Void
     ) {
         let generation = machine.generation
-        var (left, allSucceeded) = (parts.count + 1, true)
+        var left = parts.count + 1
+        var allSucceeded = true
         func arrived(_ world: World, _ succeeded: Bool) {
-            (left, allSucceeded) = (left - 1, allSucceeded && succeeded)
+            left = left - 1
+            allSucceeded = allSucceeded && succeeded
             guard left == 0, machine.isRunning, machine.generation == generation else { return }
             world.write(to: .mosaics, on: machine) { world, _ in
                 _ = machine.executor.assemblies.removeFirst()

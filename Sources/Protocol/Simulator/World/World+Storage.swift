@@ -113,10 +113,11 @@ extension World {
         checks.recordRemoval(machine.identity)
         checks.retiredMachines.remove(machine.index)
         machine.identity = makeIdentity()
-        (machine.disk, machine.work, machine.workSnapshot) = (
-            VirtualDisk(keys: machine.disk.keys), WorkDisk(), nil
-        )
-        (machine.hostIsUp, machine.isReplaced) = (true, false)
+        machine.disk = VirtualDisk(keys: machine.disk.keys)
+        machine.work = WorkDisk()
+        machine.workSnapshot = nil
+        machine.hostIsUp = true
+        machine.isReplaced = false
         machine.diskFaults = [:]
         startProcess(machine)
     }

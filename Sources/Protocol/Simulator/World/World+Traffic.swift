@@ -12,7 +12,8 @@ extension World {
         guard let to = Machine.index(of: address), to < machines.count else { return }
         guard network.carriesUDP(machine.index, to) else { return }
         let conditions = network.conditions
-        var (datagram, copies) = (datagram, 1)
+        var datagram = datagram
+        var copies = 1
         if !messageFaults.isEmpty { (datagram, copies) = applyMessageFaults(datagram) }
         if conditions.loss > 0, network.generator.chance(conditions.loss) { copies -= 1 }
         if conditions.duplicates > 0, network.generator.chance(conditions.duplicates) { copies += 1 }

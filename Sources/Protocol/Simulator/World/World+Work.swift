@@ -34,7 +34,8 @@ extension World {
         guard let provider = inputProvider(plan), provider !== machine else {
             return inputsArrived(key, startNumber, machine)
         }
-        let (index, generation) = (machine.index, machine.generation)
+        let index = machine.index
+        let generation = machine.generation
         transfer(virtualTask(key).inputBytes, from: provider, to: machine) { world, succeeded in
             let machine = world.machines[index]
             guard machine.isRunning, machine.generation == generation,

@@ -100,8 +100,10 @@ extension World {
             disks[folder] = machine.noticedDiskFaults[folder]?.state ?? (machine.disk.isFull ? .full : .ok)
         }
         engine.disks = disks
-        (engine.isGuest, engine.python) = (machine.isGuest, checks.options.pythons[index])
-        (engine.supportsPartitions, engine.freeBytes) = (machine.supportsPartitions, machine.freeBytes)
+        engine.isGuest = machine.isGuest
+        engine.python = checks.options.pythons[index]
+        engine.supportsPartitions = machine.supportsPartitions
+        engine.freeBytes = machine.freeBytes
         return engine
     }
 

@@ -74,7 +74,8 @@ final class World {
         let machine = Machine(index: index, identity: identity, keys: keys, node: node)
         machine.clockOffset = Int64(generator.below(1_000_000_000_000))
         machine.isGuest = checks.options.hosts.map { index >= $0 } ?? false
-        let (options, speed) = (checks.options, checks.options.speed(of: index))
+        let options = checks.options
+        let speed = checks.options.speed(of: index)
         let upkeep = (options.dataCosts?.upkeep(nodes: options.nodes) ?? 0) / Double(options.cores)
         machine.secondsPerCost = 1 / max(speed / 2, speed - upkeep)
         machines.append(machine)

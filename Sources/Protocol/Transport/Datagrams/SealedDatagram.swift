@@ -40,7 +40,10 @@ public struct SealedDatagram: Equatable, Sendable {
 
     /// A datagram with these contents; `body` has at most `bodyLimit` bytes.
     public init(sender: NodeID, start: StartID, target: NodeID, body: [UInt8]) {
-        (self.sender, self.start, self.target, self.body) = (sender, start, target, body)
+        self.sender = sender
+        self.start = start
+        self.target = target
+        self.body = body
     }
 
     /// Returns the packet, encrypted with the key in use. It is nil if this node lacks that key's secret, or

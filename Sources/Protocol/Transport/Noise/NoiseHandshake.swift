@@ -104,10 +104,18 @@ struct NoiseHandshake: Sendable {
         let oursIsStatic: Bool
         let theirsIsStatic: Bool
         switch token {
-        case .ee: (oursIsStatic, theirsIsStatic) = (false, false)
-        case .ss: (oursIsStatic, theirsIsStatic) = (true, true)
-        case .es: (oursIsStatic, theirsIsStatic) = (!isInitiator, isInitiator)
-        case .se: (oursIsStatic, theirsIsStatic) = (isInitiator, !isInitiator)
+        case .ee:
+            oursIsStatic = false
+            theirsIsStatic = false
+        case .ss:
+            oursIsStatic = true
+            theirsIsStatic = true
+        case .es:
+            oursIsStatic = !isInitiator
+            theirsIsStatic = isInitiator
+        case .se:
+            oursIsStatic = isInitiator
+            theirsIsStatic = !isInitiator
         case .e, .s, .psk: preconditionFailure("\(token) is no key agreement")
         }
         guard let theirs = theirsIsStatic ? remoteStaticKey : remoteEphemeralKey else {

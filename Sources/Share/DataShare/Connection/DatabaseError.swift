@@ -15,7 +15,10 @@ public struct DatabaseError: Error, Equatable, Sendable, CustomStringConvertible
     public let kind: Kind
     public let description: String
 
-    init(_ kind: Kind, _ description: String) { (self.kind, self.description) = (kind, description) }
+    init(_ kind: Kind, _ description: String) {
+        self.kind = kind
+        self.description = description
+    }
 
     /// Whether a retry may succeed, as after a lock timeout or deadlock, or if the server is busy or shutting
     /// down (SQLSTATE classes 40, 53, 55 and 57).

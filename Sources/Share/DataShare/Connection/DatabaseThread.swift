@@ -40,7 +40,9 @@ final class DatabaseThread: Sendable {
         _ address: PostgresAddress, name: String,
         prepare: @escaping @Sendable (PostgresSession) throws -> Void
     ) {
-        (self.address, self.name, self.prepare) = (address, name, prepare)
+        self.address = address
+        self.name = name
+        self.prepare = prepare
         (wakeUps, wakeUpSource) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 

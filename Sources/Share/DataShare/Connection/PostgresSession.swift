@@ -197,7 +197,8 @@ final class PostgresSession {
             PQresultErrorField(result, Int32(letter.asciiValue ?? 0)).map { String(cString: $0) }
         }
         // PG_DIAG_SQLSTATE and PG_DIAG_MESSAGE_PRIMARY.
-        let (code, message) = (field("C") ?? "", field("M") ?? "no reason given")
+        let code = field("C") ?? ""
+        let message = field("M") ?? "no reason given"
         // 57P01 to 57P05: the server ends the connection.
         guard !code.hasPrefix("57P"), !code.isEmpty else {
             return DatabaseError(.disconnected, "the database closed the connection: \(message)")

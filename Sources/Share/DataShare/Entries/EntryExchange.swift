@@ -30,7 +30,9 @@ actor EntryExchange {
     init(
         _ store: any EntryStore, _ database: DatabaseThread, onError: @escaping @Sendable (any Error) -> Void
     ) {
-        (self.store, self.database, self.onError) = (store, database, onError)
+        self.store = store
+        self.database = database
+        self.onError = onError
     }
 
     /// Finds the changes on each side and copies them to the other.
@@ -96,7 +98,8 @@ actor EntryExchange {
                 pendingFiles[file.digest] = file
             }
         }
-        let (names, hidden) = (shown.values.map(\.name), changedIDs.filter { shown[$0] == nil })
+        let names = shown.values.map(\.name)
+        let hidden = changedIDs.filter { shown[$0] == nil }
         try await database.perform { session in
             try EntryTable.add(new, session)
             try EntryTable.remove(old, session)

@@ -36,6 +36,8 @@ public struct SharedVersion: Equatable, Sendable {
     public let json: [UInt8]
 
     public init(name: String, record: EntryRecord, json: [UInt8]) {
-        (self.name, self.record, self.json) = (name, record, json)
+        self.name = name
+        self.record = record
+        self.json = json
     }
 }

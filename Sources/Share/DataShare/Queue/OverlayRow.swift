@@ -46,7 +46,8 @@ struct OverlayRow {
         if let title = [name, description].compactMap(\.self).first(where: { !$0.isEmpty }) {
             request.title = String(title.filter { !$0.isNewline && $0 != "\t" })
         }
-        (request.png, request.overlay) = (false, true)
+        request.png = false
+        request.overlay = true
         return request
     }
 

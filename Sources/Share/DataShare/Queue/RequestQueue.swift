@@ -163,11 +163,16 @@ struct RequestQueue: Sendable {
             """)
         for row in rows {
             let overlayRow = try OverlayRow(row)
-            var (text, state, reason) = ("{}", "waiting", String?.none)
+            var text = "{}"
+            var state = "waiting"
+            var reason = String?.none
             do {
                 text = String(
                     decoding: try JSONEncoder().encode(overlayRow.request(from: catalogue)), as: UTF8.self)
-            } catch { (state, reason) = ("failed", "\(error)") }
+            } catch {
+                state = "failed"
+                reason = "\(error)"
+            }
             try session.run(
                 """
                 INSERT INTO mosaic_request AS r (id, creator, request, overlay, state, error)

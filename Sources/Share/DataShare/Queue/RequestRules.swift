@@ -12,7 +12,8 @@ public struct RequestRules: Sendable {
 
     /// Creates the rules from the operator's settings.
     public init(catalogues: [String], largestArea: Double) {
-        (self.catalogues, self.largestArea) = (catalogues, largestArea)
+        self.catalogues = catalogues
+        self.largestArea = largestArea
     }
 
     /// The area of a Sentinel-2 granule, which a named scene counts as when the request has no area.
@@ -147,7 +148,8 @@ public struct RequestRules: Sendable {
 extension Area {
     /// The area on a sphere of the Earth's mean radius.
     var squareKilometres: Double {
-        let (width, radius) = ((unwrappedEast - west) * .pi / 180, 6371.0088)
+        let width = (unwrappedEast - west) * .pi / 180
+        let radius = 6371.0088
         return radius * radius * width * (sin(north * .pi / 180) - sin(south * .pi / 180))
     }
 }

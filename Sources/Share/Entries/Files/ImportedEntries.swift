@@ -44,7 +44,8 @@ struct EntryCollector {
     private mutating func chooseName(among rows: some Sequence<[Field]>) {
         var names = NameColumn()
         for fields in rows.prefix(NameColumn.maxRows) { names.add(fields) }
-        (nameColumn, usesByAttribute) = (names.choice, [:])
+        nameColumn = names.choice
+        usesByAttribute = [:]
     }
 
     /// Adds a warning unless it is a duplicate. The number is capped, since each row may have the same fault.

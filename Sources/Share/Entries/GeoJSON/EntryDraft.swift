@@ -28,7 +28,10 @@ public struct EntryDraft: Equatable, Sendable {
         public var name: String?
 
         /// A file by its hash.
-        public init(digest: String, name: String? = nil) { (self.digest, self.name) = (digest, name) }
+        public init(digest: String, name: String? = nil) {
+            self.digest = digest
+            self.name = name
+        }
     }
 
     /// - Throws: `EntryError` that names the member that is wrong.

@@ -17,8 +17,12 @@ public struct EntryFeature: Equatable, Sendable {
         _ entry: Entry, created: String? = nil, updated: String? = nil, version: String? = nil,
         copies: Int? = nil, others: [EntryFeature] = []
     ) {
-        (self.entry, self.created, self.updated) = (entry, created, updated)
-        (self.version, self.copies, self.others) = (version, copies, others)
+        self.entry = entry
+        self.created = created
+        self.updated = updated
+        self.version = version
+        self.copies = copies
+        self.others = others
     }
 
     /// The encoded GeoJSON Feature.

@@ -23,9 +23,15 @@ public struct Entry: Equatable, Sendable {
         id: UUID = UUID(), name: String, note: String = "", date: String? = nil, creator: String = "",
         isShared: Bool = false, shape: Shape
     ) {
-        (self.id, self.name, self.note, self.date) = (id, name, note, date)
-        (self.creator, self.isShared, self.shape) = (creator, isShared, shape)
-        (photos, overlay) = ([], nil)
+        self.id = id
+        self.name = name
+        self.note = note
+        self.date = date
+        self.creator = creator
+        self.isShared = isShared
+        self.shape = shape
+        photos = []
+        overlay = nil
     }
 
     /// A geometry in degrees (WGS 84).
@@ -50,7 +56,10 @@ public struct Entry: Equatable, Sendable {
 
         /// Creates a reference to a stored file.
         public init(digest: String, size: Int, type: String, name: String) {
-            (self.digest, self.size, self.type, self.name) = (digest, size, type, name)
+            self.digest = digest
+            self.size = size
+            self.type = type
+            self.name = name
         }
     }
 
@@ -62,7 +71,9 @@ public struct Entry: Equatable, Sendable {
 
         /// Creates a photo from its file and its size in pixels.
         public init(file: File, width: Int, height: Int) {
-            (self.file, self.width, self.height) = (file, width, height)
+            self.file = file
+            self.width = width
+            self.height = height
         }
     }
 
@@ -74,6 +85,9 @@ public struct Entry: Equatable, Sendable {
         public var image: File
 
         /// Creates an overlay from the original upload and its rendered image.
-        public init(file: File, image: File) { (self.file, self.image) = (file, image) }
+        public init(file: File, image: File) {
+            self.file = file
+            self.image = image
+        }
     }
 }

@@ -50,10 +50,14 @@ extension Entry.Shape {
             pendingSpans.append((first, last))
         }
         while let (first, last) = pendingSpans.popLast() {
-            var (farthest, distance) = (first, tolerance * tolerance)
+            var farthest = first
+            var distance = tolerance * tolerance
             for index in (first + 1)..<max(last, first + 1) {
                 let candidate = squaredDistance(positions[index], positions[first], positions[last])
-                if candidate > distance { (farthest, distance) = (index, candidate) }
+                if candidate > distance {
+                    farthest = index
+                    distance = candidate
+                }
             }
             guard farthest != first else { continue }
             isKept[farthest] = true
@@ -70,7 +74,8 @@ extension Entry.Shape {
         let (dx, dy) = (point.longitude - start.longitude, point.latitude - start.latitude)
         let length = x * x + y * y
         let part = length == 0 ? 0 : min(1, max(0, (dx * x + dy * y) / length))
-        let (restX, restY) = (dx - part * x, dy - part * y)
+        let restX = dx - part * x
+        let restY = dy - part * y
         return restX * restX + restY * restY
     }
 }

@@ -77,7 +77,8 @@ struct DateText: Equatable {
             if let byte = reader.byte, (48...57).contains(byte) {
                 let start = reader.offset
                 guard let whole = reader.integer() else { return nil }
-                (number, digits) = (whole, reader.offset - start)
+                number = whole
+                digits = reader.offset - start
                 // Skip an ordinal suffix, as in 1st or 2nd.
                 if ["st", "nd", "rd", "th"].contains(reader.next(2)) { reader.offset += 2 }
             } else {

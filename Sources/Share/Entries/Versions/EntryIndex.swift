@@ -9,7 +9,10 @@ public struct EntryIndex: Sendable {
         public let name: String
         public let record: EntryRecord
 
-        public init(name: String, record: EntryRecord) { (self.name, self.record) = (name, record) }
+        public init(name: String, record: EntryRecord) {
+            self.name = name
+            self.record = record
+        }
     }
 
     /// The current versions of each entry, including deletions.
@@ -39,7 +42,8 @@ public struct EntryIndex: Sendable {
     @discardableResult
     public mutating func add(_ version: Version) -> [Version]? {
         guard wants(version) else { return nil }
-        let (id, follows) = (version.record.id, Set(version.record.follows))
+        let id = version.record.id
+        let follows = Set(version.record.follows)
         let current = versions[id] ?? []
         let replaced = current.filter { follows.contains($0.name) }
         for old in replaced { forget(old.name) }

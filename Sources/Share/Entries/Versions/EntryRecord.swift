@@ -15,8 +15,11 @@ public struct EntryRecord: Equatable, Sendable {
 
     /// Creates a version of the entry `id`.
     public init(id: UUID, follows: [String] = [], created: Int, updated: Int, entry: Entry?) {
-        (self.id, self.follows, self.entry) = (id, follows, entry)
-        (self.created, self.updated) = (created, updated)
+        self.id = id
+        self.follows = follows
+        self.entry = entry
+        self.created = created
+        self.updated = updated
     }
 
     /// The maximum length of `follows`. A node that missed more edits may show an old version beside the new

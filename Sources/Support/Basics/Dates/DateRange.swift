@@ -10,7 +10,8 @@ public struct DateRange: Codable, Hashable, Sendable {
 
     /// Creates an inclusive range from seconds since 1970.
     public init(from start: Double?, to end: Double?) {
-        (self.start, self.end) = (start, end)
+        self.start = start
+        self.end = end
         text = [start, end].map { $0.map(Timestamp.text) ?? ".." }.joined(separator: "/")
     }
 

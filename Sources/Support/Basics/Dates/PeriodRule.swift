@@ -113,7 +113,9 @@ package struct CivilDate: Hashable, Sendable, CustomStringConvertible {
     package let day: Int
 
     package init(_ year: Int, _ month: Int, _ day: Int) {
-        (self.year, self.month, self.day) = (year, month, day)
+        self.year = year
+        self.month = month
+        self.day = day
     }
 
     /// Returns nil outside the years 1 to 9999. 1 January 1970 is day number 719,468.
@@ -127,7 +129,8 @@ package struct CivilDate: Hashable, Sendable, CustomStringConvertible {
     /// This is H. Hinnant's civil_from_days. It counts in eras of 400 years (146,097 days) that begin in
     /// March, so that the leap day is the last of a year.
     init(number: Int) {
-        let (era, day) = (number / 146_097, number % 146_097)
+        let era = number / 146_097
+        let day = number % 146_097
         let yearOfEra = (day - day / 1460 + day / 36_524 - day / 146_096) / 365
         let dayOfYear = day - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
         let fromMarch = (5 * dayOfYear + 2) / 153

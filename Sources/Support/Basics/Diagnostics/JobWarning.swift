@@ -26,7 +26,10 @@ public struct JobWarning: Codable, Hashable, Sendable {
     public var scenes: [String] = []
 
     /// A warning that names no scene yet.
-    public init(_ code: Code, _ text: String) { (self.code, self.text) = (code, text) }
+    public init(_ code: Code, _ text: String) {
+        self.code = code
+        self.text = text
+    }
 
     /// The message, prefixed by the first few scene IDs.
     public var sentence: String {

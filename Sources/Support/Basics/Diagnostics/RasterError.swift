@@ -7,7 +7,9 @@ public struct RasterError: Error, Codable, Hashable, Sendable, CustomStringConve
     public let file: String?
 
     public init(_ description: String, _ failure: ReadFailure? = nil, file: String? = nil) {
-        (self.description, self.failure, self.file) = (description, failure, file)
+        self.description = description
+        self.failure = failure
+        self.file = file
     }
 
     /// Returns the error for a file that has changed since the job was planned.

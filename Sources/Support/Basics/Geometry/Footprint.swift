@@ -39,9 +39,12 @@ public struct Footprint: Codable, Hashable, Sendable {
 
     /// Estimates the fraction of its area that none of the others covers, from a grid of points.
     package func fraction(outside others: [Footprint]) -> Double {
-        var (inside, uncovered) = (0, 0)
+        var inside = 0
+        var uncovered = 0
         for vertices in rings.map(Self.unwrapped) {
-            let (xs, ys, side) = (vertices.map(\.x), vertices.map(\.y), 8)
+            let xs = vertices.map(\.x)
+            let ys = vertices.map(\.y)
+            let side = 8
             guard let west = xs.min(), let east = xs.max(), let south = ys.min(), let north = ys.max() else {
                 continue
             }

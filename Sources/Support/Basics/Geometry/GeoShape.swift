@@ -111,7 +111,8 @@ public struct GeoShape: Sendable {
     private func contains(_ position: LonLatPoint) -> Bool {
         polygons.contains { rings in
             rings.reduce(false) { inside, ring in
-                var (inside, last) = (inside, ring[ring.count - 1])
+                var inside = inside
+                var last = ring[ring.count - 1]
                 for vertex in ring {
                     if (vertex.y > position.y) != (last.y > position.y),
                         position.x < (last.x - vertex.x) * (position.y - vertex.y) / (last.y - vertex.y)
@@ -134,7 +135,8 @@ public struct GeoShape: Sendable {
     private static func cross(_ a: Edge, _ b: Edge) -> Bool {
         guard touches(a, pointwiseMin(b.from, b.to), pointwiseMax(b.from, b.to)) else { return false }
         func side(_ edge: Edge, _ position: LonLatPoint) -> Double {
-            let (direction, other) = (edge.to - edge.from, position - edge.from)
+            let direction = edge.to - edge.from
+            let other = position - edge.from
             return direction.x * other.y - direction.y * other.x
         }
         return side(a, b.from) * side(a, b.to) <= 0 && side(b, a.from) * side(b, a.to) <= 0

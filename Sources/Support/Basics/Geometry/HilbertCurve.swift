@@ -5,7 +5,9 @@
 package enum HilbertCurve {
     /// Distance along the curve that fills a square of `side` cells (a power of two) of the cell (`x`, `y`).
     package static func distance(x: Int, y: Int, side: Int) -> Int {
-        var (x, y, distance) = (x, y, 0)
+        var x = x
+        var y = y
+        var distance = 0
         var half = side / 2
         while half > 0 {
             let right = x & half != 0

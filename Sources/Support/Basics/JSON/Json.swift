@@ -6,9 +6,15 @@ public struct Json: Sendable {
     private let index: Int
 
     /// - Throws: `JsonSyntaxError` if the bytes are not valid JSON.
-    public init(_ bytes: [UInt8]) throws { (document, index) = (try JsonDocument(bytes), 0) }
+    public init(_ bytes: [UInt8]) throws {
+        document = try JsonDocument(bytes)
+        index = 0
+    }
 
-    private init(_ document: JsonDocument, _ index: Int) { (self.document, self.index) = (document, index) }
+    private init(_ document: JsonDocument, _ index: Int) {
+        self.document = document
+        self.index = index
+    }
 
     private var place: JsonDocument.Place { document.places[index] }
     private var firstByte: UInt8 { document.text[Int(place.start)] }

@@ -6,7 +6,10 @@ public struct JsonSyntaxError: Error, CustomStringConvertible, Sendable {
     public var description: String { "\(reason) at byte \(byte)" }
 
     /// Creates an error at a byte offset.
-    public init(reason: String, byte: Int) { (self.reason, self.byte) = (reason, byte) }
+    public init(reason: String, byte: Int) {
+        self.reason = reason
+        self.byte = byte
+    }
 }
 
 /// A validated JSON text with an index of the positions of its values.

@@ -13,7 +13,8 @@ public struct JsonSize: Equatable, Sendable {
         bytes.withUnsafeBufferPointer { text in
             guard var at = text.baseAddress else { return }
             let end = at + text.count
-            var (open, isInString) = (0, false)
+            var open = 0
+            var isInString = false
             while at < end {
                 let byte = at.pointee
                 at += 1
@@ -23,7 +24,8 @@ public struct JsonSize: Equatable, Sendable {
                 } else if byte == 0x2C || byte == 0x3A {  // , :
                     values += 1
                 } else if byte | 0x20 == 0x7B {  // [ {
-                    (values, open) = (values + 1, open + 1)
+                    values += 1
+                    open += 1
                     if open > depth { depth = open }
                 } else if byte | 0x20 == 0x7D {  // ] }
                     if open > 0 { open -= 1 }

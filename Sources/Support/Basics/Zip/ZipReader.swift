@@ -35,12 +35,16 @@ public struct ZipReader {
     private let read: (Range<Int>) -> [UInt8]
 
     /// - Parameter read: returns a range within the archive's `size` bytes, or fewer bytes if it fails.
-    public init(size: Int, read: @escaping (Range<Int>) -> [UInt8]) { (self.size, self.read) = (size, read) }
+    public init(size: Int, read: @escaping (Range<Int>) -> [UInt8]) {
+        self.size = size
+        self.read = read
+    }
 
     /// Visits the members in order, and then throws if they disagree with the end record.
     public func forEachMember(_ body: (Member) throws -> Void) throws {
         let (bytes, expectedCount, shift) = try directory()
-        var (place, count) = (0, 0)
+        var place = 0
+        var count = 0
         while place + 46 <= bytes.count, bytes.number(at: place, bytes: 4) == Self.entrySignature {
             let field = { [place] in bytes.number(at: place + $0, bytes: $1) }
             let nameEnd = place + 46 + field(28, 2)
@@ -51,7 +55,8 @@ public struct ZipReader {
                     name: Array(bytes[place + 46..<nameEnd]), method: field(10, 2), checksum: field(16, 4),
                     storedSize: field(20, 4), size: field(24, 4),
                     headerOffset: shift &+ bytes.headerOffset(ofEntry: place)))
-            (place, count) = (next, count + 1)
+            place = next
+            count += 1
         }
         guard place == bytes.count, count == expectedCount else { throw Failure.damaged }
     }
@@ -84,7 +89,9 @@ public struct ZipReader {
         func field(_ offset: Int, _ width: Int) -> Int { tail.number(at: place + offset, bytes: width) }
         // Archives that span several files are not supported.
         guard field(4, 4) == 0, field(8, 2) == field(10, 2) else { throw Failure.damaged }
-        var (count, length, statedStart) = (field(10, 2), field(12, 4), field(16, 4))
+        var count = field(10, 2)
+        var length = field(12, 4)
+        var statedStart = field(16, 4)
         // A ZIP64 end record (56 bytes) and its locator (20) may come first, even in a small archive.
         if place >= 76, field(-76, 4) == Self.zip64EndSignature, field(-20, 4) == Self.zip64LocatorSignature {
             place -= 76

@@ -19,7 +19,9 @@ public final class MemoryAccount: Sendable {
     private let state = Mutex<(used: Int, granted: Int, refusal: MemoryShortage?)>((0, 0, nil))
 
     private init(_ budget: MemoryBudget, isStopped: @escaping @Sendable (Duration) -> Bool) {
-        (self.budget, number, self.isStopped) = (budget, budget.nextNumber(), isStopped)
+        self.budget = budget
+        number = budget.nextNumber()
+        self.isStopped = isStopped
     }
 
     /// Runs work with an account of its own. If it has to give way to older work, it is run again.
@@ -57,7 +59,9 @@ public final class MemoryAccount: Sendable {
         }
         if let refusal { throw refusal }
         guard missing > 0 else { return }
-        let (more, purpose, start) = (max(missing, step), purpose(), ContinuousClock.now)
+        let more = max(missing, step)
+        let purpose = purpose()
+        let start = ContinuousClock.now
         defer { Waits.announce(nil) }
         do throws(MemoryShortage) {
             try account.budget.reserve(more, for: purpose, in: account.number) {
@@ -84,7 +88,8 @@ public final class MemoryAccount: Sendable {
     /// - Returns: the function that releases it, or nil if the memory is not free.
     static func reserveForLentThread() -> (@Sendable () -> Void)? {
         guard let account = current else { return {} }
-        let (budget, bytes) = (account.budget, account.state.withLock { $0.granted })
+        let budget = account.budget
+        let bytes = account.state.withLock { $0.granted }
         guard let number = budget.openIfFree(bytes, helping: account.number) else { return nil }
         return { budget.change { $0.accounts[number] = nil } }
     }
@@ -100,7 +105,10 @@ public final class MemoryAccount: Sendable {
         guard let account = current else { return try run(.preparation, reserving) }
         let before = account.state.withLock { $0 }
         defer {
-            account.state.withLock { ($0.used, $0.granted) = (before.used, before.granted) }
+            account.state.withLock {
+                $0.used = before.used
+                $0.granted = before.granted
+            }
             account.budget.change { $0.accounts[account.number]?.bytes = before.granted }
         }
         return try reserving()

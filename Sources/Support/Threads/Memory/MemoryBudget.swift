@@ -37,7 +37,8 @@ public final class MemoryBudget: Sendable {
         resident: @escaping @Sendable () -> Int = { ResidentMemory.bytes() },
         releaseCode: @escaping @Sendable () -> Void = { ResidentMemory.releaseCode() }
     ) {
-        (self.resident, self.releaseCode) = (resident, releaseCode)
+        self.resident = resident
+        self.releaseCode = releaseCode
     }
 
     /// The limit in bytes, or nil if there is none.
@@ -159,7 +160,9 @@ public final class MemoryBudget: Sendable {
         let request = MemoryLedger.Request(ticket: nextNumber(), account: account, bytes: bytes)
         change { $0.requests.append(request) }
         defer { change { $0.requests.removeAll { $0.ticket == request.ticket } } }
-        var (hasReclaimed, hasReleasedCode, isFirst) = (false, false, true)
+        var hasReclaimed = false
+        var hasReleasedCode = false
+        var isFirst = true
         while true {
             let (verdict, ledger) = withLedger(afresh: !isFirst) { ledger in
                 let verdict = ledger.verdict(on: request, hasReclaimed: hasReclaimed)
@@ -169,7 +172,8 @@ public final class MemoryBudget: Sendable {
                 }
                 return (verdict, ledger)
             }
-            (hasReclaimed, isFirst) = (false, false)
+            hasReclaimed = false
+            isFirst = false
             func shortage(_ kind: MemoryShortage.Kind) -> MemoryShortage {
                 let used =
                     kind == .tooLarge
@@ -183,7 +187,8 @@ public final class MemoryBudget: Sendable {
                 // The code that earlier jobs have used can fill half of a small limit. Releasing it slows all
                 // threads for a moment, so it is the last resort.
                 releaseCode()
-                (hasReclaimed, hasReleasedCode) = (true, true)
+                hasReclaimed = true
+                hasReleasedCode = true
             case .refuse(let kind): throw shortage(kind)
             case .reclaim:
                 // If evicting blocks was enough, retry without setting `hasReclaimed`: another thread may

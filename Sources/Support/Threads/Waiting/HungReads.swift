@@ -19,7 +19,8 @@ public struct HungReads: Sendable {
     public func blocker(of paths: @autoclosure () -> [String]) -> (source: String, age: Duration)? {
         let stuck = reads.filter { $0.source.hasPrefix("/") }
         guard !stuck.isEmpty else { return nil }
-        let (files, paths) = (Set(stuck.map(\.source)), paths().map { $0.hasSuffix("/") ? $0 : $0 + "/" })
+        let files = Set(stuck.map(\.source))
+        let paths = paths().map { $0.hasSuffix("/") ? $0 : $0 + "/" }
         let hungFilesByFolder = files.flatMap { file in
             file.indices.dropFirst().filter { file[$0] == "/" }.map { String(file[...$0]) }
         }

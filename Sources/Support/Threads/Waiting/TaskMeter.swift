@@ -32,7 +32,8 @@ public final class TaskMeter: Sendable {
         -> T
     {
         guard current != nil else { return try body() }
-        let (before, start) = (usage(), secondsOffCPU)
+        let before = usage()
+        let start = secondsOffCPU
         defer {
             let after = usage()
             if after.ru_nvcsw > before.ru_nvcsw, case let name = source(),

@@ -63,9 +63,15 @@ public enum Waits {
         var outer: String?
         update { entry in
             outer = entry.read?.source
-            (entry.read, entry.idleTicks) = ((source, .now), 0)
+            entry.read = (source, .now)
+            entry.idleTicks = 0
         }
-        defer { update { entry in (entry.read, entry.idleTicks) = (outer.map { ($0, .now) }, 0) } }
+        defer {
+            update { entry in
+                entry.read = outer.map { ($0, .now) }
+                entry.idleTicks = 0
+            }
+        }
         return try body()
     }
 
@@ -89,7 +95,8 @@ public enum Waits {
     }
 
     private static func update(_ change: (inout Entry) -> Void) {
-        let (thread, group) = (pthread_self(), group)
+        let thread = pthread_self()
+        let group = group
         let startsWatching = state.withLock { state in
             var entry = state.threads[thread] ?? Entry()
             change(&entry)
