@@ -9,12 +9,17 @@ extension Samples {
         Term(counter: UInt64(number(areExtreme ? (1 << 48) + 1 : 100)), node: node(), start: word())
     }
 
-    mutating func partitionKey() -> PartitionKey {
-        PartitionKey(planHash: word(), gapsHash: word(), number: 1 + number(65_534), count: 65_535)
+    mutating func partitionKey() -> PartitionKey { Self.partitionKey(from: digest()) }
+
+    private static func partitionKey(from random: Digest) -> PartitionKey {
+        PartitionKey(
+            planHash: random.words.0, gapsHash: random.words.1, number: 1 + Int(random.words.2 % 65_535),
+            count: 65_535)
     }
 
     mutating func childKey() -> ChildKey {
-        flag() ? .partition(partitionKey()) : .sheet(maybe { $0.digest() })
+        guard let random = maybe({ $0.digest() }) else { return .sheet(nil) }
+        return random.words.3.isMultiple(of: 2) ? .partition(Self.partitionKey(from: random)) : .sheet(random)
     }
 
     mutating func header() -> JobHeader {

@@ -88,8 +88,10 @@ struct Samples {
                 fingerprint: $0.digest(), slots: $0.number($0.areExtreme ? 1 << 32 : 128),
                 memory: $0.flag() ? .max : $0.number(1 << 40), hasRoom: $0.flag())
         }
+        let isGuest = flag()
         let isDraining = flag() && engine?.hasRoom == false
         let roots = maybe { $0.some(EngineState.maxSceneRoots) { UInt32($0.word() >> 32) } }
+        engine?.isGuest = isGuest
         engine?.isDraining = isDraining
         engine?.sceneRoots = roots
         let disks = maybe { samples in
