@@ -167,7 +167,7 @@ final class PlanMaker: Sendable {
         // The search runs in this process and reads the clip or fields file. A child process reads that file
         // first, to show that it causes no crash.
         if isolated, request.hasPendingSearch { _ = try inChild(request) }
-        let settled = try SceneSearch(resources: resources).resolve(request, of: job, providers, since: since)
+        let settled = try JobSearch(resources: resources).resolve(request, of: job, providers, since: since)
         {
             formerRequest(of: job)
         }

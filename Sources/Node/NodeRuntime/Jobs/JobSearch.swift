@@ -9,7 +9,7 @@ import Threads
 
 /// Resolves a job's scene search. The planning node searches once with its own services and credentials, and
 /// the plan stores the result, so that a takeover or a resume uses the same scenes.
-struct SceneSearch: Sendable {
+struct JobSearch: Sendable {
     let resources: NodeResources
 
     /// Returns the request with the scenes of the job's previous plan, or else those of a new search.
