@@ -161,11 +161,11 @@ import Testing
 
     @Test func theStoresFolder() throws {
         let folder = { (environment: [String: String]) in
-            try options().place.folder(environment: environment)
+            try options().storeOptions.folder(environment: environment)
         }
         #expect(try folder(["XDG_CACHE_HOME": "/c", "HOME": "/h"]) == "/c/arbutus")
         #expect(try folder(["XDG_CACHE_HOME": "relative", "HOME": "/h"]) == "/h/.cache/arbutus")
-        #expect(try options("--store", "s").place.folder() == "s")
+        #expect(try options("--store", "s").storeOptions.folder() == "s")
     }
 
     @Test func cancellationIsSetOnce() {

@@ -203,13 +203,13 @@ private final class LocalPeers: PlanningPeers {
             $0.map { $0.address.contains("/S2B") ? [1, 2, 3] : [1, 3] }
         }
         let read = try JobContent(reading: content.compacted().bytes())
-        #expect(read.inputLocality.places.map(\.readers) == [[3], [2, 3]])
+        #expect(read.inputLocality.groups.map(\.readers) == [[3], [2, 3]])
         #expect(
             plan.files.allSatisfy { read.provider(of: $0) == 1 } && read.provider(of: "/vsis3/a/b.tif") == nil
         )
         #expect(
             read.estimates(of: read.job).allSatisfy {
-                abs($0.bytesByPlace.values.reduce(0, +) - $0.inputBytes) <= 10
+                abs($0.bytesByGroup.values.reduce(0, +) - $0.inputBytes) <= 10
             })
     }
 }

@@ -136,7 +136,7 @@ import Testing
         let server = try MockServer(serving: trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let job = try trial.job()
-        let places = try #require(job.sources as? PlanSources).places
+        let places = try #require(job.sources as? PlanSources).locations
         let content = JobContent(
             request: job.request, plan: job.plan, fingerprint: "test", signed: places.signed)
         let read = try JobContent(reading: content.bytes()).job

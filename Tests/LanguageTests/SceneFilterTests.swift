@@ -79,7 +79,7 @@ import Testing
         ("LC08_L2SP_033032_20231008_02_T1", "033032"), ("HLS.S30.T33TWM.2024185T100559.v2.0", "T33TWM"),
     ])
     func placesWithoutATileAreReadFromTheName(_ id: String, _ place: String) {
-        #expect(FoundScene(id: id, collection: "", sensor: .landsat).place == place)
+        #expect(FoundScene(id: id, collection: "", sensor: .landsat).locationKey == place)
     }
 
     @Test func footprintsAcross180TouchWhatTheyCover() {

@@ -29,10 +29,10 @@ import Testing
 
     @Test func everyCellHasAUniquePosition() {
         for order in [TaskOrder.rows, .columns, .hilbert] {
-            let places = (0..<15).map { order.place(column: $0 % 5, row: $0 / 5, columns: 5, rows: 3) }
+            let places = (0..<15).map { order.rank(column: $0 % 5, row: $0 / 5, columns: 5, rows: 3) }
             #expect(Set(places).count == 15)
         }
-        #expect(TaskOrder.rows.place(column: 4, row: 1, columns: 5, rows: 3) == 9)
-        #expect(TaskOrder.columns.place(column: 4, row: 1, columns: 5, rows: 3) == 13)
+        #expect(TaskOrder.rows.rank(column: 4, row: 1, columns: 5, rows: 3) == 9)
+        #expect(TaskOrder.columns.rank(column: 4, row: 1, columns: 5, rows: 3) == 13)
     }
 }

@@ -136,7 +136,8 @@ import Testing
         let owners = SceneProviders([request.scenes[0]: PeerDisk(node: "5f1c")])
         let resolver = SceneResolver(request: request, providers: owners)
         let red = try #require(try resolver.resolve()[0].bands["red"])
-        #expect(red.grid.pixelWidth == 20 && resolver.sources.places.disks[red.file.address]?.node == "5f1c")
+        #expect(
+            red.grid.pixelWidth == 20 && resolver.sources.locations.disks[red.file.address]?.node == "5f1c")
     }
 
     @Test func aProductsImagesMayBeGeoTIFF() throws {

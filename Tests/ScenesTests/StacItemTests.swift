@@ -150,11 +150,11 @@ import Testing
                {"name": "B04", "eo:common_name": "red", "raster:scale": 0.0001, "raster:offset": -0.1}]},
               "stack": {"href": "stack.tif", "bands": [{"name": "B03"}, {"name": "B04"}, {"name": "B08"}]}}}
             """)
-        let red = try #require(parsed.places["red"])
+        let red = try #require(parsed.assetBands["red"])
         #expect(red.map(\.assetKey) == ["B04", "stack"])
         #expect(red[0].facts.scale == 0.0001)
         #expect(red[0].facts.offset == -0.1)
-        #expect(parsed.places["nir"]?.map(\.number) == [3])
+        #expect(parsed.assetBands["nir"]?.map(\.number) == [3])
     }
 
     @Test func planetaryComputerGoesByTheBaseline() throws {
@@ -201,7 +201,7 @@ import Testing
             {"type": "Feature", "id": "x", "collection": "ls_sr", "properties": {"platform": "\(platform)"},
              "assets": {"SR_B4": {"href": "4.tif"}, "SR_B5": {"href": "5.tif"}}}
             """)
-        #expect(item.places.mapValues { $0.map(\.href) } == [fourth: ["4.tif"], fifth: ["5.tif"]])
+        #expect(item.assetBands.mapValues { $0.map(\.href) } == [fourth: ["4.tif"], fifth: ["5.tif"]])
     }
 
     @Test func anAddressMayBeWrittenAsAURL() throws {
@@ -233,12 +233,12 @@ import Testing
         let landsat = try item(
             "HLS.L30.T33TWM.2024192T095905.v2.0", "HLSL30_2.0", #""platform": "landsat-8""#)
         #expect(
-            landsat.places.mapValues { $0[0].assetKey } == [
+            landsat.assetBands.mapValues { $0[0].assetKey } == [
                 "red": "B04", "nir": "B05", "bt11": "B10", "scl": "Fmask",
             ])
         let sentinel = try item("a", "hls2-s30")
         #expect(
-            sentinel.places.mapValues { $0[0].assetKey }
+            sentinel.assetBands.mapValues { $0[0].assetKey }
                 == ["red": "B04", "rededge1": "B05", "nir": "B8A", "cirrus": "B10", "scl": "Fmask"])
         #expect([landsat, sentinel].map(\.about.product?.name) == ["hls-l30", "hls-s30"])
     }
@@ -278,8 +278,8 @@ import Testing
         #expect(odd.about.acquired == nil)
         #expect(odd.about.cloudCover == nil)
         #expect(odd.isOffsetApplied == nil)
-        #expect(odd.places["red"]?[0].facts.scale == nil)
-        #expect(odd.places["red"]?[0].facts.offset == nil)
+        #expect(odd.assetBands["red"]?[0].facts.scale == nil)
+        #expect(odd.assetBands["red"]?[0].facts.offset == nil)
     }
 
     @Test(arguments: [
@@ -318,7 +318,7 @@ import Testing
             for feature in json["features"]?.array ?? [json] {
                 let item = try StacItem(feature, called: path)
                 understood += 1
-                #expect(item.places["red"] != nil, "\(item.about.id)")
+                #expect(item.assetBands["red"] != nil, "\(item.about.id)")
                 #expect(item.about.sensor == .landsat || item.about.tile != nil, "\(item.about.id)")
             }
         }

@@ -57,8 +57,8 @@ public final class FunctionProcess: @unchecked Sendable {
         isSandboxed = setup.sandbox != nil
         child = try SpawnedPython(setup, job: files.folder, printed: printed)
         do { environment = try receive().environment ?? environment } catch is FunctionFailure {
-            let place = isSandboxed ? " in the sandbox" : ""
-            throw FunctionFailure("cannot start \(setup.python)\(place): \(child.ending().text)")
+            let sandboxNote = isSandboxed ? " in the sandbox" : ""
+            throw FunctionFailure("cannot start \(setup.python)\(sandboxNote): \(child.ending().text)")
         }
     }
 

@@ -51,10 +51,10 @@ struct Forest {
             let names = Mode.allCases.map { Array($0.rawValue.utf8) }
             var modes: [Mode] = []
             try node.attributes["nodes_modes"]?.forEach(9) { _, text in
-                guard let text, let place = names.firstIndex(where: { $0.elementsEqual(text) }) else {
+                guard let text, let index = names.firstIndex(where: { $0.elementsEqual(text) }) else {
                     throw node.unsupported("with an unknown comparison")
                 }
-                modes.append(known[place])
+                modes.append(known[index])
                 return true
             }
             self.modes = modes
@@ -91,25 +91,26 @@ struct Forest {
     private static func runs(of trees: [Int32]) -> [Int32: [Range<Int>]] {
         var runs = [Int32: [Range<Int>]]()
         var start = 0
-        for place in trees.indices where place + 1 == trees.count || trees[place + 1] != trees[place] {
-            runs[trees[place], default: []].append(start..<place + 1)
-            start = place + 1
+        for index in trees.indices where index + 1 == trees.count || trees[index + 1] != trees[index] {
+            runs[trees[index], default: []].append(start..<index + 1)
+            start = index + 1
         }
         return runs
     }
 
     private mutating func add(_ entries: [Int], _ leaves: [Int], _ arrays: NodeArrays) throws {
         let hasSequentialIDs = entries.indices.allSatisfy { arrays.id[entries[$0]] == $0 }
-        let places =
+        let indexByID =
             hasSequentialIDs ? [:] : Dictionary(zip(entries.map { arrays.id[$0] }, 0...)) { a, _ in a }
-        guard hasSequentialIDs || places.count == entries.count else {
+        guard hasSequentialIDs || indexByID.count == entries.count else {
             throw ModelError.damaged("a tree has a duplicate node")
         }
-        func place(_ id: Int32) throws -> Int {
-            guard let place = hasSequentialIDs ? Int(id) : places[id], entries.indices.contains(place) else {
+        func entryIndex(_ id: Int32) throws -> Int {
+            guard let index = hasSequentialIDs ? Int(id) : indexByID[id], entries.indices.contains(index)
+            else {
                 throw ModelError.damaged("node \(id) of a tree is out of range")
             }
-            return place
+            return index
         }
         var branches = [Branch](repeating: Branch(), count: entries.count)
         var leafCount = 0
@@ -127,7 +128,9 @@ struct Forest {
             }
             // Converters write huge thresholds for splits on missing values.
             if abs(threshold) < 1e30 { thresholds[feature].include(threshold) }
-            var (low, high) = (try place(arrays.trueChild[entry]), try place(arrays.falseChild[entry]))
+            var (low, high) = (
+                try entryIndex(arrays.trueChild[entry]), try entryIndex(arrays.falseChild[entry])
+            )
             if mode == .atLeast || mode == .greater || mode == .unequal { swap(&low, &high) }
             // The kernel compares keys, integers in the order of float32 values. These are the largest keys
             // that are at most, and less than, the threshold.
@@ -155,7 +158,7 @@ struct Forest {
                 slots: root, weights: start, target: first, width: width, depth: try appendSlots(branches)))
         weights += repeatElement(0, count: leafCount * width)
         for entry in leaves {
-            let leaf = branches[try place(arrays.leaf[entry])]
+            let leaf = branches[try entryIndex(arrays.leaf[entry])]
             // Some converters also give weights to inner nodes, which never contribute to a result.
             guard leaf.low < 0 else { continue }
             weights[start + Int(leaf.limit - ARB_LEAF) * width + Int(arrays.target[entry]) - first] += Float(

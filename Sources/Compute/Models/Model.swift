@@ -123,15 +123,15 @@ public struct Model: ModelEvaluator {
             let pixels = Array(validPixels[start...].prefix(batchSize))
             let size = (pixels.count + lanes - 1) / lanes * lanes
             for (row, plane) in arguments.enumerated() {
-                for place in 0..<size {
-                    rows[row * size + place] = place < pixels.count ? Double(plane[pixels[place]]) : 0
+                for slot in 0..<size {
+                    rows[row * size + slot] = slot < pixels.count ? Double(plane[pixels[slot]]) : 0
                 }
             }
             for step in program.steps { step(rows, size) }
             inspect(rows, size, pixels.count)
             for (result, plane) in wanted {
-                for (place, pixel) in pixels.enumerated() {
-                    let value = Float(rows[results[result] * size + place])
+                for (slot, pixel) in pixels.enumerated() {
+                    let value = Float(rows[results[result] * size + slot])
                     plane[pixel] = value.isFinite ? value : .nan
                 }
             }

@@ -48,9 +48,9 @@ struct ModelProgram: Sendable {
         }
         let out = try reserve(max(a.count, b.count))
         steps.append { rows, count in
-            for (place, row) in out.enumerated() {
-                let x = rows + a[place % a.count] * count
-                let y = rows + b[place % b.count] * count
+            for (index, row) in out.enumerated() {
+                let x = rows + a[index % a.count] * count
+                let y = rows + b[index % b.count] * count
                 let result = rows + row * count
                 for pixel in 0..<count { result[pixel] = operation(x[pixel], y[pixel]) }
             }
@@ -80,8 +80,8 @@ struct ModelProgram: Sendable {
         let out = try reserve(weights.count / a.count)
         steps.append { rows, count in
             let given = a.map { UnsafePointer<Double>?(UnsafePointer(rows + $0 * count)) }
-            for (place, row) in out.enumerated() {
-                weights[(place * a.count)...].withUnsafeBufferPointer {
+            for (index, row) in out.enumerated() {
+                weights[(index * a.count)...].withUnsafeBufferPointer {
                     arb_weigh_rows(given, $0.baseAddress, a.count, rows + row * count, count)
                 }
             }
@@ -92,16 +92,16 @@ struct ModelProgram: Sendable {
     mutating func sum(_ a: [Int]) throws -> [Int] { try dense(a, a.map { _ in 1 }) }
 
     /// Computes the maximum and its index. The first one wins a tie.
-    mutating func highest(_ a: [Int]) throws -> (value: [Int], place: [Int]) {
+    mutating func highest(_ a: [Int]) throws -> (value: [Int], index: [Int]) {
         cost += a.count
         let out = try reserve(2)
         steps.append { rows, count in
             for pixel in 0..<count {
                 var best = -Double.infinity
                 var chosen = Double.nan
-                for (place, row) in a.enumerated() where rows[row * count + pixel] > best {
+                for (index, row) in a.enumerated() where rows[row * count + pixel] > best {
                     best = rows[row * count + pixel]
-                    chosen = Double(place)
+                    chosen = Double(index)
                 }
                 rows[out[0] * count + pixel] = best
                 rows[out[1] * count + pixel] = chosen

@@ -111,8 +111,8 @@ struct OnnxCompiler {
             }
             let operand = try rowsAlongFeatures(node)
             let sign = node.name == "ArgMax" ? 1.0 : -1
-            let place = try program.highest(program.map(operand) { sign * $0 }).place
-            return [try label(at: place, among: operand.indices.map { "\($0)" }, areTexts: false)]
+            let index = try program.highest(program.map(operand) { sign * $0 }).index
+            return [try label(at: index, among: operand.indices.map { "\($0)" }, areTexts: false)]
         case "ArrayFeatureExtractor": return [try extracted(node)]
         case "LinearClassifier", "TreeEnsembleClassifier": return try classified(node)
         default:
@@ -202,10 +202,10 @@ struct OnnxCompiler {
             let elements = matrix.numbers
             let count = operand.count
             let (alpha, beta) = (try node.number("alpha") ?? 1, try node.number("beta") ?? 1)
-            let weights = elements.indices.map { (place: Int) -> Double in
+            let weights = elements.indices.map { (index: Int) -> Double in
                 alpha
                     * elements[
-                        isTransposed ? place : place % count * (elements.count / count) + place / count]
+                        isTransposed ? index : index % count * (elements.count / count) + index / count]
             }
             let product = try program.dense(operand, weights)
             return node.inputs.count < 3
@@ -274,7 +274,7 @@ struct OnnxCompiler {
         guard scores.count == labels.count else { throw node.mismatchError }
         let areTexts = node.attributes["classlabels_strings"] != nil
         return [
-            try label(at: program.highest(scores).place, among: labels, areTexts: areTexts),
+            try label(at: program.highest(scores).index, among: labels, areTexts: areTexts),
             Value(rows: try transformed(scores, by: node)),
         ]
     }
@@ -289,20 +289,20 @@ struct OnnxCompiler {
             return try label(at: rows(node, 1), among: labels, areTexts: list.numbers.isEmpty)
         }
         let operand = try rows(node)
-        let places = constant(node, 1)?.numbers.map { Int(exactly: $0) ?? -1 } ?? []
-        guard !places.isEmpty, places.allSatisfy(operand.indices.contains) else { throw node.mismatchError }
-        return Value(rows: places.map { operand[$0] })
+        let indices = constant(node, 1)?.numbers.map { Int(exactly: $0) ?? -1 } ?? []
+        guard !indices.isEmpty, indices.allSatisfy(operand.indices.contains) else { throw node.mismatchError }
+        return Value(rows: indices.map { operand[$0] })
     }
 
     /// Maps class indices to values. String labels, and codes that float32 cannot hold, become 1, 2, … in the
     /// model's order.
-    private mutating func label(at place: [Int], among labels: [String], areTexts: Bool) throws -> Value {
+    private mutating func label(at indexRows: [Int], among labels: [String], areTexts: Bool) throws -> Value {
         guard labels.count <= OutputClass.maxCount else {
             throw ModelError(
                 "it has \(labels.count) classes, and the limit is \(OutputClass.maxCount); merge some classes"
             )
         }
-        guard Set(labels).count == labels.count, place.count == 1 else {
+        guard Set(labels).count == labels.count, indexRows.count == 1 else {
             throw ModelError.damaged("it has a duplicate class")
         }
         let codes = areTexts ? [] : labels.compactMap { Int($0) }.filter(OutputClass.values.contains)
@@ -312,7 +312,9 @@ struct OnnxCompiler {
             : labels.enumerated().map { OutputClass(value: $0 + 1, name: $1) }
         let numbers = classes.map { Double($0.value) }
         return Value(
-            rows: try program.map(place) { $0 >= 0 && $0 < Double(numbers.count) ? numbers[Int($0)] : .nan },
+            rows: try program.map(indexRows) {
+                $0 >= 0 && $0 < Double(numbers.count) ? numbers[Int($0)] : .nan
+            },
             classes: classes)
     }
 }

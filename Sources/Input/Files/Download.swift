@@ -184,21 +184,21 @@ package final class Download: Sendable {
         var done = 0
         while done < target.count {
             guard try offset + target.count <= metadata(file).size else { throw .changed(file.address) }
-            let place = offset + done
+            let position = offset + done
             let rest = UnsafeMutableRawBufferPointer(rebasing: target[done...])
-            if let piece = state.withLock({ $0.pieces.piece(at: place) }) {
+            if let piece = state.withLock({ $0.pieces.piece(at: position) }) {
                 let part = UnsafeMutableRawBufferPointer(
-                    rebasing: rest.prefix(piece.bytes.upperBound - place))
-                if piece.read(into: part, at: place) {
+                    rebasing: rest.prefix(piece.bytes.upperBound - position))
+                if piece.read(into: part, at: position) {
                     done += part.count
                 } else {
                     piece.remove()
                     state.withLock { $0.pieces.remove(piece) }
                 }
             } else if let answer = try fetch(
-                reach(place..<place + min(rest.count, Self.maxRequest)), of: file)
+                reach(position..<position + min(rest.count, Self.maxRequest)), of: file)
             {
-                done += answer.data.dropFirst(place - answer.offset).copy(to: rest)
+                done += answer.data.dropFirst(position - answer.offset).copy(to: rest)
             }
         }
     }

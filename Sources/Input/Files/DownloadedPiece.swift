@@ -85,13 +85,13 @@ struct PieceMap {
 
     mutating func missing(_ bytes: Range<Int>) -> RangeSet<Int> {
         var missing = RangeSet(bytes)
-        var place = index(bytes.lowerBound)
-        while place < parts.count, parts[place].bytes.lowerBound < bytes.upperBound {
-            if parts[place].piece.isGone {
-                parts.remove(at: place)
+        var partIndex = index(bytes.lowerBound)
+        while partIndex < parts.count, parts[partIndex].bytes.lowerBound < bytes.upperBound {
+            if parts[partIndex].piece.isGone {
+                parts.remove(at: partIndex)
             } else {
-                missing.remove(contentsOf: parts[place].bytes)
-                place += 1
+                missing.remove(contentsOf: parts[partIndex].bytes)
+                partIndex += 1
             }
         }
         return missing

@@ -7,7 +7,7 @@ extension SourceAccess {
     /// Returns the error for a failed GDAL read at a position in the file.
     ///
     /// - Parameter fallback: the reason to give if GDAL reports none.
-    package func error<T>(at place: String, _ outcome: Captured<T>, _ fallback: String) -> RasterError {
+    package func error<T>(at position: String, _ outcome: Captured<T>, _ fallback: String) -> RasterError {
         if let pluginError = outcome.pluginError { return pluginError }
         let failure = outcome.failure
         let message = outcome.message
@@ -15,7 +15,7 @@ extension SourceAccess {
         let reason = message?.asReason(about: path) ?? fallback
         let remedy = ReadRemedy(path: path, remedy: remedy, failure: failure, message: message ?? "").text
         return RasterError(
-            "cannot read \(address.onOneLine) at \(place): \(reason); \(remedy ?? Self.remedy(failure))",
+            "cannot read \(address.onOneLine) at \(position): \(reason); \(remedy ?? Self.remedy(failure))",
             failure ?? .damaged, file: address.onOneLine)
     }
 

@@ -1,7 +1,7 @@
 import Basics
 import CGDAL
 
-// GDAL reports an error as a number and a message. This extension is the only place that interprets them.
+// GDAL reports an error as a number and a message. This extension is the only code that interprets them.
 
 extension ReadFailure {
     /// Classifies a GDAL error, or returns nil if it reveals no cause.

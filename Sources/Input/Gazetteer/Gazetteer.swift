@@ -58,12 +58,12 @@ public struct Gazetteer: Sendable {
         // A match scores 3 for a whole name, 2 for its prefix, and 1 for the prefix of a later word.
         var scores: [Int: Int] = [:]
         for wanted in Set([name, lowercased]) {
-            for place in matches("\t" + wanted + "\t") { scores[place] = 3 }
-            for place in matches("\t" + wanted) { scores[place] = max(2, scores[place] ?? 0) }
-            for place in matches(" " + wanted) { scores[place] = max(1, scores[place] ?? 0) }
+            for index in matches("\t" + wanted + "\t") { scores[index] = 3 }
+            for index in matches("\t" + wanted) { scores[index] = max(2, scores[index] ?? 0) }
+            for index in matches(" " + wanted) { scores[index] = max(1, scores[index] ?? 0) }
         }
-        let found = scores.filter { place, _ in
-            let within = Self.folded(places[place].within)
+        let found = scores.filter { index, _ in
+            let within = Self.folded(places[index].within)
             return parts.dropFirst().allSatisfy { within.contains($0) }
         }
         let best = found.sorted { a, b in
@@ -98,11 +98,11 @@ public struct Gazetteer: Sendable {
             var found: [Int] = []
             var at = 0
             while let hit = strstr(start + at, text) {
-                let place = line(at: start.distance(to: hit))
-                found.append(place)
+                let index = line(at: start.distance(to: hit))
+                found.append(index)
                 // Skip to the next line, because one match per place is enough.
-                guard place + 1 < starts.count else { break }
-                at = starts[place + 1]
+                guard index + 1 < starts.count else { break }
+                at = starts[index + 1]
             }
             return found
         }

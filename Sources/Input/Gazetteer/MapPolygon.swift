@@ -120,7 +120,7 @@ struct BorderLines {
         }
     }
 
-    private static func vertex(_ ring: MapPolygon.Ring, _ place: Int) -> [Double] {
-        [Double(ring.x[place]) / 1e5, Double(ring.y[place]) / 1e5]
+    private static func vertex(_ ring: MapPolygon.Ring, _ index: Int) -> [Double] {
+        [Double(ring.x[index]) / 1e5, Double(ring.y[index]) / 1e5]
     }
 }

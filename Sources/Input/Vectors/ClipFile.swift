@@ -153,8 +153,8 @@ extension Clip {
         var text = "{\"type\":\"MultiPolygon\",\"coordinates\":["
         for (number, rings) in polygons.enumerated() {
             text += number == 0 ? "[" : ",["
-            for (place, ring) in rings.enumerated() {
-                text += place == 0 ? "[" : ",["
+            for (index, ring) in rings.enumerated() {
+                text += index == 0 ? "[" : ",["
                 for vertex in ring.x.indices {
                     text += vertex == 0 ? "[" : ",["
                     text += "\(ring.x[vertex]),\(ring.y[vertex])]"

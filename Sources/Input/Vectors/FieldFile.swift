@@ -76,7 +76,7 @@ public struct FieldFile {
                 inLayers: layers.map(\.name), of: takesPoints ? "points" : "polygons", for: "fields")
         }
         let named = try columns.names(of: layer, warnings: &warnings)
-        guard columns.choice.coordinateColumns == nil || !layer.placeColumns.isEmpty else {
+        guard columns.choice.coordinateColumns == nil || !layer.coordinateColumns.isEmpty else {
             throw RasterError(
                 "it has its own geometries, so it needs no coordinate columns; leave out `field_place`")
         }
@@ -92,7 +92,7 @@ public struct FieldFile {
         let faults = try layer.faults + (crs == .wgs84 ? checkDegrees(layer) : [])
         let empty = shapes.indices.filter { shapes[$0].isEmpty }
         guard !empty.isEmpty else { return }
-        let rows = empty.map { layer.places.isEmpty ? "row \($0 + 1)" : layer.places[$0] }
+        let rows = empty.map { layer.rowPositions.isEmpty ? "row \($0 + 1)" : layer.rowPositions[$0] }
         let reasons = faults.isEmpty ? Self.abbreviatedList(rows) : faults.prefix(3).joined(separator: "; ")
         self.warnings.append(
             "\(empty.count) of \(names.count) fields \(empty.count == 1 ? "has" : "have") no "
@@ -107,11 +107,11 @@ public struct FieldFile {
             let others = Self.abbreviatedList(layers.filter { $0 != layer.name })
             notes.append("the layer \(layer.name.quoted) is read, not \(others) (change with `field_layer`)")
         }
-        if !layer.placeColumns.isEmpty {
-            let titles = layer.placeColumns.map(\.quoted).joined(separator: ", ")
+        if !layer.coordinateColumns.isEmpty {
+            let titles = layer.coordinateColumns.map(\.quoted).joined(separator: ", ")
             notes.append("locations are read from \(titles) (change with `field_place`)")
         }
-        let isGuess = !isCRSGiven && (layer.crs == nil || !layer.placeColumns.isEmpty)
+        let isGuess = !isCRSGiven && (layer.crs == nil || !layer.coordinateColumns.isEmpty)
         notes.append(
             "coordinates are \(isGuess ? "assumed to be " : "")in \(crs.title) (change with `field_crs`)")
         if layer.closedLines > 0 {
@@ -134,8 +134,8 @@ public struct FieldFile {
             guard let (x, y) = zip(ring.x, ring.y).first(where: { abs($0) > 540 || abs($1) > 90.001 }) else {
                 continue
             }
-            let place = layer.places.isEmpty ? "row \(row + 1)" : layer.places[row]
-            let fault = "\(place): \(x),\(y) is not a longitude and latitude"
+            let position = layer.rowPositions.isEmpty ? "row \(row + 1)" : layer.rowPositions[row]
+            let fault = "\(position): \(x),\(y) is not a longitude and latitude"
             guard abs(x) > 90 || abs(y) > 180 else {
                 throw RasterError("\(fault); are latitude and longitude swapped?")
             }
@@ -222,11 +222,11 @@ extension FieldFile {
     ///
     /// - Throws: `RasterError` if PROJ has no transformation from the file's CRS.
     public func bounds(of numbers: some Sequence<Int>, in target: CRS) throws -> [Bounds?] {
-        let place = try reprojection(in: target)
+        let reproject = try reprojection(in: target)
         let isGeographic = try CoordinateSystem(target).isGeographic
         return numbers.map { number in
-            let rings = shapes[number].outlines.map { place($0, true) }
-            let all = rings + [place(shapes[number].points, false)]
+            let rings = shapes[number].outlines.map { reproject($0, true) }
+            let all = rings + [reproject(shapes[number].points, false)]
             let corners = Ring(x: all.flatMap(\.x), y: all.flatMap(\.y))
             return (isGeographic ? corners.unwrapped : corners).bounds
         }
@@ -270,12 +270,12 @@ extension FieldFile {
         throws -> FieldOutlines
     {
         var outlines = FieldOutlines(columns: grid.columns, rows: grid.rows)
-        let place = try reprojection(in: grid.crs)
+        let reproject = try reprojection(in: grid.crs)
         let isGeographic = try CoordinateSystem(grid.crs).isGeographic
         let wasProjected = try !CoordinateSystem(crs).isGeographic
         for number in numbers {
-            let parts = shapes[number].polygons.map { $0.map { place($0, true) } }
-            let points = place(shapes[number].points, false)
+            let parts = shapes[number].polygons.map { $0.map { reproject($0, true) } }
+            let points = reproject(shapes[number].points, false)
             let corners = parts.joined().flatMap(\.x) + points.x
             if corners.contains(where: \.isNaN) {
                 guard corners.allSatisfy(\.isNaN) else {
@@ -296,7 +296,7 @@ extension FieldFile {
                 }
             var seen: Set<FieldOutlines.Ring> = []
             for (x, y) in zip(points.x, points.y) {
-                let (column, row) = grid.place(x: x, y: y, isGeographic: isGeographic)
+                let (column, row) = grid.pixelCoordinates(x: x, y: y, isGeographic: isGeographic)
                 let square =
                     dot.map { FieldOutlines.Ring.square(x: column - $0 / 2, y: row - $0 / 2, side: $0) }
                     ?? .square(x: column.rounded(.down), y: row.rounded(.down), side: 1)

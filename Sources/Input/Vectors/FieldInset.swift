@@ -76,9 +76,9 @@ private struct GroundPlane {
 
     private func inSourceCRS(_ ring: Ring) -> Ring {
         var result = ring
-        for (place, (x, y)) in zip(ring.x, ring.y).enumerated() {
-            result.x[place] = centre.x + (north.y * x - east.y * y) / determinant
-            result.y[place] = centre.y + (east.x * y - north.x * x) / determinant
+        for (index, (x, y)) in zip(ring.x, ring.y).enumerated() {
+            result.x[index] = centre.x + (north.y * x - east.y * y) / determinant
+            result.y[index] = centre.y + (east.x * y - north.x * x) / determinant
         }
         return result
     }

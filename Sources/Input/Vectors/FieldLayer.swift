@@ -66,9 +66,9 @@ struct FieldLayer {
     /// The integer columns formatted without decimals, for use as names.
     private var integerColumns: [String: [String]] = [:]
     /// The table columns that supplied the coordinates.
-    private(set) var placeColumns: [String] = []
+    private(set) var coordinateColumns: [String] = []
     /// The position of each row in a text file, such as `line 12`.
-    private(set) var places: [String] = []
+    private(set) var rowPositions: [String] = []
     /// The number of rows whose closed lines became polygons.
     private(set) var closedLines = 0
 
@@ -140,8 +140,8 @@ struct FieldLayer {
 
     private init(_ layer: FeatureLayer, of file: FeatureFile, limit: FieldLimit) throws {
         let kind = file.kind
-        placeColumns = file.coordinateColumns
-        places = layer.features.map(\.place)
+        coordinateColumns = file.coordinateColumns
+        rowPositions = layer.features.map(\.position)
         kinds = layer.kinds.compactMapValues(FieldColumn.Kind.init)
         name = layer.crs ?? "degrees"
         crs = try layer.parsedCRS
@@ -149,7 +149,7 @@ struct FieldLayer {
         for (row, feature) in layer.features.enumerated() {
             let polygons = PolygonList()
             feature.copyPolygons(to: polygons)
-            let points = feature.parts.compactMap { if case .point(let place) = $0 { place } else { nil } }
+            let points = feature.parts.compactMap { if case .point(let point) = $0 { point } else { nil } }
             if polygons.isEmpty {
                 let lines = feature.parts.compactMap { if case .line(let line) = $0 { line } else { nil } }
                 // A GPS receiver begins a new segment after each pause.
@@ -182,8 +182,8 @@ struct FieldLayer {
             readNumbers(besides: layer.isTable ? nil : "name")
         }
         // Whatever their order, a placemark's name is the first of its columns.
-        if kind != .geoJSON, !layer.isTable, let place = columns.firstIndex(of: "name") {
-            columns.insert(columns.remove(at: place), at: 0)
+        if kind != .geoJSON, !layer.isTable, let index = columns.firstIndex(of: "name") {
+            columns.insert(columns.remove(at: index), at: 0)
         }
         let ids = layer.features.map { $0.id ?? "" }
         guard values["id"] == nil, ids.contains(where: { !$0.isEmpty }) else { return }
@@ -250,17 +250,17 @@ struct FieldLayer {
             areIDsRowNumbers = areIDsRowNumbers && OGR_F_GetFID(feature) == rows.count
             if !keyName.isEmpty { ids.append("\(OGR_F_GetFID(feature))") }
             add(polygons, points)
-            keptColumns.removeAll { place in
-                let column = all[place]
-                let value = all[place].text(feature)
-                found[place].append(value)
+            keptColumns.removeAll { index in
+                let column = all[index]
+                let value = all[index].text(feature)
+                found[index].append(value)
                 if column.hasFraction(feature) { fractional.insert(column.name) }
                 guard !needed.contains(column.name) else { return false }
                 // Empty or repeated values cannot name rows, so most columns drop out early.
-                return value.isEmpty || !seen[place].insert(value).inserted
+                return value.isEmpty || !seen[index].insert(value).inserted
             }
         }
-        for place in keptColumns { values[columns[place]] = found[place] }
+        for index in keptColumns { values[columns[index]] = found[index] }
         // GDAL counts features without an id from 0.
         if !keyName.isEmpty, !columns.contains(keyName), driver != "GeoJSON" || !areIDsRowNumbers {
             key = (keyName, ids)

@@ -35,7 +35,7 @@ public struct PlaceFile {
         for (number, feature) in layer.features.enumerated() {
             guard case .shape(let shape) = feature.geometry else { continue }
             layer.features[number].geometry =
-                Feature(at: feature.place, []) {
+                Feature(at: feature.position, []) {
                     try shape.moved { positions in
                         var (x, y) = (positions.map(\.longitude), positions.map(\.latitude))
                         transform.transform(x: &x, y: &y)
@@ -112,9 +112,9 @@ public struct PlaceFile {
             let fields = columns.map {
                 ($0.name, $0.text(feature).trimmingCharacters(in: .whitespacesAndNewlines))
             }
-            let place = "feature \(features.count + skipped + 1)"
+            let position = "feature \(features.count + skipped + 1)"
             guard let shape = OGR_F_GetGeometryRef(feature), OGR_G_IsEmpty(shape) == 0 else {
-                features.append(Feature(at: place, fields) { nil })
+                features.append(Feature(at: position, fields) { nil })
                 continue
             }
             if crs == nil { try checkDegrees(shape, of: name) }
@@ -122,7 +122,7 @@ public struct PlaceFile {
                 skipped += 1
                 continue
             }
-            features.append(Feature(at: place, fields) { try FeatureShape(geoJSON: Json(text)) })
+            features.append(Feature(at: position, fields) { try FeatureShape(geoJSON: Json(text)) })
         }
         if crs == nil, !features.isEmpty {
             warnings.append(

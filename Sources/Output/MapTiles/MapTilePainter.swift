@@ -140,13 +140,13 @@ public final class MapTilePainter {
         repeat {
             let pixel = Double(1 << level)
             let whole = pixels.window(ofLevel: level)
-            func place(_ value: Double, _ most: Int) -> Int {
+            func clampedIndex(_ value: Double, _ most: Int) -> Int {
                 Int(max(-1, min(Double(most) + 1, (value / pixel).rounded(.down))))
             }
-            let (x, y) = (place(left, whole.width) - 1, place(top, whole.height) - 1)
+            let (x, y) = (clampedIndex(left, whole.width) - 1, clampedIndex(top, whole.height) - 1)
             window = PixelWindow(
-                x: x, y: y, width: place(right, whole.width) - x + 2,
-                height: place(bottom, whole.height) - y + 2
+                x: x, y: y, width: clampedIndex(right, whole.width) - x + 2,
+                height: clampedIndex(bottom, whole.height) - y + 2
             ).intersection(whole)
             level += 1
         } while window.count > 4 << 20 && level <= pixels.deepestLevel

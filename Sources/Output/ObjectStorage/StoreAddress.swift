@@ -67,8 +67,8 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// Returns the URL of a file or subfolder.
     public func address(of names: [String]) -> String {
-        let place = account.map { "\(bucket)@\($0).dfs.core.windows.net" } ?? bucket
-        return store == nil ? "file://" + path(of: names) : location(of: names, in: place).spelling
+        let authority = account.map { "\(bucket)@\($0).dfs.core.windows.net" } ?? bucket
+        return store == nil ? "file://" + path(of: names) : location(of: names, in: authority).spelling
     }
 
     /// Returns the path components of a URL relative to this folder, however the URL is spelled, or nil if it

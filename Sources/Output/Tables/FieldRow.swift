@@ -101,10 +101,10 @@ package enum TableCell {
         guard !number.isNaN else { return }
         guard number != 0 else { return text.append(UInt8(ascii: "0")) }
         var scale = 1e7
-        var places = 7
-        while abs(number) * scale < 1e5, places < 15 {
+        var decimals = 7
+        while abs(number) * scale < 1e5, decimals < 15 {
             scale *= 10
-            places += 1
+            decimals += 1
         }
         guard abs(number) < 1e11 else {
             text += "\(Float(number))".utf8
@@ -112,18 +112,18 @@ package enum TableCell {
         }
         var digits = Int((abs(number) * scale).rounded())
         guard digits != 0 else { return text.append(UInt8(ascii: "0")) }
-        while places > 0, digits % 10 == 0 {
+        while decimals > 0, digits % 10 == 0 {
             digits /= 10
-            places -= 1
+            decimals -= 1
         }
         if number < 0 { text.append(UInt8(ascii: "-")) }
         let start = text.count
         // Digits are written in reverse order, with at least one before the decimal point.
-        while digits > 0 || places >= 0 {
+        while digits > 0 || decimals >= 0 {
             text.append(UInt8(ascii: "0") + UInt8(digits % 10))
             digits /= 10
-            places -= 1
-            if places == 0 { text.append(UInt8(ascii: ".")) }
+            decimals -= 1
+            if decimals == 0 { text.append(UInt8(ascii: ".")) }
         }
         text[start...].reverse()
     }

@@ -53,16 +53,16 @@ public struct FieldSum {
     /// Merges two sorted histograms. Entries of equal value keep their order, with those of `a` first.
     private static func merged(_ a: [Entry], _ b: [Entry]) -> [Entry] {
         var merged = [Entry]()
-        var place = 0
+        var index = 0
         merged.reserveCapacity(a.count + b.count)
         for entry in a {
-            while place < b.count, b[place].value < entry.value {
-                merged.append(b[place])
-                place += 1
+            while index < b.count, b[index].value < entry.value {
+                merged.append(b[index])
+                index += 1
             }
             merged.append(entry)
         }
-        return merged + b[place...]
+        return merged + b[index...]
     }
 
     /// Returns the weighted quantiles for fractions given in ascending order.
@@ -75,21 +75,22 @@ public struct FieldSum {
         var found = [Double]()
         var weightBelow = 0.0
         var pixelsBelow = 0.0
-        var last = (value: Double(entries[0].value), place: 0.0)
+        var last = (value: Double(entries[0].value), position: 0.0)
         for entry in entries {
             let weight = entry.weight / Double(entry.count)
             let value = Double(entry.value)
             // Positions run from 0 to total · (count − 1). This is the position of the entry's first pixel.
             let first = pixelsBelow * weight + (count - 1) * weightBelow
             while found.count < shares.count, shares[found.count] * total * (count - 1) <= first {
-                let place = shares[found.count] * total * (count - 1)
-                let fraction = first > last.place ? (place - last.place) / (first - last.place) : 1
+                let position = shares[found.count] * total * (count - 1)
+                let fraction =
+                    first > last.position ? (position - last.position) / (first - last.position) : 1
                 found.append(last.value + fraction * (value - last.value))
             }
             pixelsBelow += Double(entry.count)
             weightBelow += entry.weight
             last = (value, (pixelsBelow - 1) * weight + (count - 1) * (weightBelow - weight))
-            while found.count < shares.count, shares[found.count] * total * (count - 1) <= last.place {
+            while found.count < shares.count, shares[found.count] * total * (count - 1) <= last.position {
                 found.append(value)
             }
         }

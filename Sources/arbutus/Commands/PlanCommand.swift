@@ -45,7 +45,7 @@ struct PlanCommand: RequestCommand {
             )
         try machine.verify(plan, from: sources)
         let job = RenderPlan(request: planned, plan: plan, fingerprint: try EngineFingerprint().text)
-        let store = BlobStore(reading: try machine.place.folder())
+        let store = BlobStore(reading: try machine.storeOptions.folder())
         let finished = job.parts.flatMap(\.keys).filter { store.find($0, verify: false) != nil }
         let report = try PlanReport(job, finished: Set(finished), limits: limits)
         try Terminal.print(json ? JSONText.of(report) : report.text(width: Terminal.outputColumns))

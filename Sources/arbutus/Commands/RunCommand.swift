@@ -83,7 +83,7 @@ struct RunCommand: RequestCommand {
         guard listen == nil else {
             throw RequestError("--listen needs --together; add --together, or leave out --listen")
         }
-        Downloads.cache(in: try machine.place.folder())
+        Downloads.cache(in: try machine.storeOptions.folder())
         let began = ContinuousClock.now
         let receivedBefore = Downloads.bytesReceived
         let found = try request.search.resolveSearch(wanted, on: cluster)
@@ -98,7 +98,7 @@ struct RunCommand: RequestCommand {
         let job = RenderPlan(
             request: planned, plan: plan, fingerprint: try EngineFingerprint().text, sources: sources)
         let runner = JobRunner(
-            job: job, store: try BlobStore(folder: machine.place.folder()), limits: limits,
+            job: job, store: try BlobStore(folder: machine.storeOptions.folder()), limits: limits,
             functions: host.map { .chunks($0.session) })
         var facts = RunFacts()
         facts.planningSeconds = (facts.started - began).inSeconds
@@ -122,7 +122,7 @@ struct RunCommand: RequestCommand {
                 "invalid address \(RequestError.quoted(listen ?? host)) for --listen: use a name or "
                     + "an IP address of this machine, without a port")
         }
-        let storeFolder = machine.place.store == nil ? nil : try machine.place.folder()
+        let storeFolder = machine.storeOptions.store == nil ? nil : try machine.storeOptions.folder()
         let folder = try RendezvousFolder(sharedFolder, command: try TogetherRun.name(of: wanted, into: out))
         let options = SharedJob.Options(
             out: out, inputs: request.requestFile.map { [$0] } ?? [], limits: limits, output: output,

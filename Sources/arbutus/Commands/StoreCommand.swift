@@ -15,13 +15,13 @@ struct StoreSize: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "size", abstract: "Shows the size of the cache.")
 
-    @OptionGroup var place: StoreOptions
+    @OptionGroup var storeOptions: StoreOptions
 
     @Flag(help: "Write the cache statistics as JSON to stdout.")
     var json = false
 
     mutating func run() throws {
-        let store = BlobStore(reading: try place.existing())
+        let store = BlobStore(reading: try storeOptions.existing())
         let report = CacheReport(folder: store.folder, usage: store.usage())
         try Terminal.print(json ? JSONText.of(report) : report.text)
     }
@@ -32,7 +32,7 @@ struct StoreCollect: ParsableCommand {
         commandName: "gc",
         abstract: "Deletes old downloads, then old results, until the cache is within its limit.")
 
-    @OptionGroup var place: StoreOptions
+    @OptionGroup var storeOptions: StoreOptions
 
     @Flag(help: "Delete everything that no running job needs.")
     var all = false
@@ -41,7 +41,7 @@ struct StoreCollect: ParsableCommand {
     var json = false
 
     mutating func run() throws {
-        let store = try BlobStore(folder: place.existing())
+        let store = try BlobStore(folder: storeOptions.existing())
         let freed = store.collect(everything: all)
         let report = CacheReport(folder: store.folder, usage: store.usage(), freed: freed)
         try Terminal.print(json ? JSONText.of(report) : report.text)

@@ -53,7 +53,7 @@ struct TableCommand: ParsableCommand {
             measuring: request, of: indices.flatMap(ArgumentText.list),
             fingerprint: try EngineFingerprint().text)
         try output.warn(job.plan.mergedWarnings.filter { $0.code == .fields })
-        let store = try BlobStore(folder: machine.place.folder())
+        let store = try BlobStore(folder: machine.storeOptions.folder())
         let summary = try JobRunner(job: job, store: store, limits: try machine.limits()).run(into: out)
         try output.finish(summary)
         if summary.state == .partial { throw ExitCode(ExitStatus.partial) }

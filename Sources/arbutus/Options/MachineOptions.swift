@@ -39,7 +39,7 @@ struct MachineOptions: ParsableArguments {
                 """))
     var verifyInputs = false
 
-    @OptionGroup var place: StoreOptions
+    @OptionGroup var storeOptions: StoreOptions
 
     /// Implements `--verify-inputs`, and reports on stderr which files are intact and which have no checksum.
     ///

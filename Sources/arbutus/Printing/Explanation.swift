@@ -60,7 +60,7 @@ struct Explanation: Codable {
         latitude: Double
     ) throws {
         let transform = try CoordinateTransform(from: CRS("EPSG:4326"), to: plan.grid.crs)
-        guard let point = transform.place(x: longitude, y: latitude, on: plan.grid),
+        guard let point = transform.point(x: longitude, y: latitude, on: plan.grid),
             let pixel = plan.grid.pixel(at: point)
         else {
             throw RequestError(

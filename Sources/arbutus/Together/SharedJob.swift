@@ -98,7 +98,7 @@ final class SharedJob: SingleJobDelegate {
                     printer.report($0)
                 })
             let content = JobContent(
-                request: request, plan: plan, fingerprint: fingerprint, signed: sources.places.signed)
+                request: request, plan: plan, fingerprint: fingerprint, signed: sources.locations.signed)
             planningSeconds.withLock { $0 = (.now - began).inSeconds }
             let job = content.job
             // If neither the plan nor the files have changed since the last round, its result still holds.

@@ -48,7 +48,7 @@ import Testing
             columns: 5,
             rows: 7)
         try folder.stream("a.tif") {
-            _ = try CogWriter.write(CogImage(grid: grid, bandName: "a"), to: $0, place: { _, _, _ in nil })
+            _ = try CogWriter.write(CogImage(grid: grid, bandName: "a"), to: $0, locate: { _, _, _ in nil })
         }
         let dataset = try Dataset(opening: folder.path + "/a.tif")
         var transform = [Double](repeating: 0, count: 6)

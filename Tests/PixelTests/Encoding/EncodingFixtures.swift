@@ -164,7 +164,7 @@ struct TestImage {
                 let cog = CogImage(grid: grid, bandName: "ndvi", items: items, statistics: statistics)
                 return try CogWriter.write(
                     cog, to: file,
-                    place: { level, row, column in
+                    locate: { level, row, column in
                         places[[level, row, column]].map {
                             BlockLocation(
                                 fileDescriptor: spool.descriptor, offset: $0.lowerBound, length: $0.count)

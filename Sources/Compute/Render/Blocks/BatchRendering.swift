@@ -105,13 +105,13 @@ struct BatchRendering: Sendable {
         let firstRuns = sweeps.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.runs.count) }
         let prefetch = prefetch(sweeps)
         defer { prefetch?.end() }
-        @Sendable func computeStep(_ place: Int, _ shouldContinue: (Double) -> Bool) {
-            let didCompute = slots[unclaimed[place]].fill {
+        @Sendable func computeStep(_ index: Int, _ shouldContinue: (Double) -> Bool) {
+            let didCompute = slots[unclaimed[index]].fill {
                 step(
-                    by: sweeps[place], finished: { prefetch?.finished(firstRuns[place] + $0) }, shouldContinue
+                    by: sweeps[index], finished: { prefetch?.finished(firstRuns[index] + $0) }, shouldContinue
                 )
             }
-            for run in firstRuns[place]..<firstRuns[place + 1] where !didCompute { prefetch?.finished(run) }
+            for run in firstRuns[index]..<firstRuns[index + 1] where !didCompute { prefetch?.finished(run) }
         }
         // Spare cores take whole time steps if all are short. Otherwise they share the scenes of each step.
         guard unclaimed.contains(where: { TaskDepth.isDeep(task.steps[$0].cacheKey.scenes) }) else {
@@ -119,9 +119,9 @@ struct BatchRendering: Sendable {
                 unclaimed.count, while: { shouldContinue(Double($0) / Double(unclaimed.count)) },
                 { computeStep($0) { _ in true } })
         }
-        return unclaimed.indices.allSatisfy { place in
-            computeStep(place) { shouldContinue((Double(place) + $0) / Double(unclaimed.count)) }
-            return shouldContinue(Double(place + 1) / Double(unclaimed.count))
+        return unclaimed.indices.allSatisfy { index in
+            computeStep(index) { shouldContinue((Double(index) + $0) / Double(unclaimed.count)) }
+            return shouldContinue(Double(index + 1) / Double(unclaimed.count))
         }
     }
 

@@ -113,10 +113,10 @@ final class BlockRenderer {
         counts = (counts.blocks + insideClip.count, counts.scenes + sharedState.totals.scenes)
         guard let renderedBlocks else { return nil }
         return batch.indices.map { number in
-            guard let place = insideClip.firstIndex(of: number) else {
+            guard let slot = insideClip.firstIndex(of: number) else {
                 return unreadable(batch[number], for: [])
             }
-            var image = renderedBlocks[place]
+            var image = renderedBlocks[slot]
             if case .success(let inside?) = clipMasks[number] {
                 for index in image.planes.indices { image.planes[index].cut(to: inside) }
             }

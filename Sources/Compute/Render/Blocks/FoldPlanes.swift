@@ -52,6 +52,6 @@ struct FoldPlanes: Sendable {
     /// - Returns: the graph nodes that the statistic computes, with their planes.
     func finish() -> [(Int, PooledPlane<Float>)] {
         for span in spans { fold.running.finish(memory(of: span)) }
-        return fold.results.map { ($0.node, (results + [state])[$0.place]) }
+        return fold.results.map { ($0.node, (results + [state])[$0.operand]) }
     }
 }

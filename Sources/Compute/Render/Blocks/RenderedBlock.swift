@@ -99,8 +99,8 @@ extension FinishedPlane {
                 }
                 arb_settle_reasons(planes, depth, reasons, size)
             }
-            for (place, plane) in planes.enumerated() {
-                arb_blank(plane, reasons, values + place * count + first, size)
+            for (index, plane) in planes.enumerated() {
+                arb_blank(plane, reasons, values + index * count + first, size)
             }
             if let node = output.provenance {
                 arb_whole_numbers(

@@ -181,7 +181,7 @@ final class SweepRendering: Sendable {
                 }
             }
             guard !failures.isEmpty else { continue }
-            blocks[block].withLock { $0.failures += failures.map { (scene.place, $0) } }
+            blocks[block].withLock { $0.failures += failures.map { (scene.position, $0) } }
         }
         let nodes = merged.flatMap { input, plane in
             sweep.planes[input, default: []].map { ($0.node, UnsafePointer(plane)) }

@@ -260,9 +260,9 @@ final class SceneObserver {
         let first = view.target.destination ?? values
         view.target.blank(values, reasons, into: first, count: window.count)
         var resultPlanes = [first] + (1..<choice.planes.count).map { values + $0 * window.count }
-        for (place, name) in names.enumerated() where view.target.input.pick == .bySpectrum {
+        for (index, name) in names.enumerated() where view.target.input.pick == .bySpectrum {
             let rule = scene.radiometry[name]!
-            let plane = scratch.floats(.spectrum(place), atLeast: window.count)
+            let plane = scratch.floats(.spectrum(index), atLeast: window.count)
             arb_reflectance(
                 planes[name]!, Float(rule.offset), Float(rule.scale), rule.lowerBound(plan.rules.clamp),
                 plane, window.count)
@@ -311,11 +311,11 @@ final class SceneObserver {
         let values = scratch.floats(.plane(1), atLeast: choice.planes.count * count)
         let reasons = scratch.uint8s(.plane(2), atLeast: count)
         let spare = scratch.uint8s(.spareReasons, atLeast: count)
-        for (place, formula) in choice.planes.enumerated() {
+        for (index, formula) in choice.planes.enumerated() {
             IndexKernel.compute(
                 formula, planes: formula.isReflectance ? filled : samples, radiometry: radiometry,
-                setting: setting, clamp: plan.rules.clamp, count: count, out: values + place * count,
-                reason: place == 0 ? reasons : spare)
+                setting: setting, clamp: plan.rules.clamp, count: count, out: values + index * count,
+                reason: index == 0 ? reasons : spare)
         }
         guard choice.planes.count > 1 else { return (values, reasons) }
         if choice.isGuided, case .byValue(let worst) = plan.rules.select.pick {
@@ -335,9 +335,9 @@ final class SceneObserver {
         let observed = choice.bands.map { name in
             (name, ObservedBand(samples: sampled.planes[name]!, radiometry: scene.radiometry[name]!))
         }
-        for (place, (name, band)) in observed.enumerated() where scene.bands[name]?.band.nodata.zero == .dark
+        for (index, (name, band)) in observed.enumerated() where scene.bands[name]?.band.nodata.zero == .dark
         {
-            let filled = scratch.floats(.filled(place), atLeast: count)
+            let filled = scratch.floats(.filled(index), atLeast: count)
             DarkPixels(others: observed.filter { $0.0 != name }.map(\.1)).fill(
                 band.samples, count: count, with: -Float(band.radiometry.offset), into: filled)
             planes[name] = filled
@@ -422,9 +422,9 @@ final class SceneObserver {
                 models: try models.get(of: plan, from: sources))
         }
         let names = Set(wanted.flatMap { choices.all[$0].reads }).sorted()
-        for (place, name) in names.enumerated() {
+        for (slot, name) in names.enumerated() {
             do {
-                try sample(scene.bands[name]!, name, place, group.mask, window, into: &sampled)
+                try sample(scene.bands[name]!, name, slot, group.mask, window, into: &sampled)
             } catch {
                 sampled.readErrors[name] = RasterError(error)
             }
@@ -443,19 +443,19 @@ final class SceneObserver {
         return sampled
     }
 
-    /// - Parameter place: the index of the band among those sampled together, which selects its buffer.
+    /// - Parameter slot: the index of the band among those sampled together, which selects its buffer.
     private func sample(
-        _ band: SampledBand, _ name: String, _ place: Int, _ mask: MaskGroup.Mask?, _ window: PixelWindow,
+        _ band: SampledBand, _ name: String, _ slot: Int, _ mask: MaskGroup.Mask?, _ window: PixelWindow,
         into sampled: inout SampledBands
     ) throws {
         let method = band.band.resampling(plan.rules.resampling)
-        let plane = scratch.floats(.band(place), atLeast: window.count)
+        let plane = scratch.floats(.band(slot), atLeast: window.count)
         try sampler.sample(band, window, method, without: mask?.samples, into: plane)
         sampled.planes[name] = plane
         guard let mask, mask.samples.takeFoundMasked() else { return }
         let unmasked = scratch.floats(.unmasked, atLeast: window.count)
         try sampler.sample(band, window, method, without: nil, into: unmasked)
-        let lostToMask = scratch.uint8s(.lost(place), atLeast: window.count)
+        let lostToMask = scratch.uint8s(.lost(slot), atLeast: window.count)
         for pixel in 0..<window.count {
             let isLost = plane[pixel].isNaN && !unmasked[pixel].isNaN
             if isLost { plane[pixel] = unmasked[pixel] }

@@ -7,11 +7,11 @@ import Synchronization
 /// disk. It is thread-safe.
 final class SeriesStore: Sendable {
     /// The location of stored bytes. `@unchecked` is safe because they are written once, before any read.
-    enum Place: @unchecked Sendable {
+    enum Storage: @unchecked Sendable {
         case memory(UnsafeMutableRawPointer)
         case disk(Int)
 
-        fileprivate func advanced(by bytes: Int) -> Place {
+        fileprivate func advanced(by bytes: Int) -> Storage {
             switch self {
             case .memory(let start): .memory(start + bytes)
             case .disk(let offset): .disk(offset + bytes)
@@ -24,7 +24,7 @@ final class SeriesStore: Sendable {
         /// A bit for each group of `ARB_GROUP` pixels, which is set if the group has a value.
         fileprivate let present: UnsafeMutablePointer<UInt64>
         /// The location is nil if all pixels are nodata.
-        fileprivate var place: Place?
+        fileprivate var storage: Storage?
 
         fileprivate init(pixels: Int) {
             let words = pixels / (64 * Int(ARB_GROUP)) + 1
@@ -34,14 +34,14 @@ final class SeriesStore: Sendable {
 
         deinit { present.deallocate() }
 
-        var isOnDisk: Bool { if case .disk = place { true } else { false } }
+        var isOnDisk: Bool { if case .disk = storage { true } else { false } }
 
         /// - Parameter buffer: receives the pixels if they are on disk, and is advanced past them.
         func row(
             _ pixels: Range<Int>, from spill: SpillFile, through buffer: inout UnsafeMutablePointer<Float>
         ) throws -> RowValues {
             let skipped = arb_groups_before(present, pixels.lowerBound)
-            switch place?.advanced(by: skipped * groupBytes) {
+            switch storage?.advanced(by: skipped * groupBytes) {
             case nil: return RowValues(packed: buffer, present: present)
             case .memory(let start):
                 return RowValues(packed: start.assumingMemoryBound(to: Float.self), present: present)
@@ -55,7 +55,7 @@ final class SeriesStore: Sendable {
     }
 
     private struct Chunk {
-        let place: Place
+        let storage: Storage
         let isCounted: Bool
         var used = 0
     }
@@ -90,7 +90,7 @@ final class SeriesStore: Sendable {
 
     deinit {
         for chunk in chunks.withLock({ $0 }) {
-            switch chunk.place {
+            switch chunk.storage {
             case .memory(let start):
                 memory.returnChunk(
                     .init(bytes: .init(start: start, count: chunkBytes)), wasCounted: chunk.isCounted)
@@ -107,9 +107,9 @@ final class SeriesStore: Sendable {
         let bytes =
             arb_mark_groups(values, pixels.lowerBound, pixels.upperBound, plane.present) * Self.groupBytes
         guard bytes > 0 else { return plane }
-        let place = try reserve(bytes)
-        plane.place = place
-        switch place {
+        let storage = try reserve(bytes)
+        plane.storage = storage
+        switch storage {
         case .memory(let start):
             arb_pack_groups(
                 values, plane.present, pixels.upperBound, start.assumingMemoryBound(to: Float.self),
@@ -123,18 +123,18 @@ final class SeriesStore: Sendable {
     }
 
     /// Stores bytes without packing them.
-    func add(bytes: UnsafePointer<UInt8>, count: Int) throws -> Place {
-        let place = try reserve(count)
-        switch place {
+    func add(bytes: UnsafePointer<UInt8>, count: Int) throws -> Storage {
+        let storage = try reserve(count)
+        switch storage {
         case .memory(let start): start.copyMemory(from: bytes, byteCount: count)
         case .disk(let offset): try spill.write(bytes, count: count, at: offset)
         }
-        return place
+        return storage
     }
 
     /// Returns the bytes stored at a location. They are valid until `scratch` is used again.
-    func bytes(at place: Place, count: Int, _ scratch: Scratch) throws -> UnsafeMutablePointer<UInt8> {
-        switch place {
+    func bytes(at storage: Storage, count: Int, _ scratch: Scratch) throws -> UnsafeMutablePointer<UInt8> {
+        switch storage {
         case .memory(let start): return start.assumingMemoryBound(to: UInt8.self)
         case .disk(let offset):
             let buffer = scratch.uint8s(.spilled, atLeast: count)
@@ -143,7 +143,7 @@ final class SeriesStore: Sendable {
         }
     }
 
-    private func reserve(_ count: Int) throws -> Place {
+    private func reserve(_ count: Int) throws -> Storage {
         let bytes = (count + 63) / 64 * 64
         precondition(bytes <= chunkBytes, "\(bytes) bytes for chunks of \(chunkBytes)")
         return try chunks.withLock { chunks in
@@ -155,12 +155,12 @@ final class SeriesStore: Sendable {
                 let start = memory.takeChunk(chunkBytes, within: isCounted ? limit : nil)?.bytes.baseAddress
                 chunks.append(
                     Chunk(
-                        place: try start.map(Place.memory) ?? .disk(spill.allocate(chunkBytes)),
+                        storage: try start.map(Storage.memory) ?? .disk(spill.allocate(chunkBytes)),
                         isCounted: isCounted))
             }
             let number = fitting ?? chunks.count - 1
             defer { chunks[number].used += bytes }
-            return chunks[number].place.advanced(by: chunks[number].used)
+            return chunks[number].storage.advanced(by: chunks[number].used)
         }
     }
 }

@@ -9,7 +9,7 @@ struct StepValues: Sendable {
         /// The pixel values, keyed by the node of the computation graph.
         var planes: [Int: SeriesStore.Plane] = [:]
         /// The `Reason` codes of the pixels, for each input of the graph.
-        var reasons: [SeriesStore.Place] = []
+        var reasons: [SeriesStore.Storage] = []
         var failures: [RasterError] = []
     }
 

@@ -52,8 +52,8 @@ public enum FieldProbe {
                 let part = fields.windows(in: block).last { $0.contains(box) } ?? block
                 let rendered = renderer.render(part, of: task, rows: box.y - part.y..<box.endY - part.y)
                 defer { rendered.recycle() }
-                for (place, share) in shares.enumerated() where share > 0 {
-                    let (column, row) = (box.x + place % (box.width + 1), box.y + place / (box.width + 1))
+                for (index, share) in shares.enumerated() where share > 0 {
+                    let (column, row) = (box.x + index % (box.width + 1), box.y + index / (box.width + 1))
                     let pixel = (row - part.y) * part.width + column - part.x
                     pixels.append(
                         FieldPixel(

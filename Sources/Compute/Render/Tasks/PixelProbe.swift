@@ -111,16 +111,16 @@ public final class PixelProbe {
         guard rendered.failures.isEmpty else { return finding }
         let scene = plan.scenes[number]
         for name in plan.usedBands {
-            guard let band = scene.bands[name], let place = try nearest(centre, in: band.grid) else {
+            guard let band = scene.bands[name], let sourcePixel = try nearest(centre, in: band.grid) else {
                 continue
             }
             var number: Float = .nan
-            try reader.read(band, place, into: &number, stride: 1)
+            try reader.read(band, sourcePixel, into: &number, stride: 1)
             if !number.isNaN { finding.numbers[name] = Double(number) }
         }
-        if let band = scene.classification, let place = try nearest(centre, in: band.grid) {
+        if let band = scene.classification, let sourcePixel = try nearest(centre, in: band.grid) {
             var value: UInt8 = 0
-            try reader.readClasses(band, place, into: &value, stride: 1)
+            try reader.readClasses(band, sourcePixel, into: &value, stride: 1)
             finding.classification = value
             finding.className = CloudMask.describe(value, isDecoded: band.decoding != nil)
         }
@@ -140,15 +140,15 @@ public final class PixelProbe {
         let whole = PixelWindow(
             x: x, y: y, width: min(edge, grid.columns - x), height: min(edge, grid.rows - y))
         let block = isQuick ? pixel : whole
-        let place = (pixel.y - block.y) * block.width + pixel.x - block.x
+        let offset = (pixel.y - block.y) * block.width + pixel.x - block.x
         let image = renderer.render(block, of: task, rows: pixel.y - block.y..<pixel.endY - block.y)
         defer { image.recycle() }
         let verdicts = image.planes.enumerated().map { index, plane in
-            let reason = Reason(rawValue: plane.reasons[place]) ?? .undefined
+            let reason = Reason(rawValue: plane.reasons[offset]) ?? .undefined
             let sceneInTask =
                 withSourceScene && plan.picksScene(ofLayer: index)
-                ? plane.scenes.map { Int($0[place]) } ?? 0 : 0
-            let values = (0..<plane.depth).map { Double(plane.values[$0 * plane.count + place]) }
+                ? plane.scenes.map { Int($0[offset]) } ?? 0 : 0
+            let values = (0..<plane.depth).map { Double(plane.values[$0 * plane.count + offset]) }
             let output = plan.layers[index]
             let colour =
                 reason == .valid && plane.depth > 1
@@ -166,21 +166,21 @@ public final class PixelProbe {
 
     /// The pixel of `grid` that holds a point of the job's CRS; nil outside.
     private func nearest(_ point: (x: Double, y: Double), in grid: Grid) throws -> PixelWindow? {
-        var place = point
+        var projected = point
         if grid.crs != plan.grid.crs {
             let transform = try transforms[grid.crs] ?? CoordinateTransform(from: plan.grid.crs, to: grid.crs)
             transforms[grid.crs] = transform
-            guard let found = transform.place(x: point.x, y: point.y, on: grid) else { return nil }
-            place = found
+            guard let found = transform.point(x: point.x, y: point.y, on: grid) else { return nil }
+            projected = found
         }
-        return grid.pixel(at: place)
+        return grid.pixel(at: projected)
     }
 }
 
 extension Grid {
     /// Returns the pixel that contains a point of the grid's CRS, as a 1 × 1 window, or nil outside the grid.
     public func pixel(at point: (x: Double, y: Double)) -> PixelWindow? {
-        let (column, row) = place(x: point.x, y: point.y, isGeographic: crs == .wgs84)
+        let (column, row) = pixelCoordinates(x: point.x, y: point.y, isGeographic: crs == .wgs84)
         guard column >= 0, row >= 0, column < Double(columns), row < Double(rows) else { return nil }
         return PixelWindow(x: Int(column), y: Int(row), width: 1, height: 1)
     }

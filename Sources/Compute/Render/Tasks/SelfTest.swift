@@ -70,9 +70,9 @@ public enum SelfTest {
 
     /// Two bands of hashed noise over a slope, as lossy JPEG 2000.
     private static func writeScene(_ name: String) throws {
-        var pixels = (0..<2 * side * side).map { place -> UInt16 in
-            let noise = (UInt32(truncatingIfNeeded: place) &* 2_654_435_761) >> 22
-            return UInt16(1100 + noise + UInt32(place % side) * UInt32(10 + place / (side * side) * 30))
+        var pixels = (0..<2 * side * side).map { index -> UInt16 in
+            let noise = (UInt32(truncatingIfNeeded: index) &* 2_654_435_761) >> 22
+            return UInt16(1100 + noise + UInt32(index % side) * UInt32(10 + index / (side * side) * 30))
         }
         let outcome = GDALRuntime.capturing { () -> Bool in
             let memory = GDALCreate(

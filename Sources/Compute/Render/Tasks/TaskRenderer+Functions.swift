@@ -16,7 +16,7 @@ extension TaskRenderer {
     /// Renders a task of a plan with a function. If a source fails, the result has its errors and no blob.
     ///
     /// - Returns: nil when it was cancelled.
-    /// - Throws: `FunctionFailure`, with the place of the chunk.
+    /// - Throws: `FunctionFailure`, with the position of the chunk.
     public func render(
         _ task: MosaicTask, calling session: FunctionSession, progress: (Double) -> Void,
         isCancelled: () -> Bool
@@ -113,7 +113,7 @@ extension TaskRenderer {
         var steps = [[UInt8]]()
         var all = outside
         var fillCount = 0
-        for (place, number) in chunk.steps.enumerated() {
+        for (index, number) in chunk.steps.enumerated() {
             var reasons = outside
             if let number {
                 let task = input.plan.tasks[number]
@@ -139,7 +139,7 @@ extension TaskRenderer {
             }
             try values.withUnsafeBytes(output)
             steps.append(reasons)
-            progress(0.5 * Double(place + 1) / Double(chunk.steps.count))
+            progress(0.5 * Double(index + 1) / Double(chunk.steps.count))
         }
         assumedFillCount = fillCount
         return (steps, all)

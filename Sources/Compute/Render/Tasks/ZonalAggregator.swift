@@ -148,10 +148,10 @@ final class ZonalAggregator {
         var hasGaps = false
         let values = classes.pointer(for: window.count)
         strips(of: field, of: fields, box) { strip, shares in
-            strip.forEachShare(shares, in: window) { _, place in
-                if !values[place].isFinite { hasGaps = true }
-                guard acceptsMore, values[place] != last, values[place].isFinite else { return }
-                last = values[place] + 0  // Adding 0 turns −0 into 0.
+            strip.forEachShare(shares, in: window) { _, index in
+                if !values[index].isFinite { hasGaps = true }
+                guard acceptsMore, values[index] != last, values[index].isFinite else { return }
+                last = values[index] + 0  // Adding 0 turns −0 into 0.
                 found.insert(last)
                 acceptsMore = found.count <= AreaRules.maxClasses && last == last.rounded()
             }
@@ -195,10 +195,10 @@ final class ZonalAggregator {
 
     private func write(_ window: PixelWindow, edge: Int, to sink: ByteSink) {
         var blob = Blob(columns: window.width, rows: window.height, taskEdge: edge, layers: [])
-        var place = Blob.fieldDirectoryBytes(layerCount: planes.count)
+        var offset = Blob.fieldDirectoryBytes(layerCount: planes.count)
         for plane in planes {
-            blob.fields.append(Blob.Part(offset: place, length: plane.records.count))
-            place += plane.records.count
+            blob.fields.append(Blob.Part(offset: offset, length: plane.records.count))
+            offset += plane.records.count
         }
         sink.truncate()
         sink.append(blob.directory)
@@ -251,8 +251,8 @@ private final class FieldPlane {
     func list(_ pixels: [CoveredPixel]) {
         let (values, reasons) = (values.pointer(for: window.count), reasons.pointer(for: window.count))
         let bitPatterns = pixels.map { pixel in
-            let place = (pixel.row - window.y) * window.width + pixel.column - window.x
-            return PixelValue(values[place], reason: reasons[place]).bits.littleEndian
+            let index = (pixel.row - window.y) * window.width + pixel.column - window.x
+            return PixelValue(values[index], reason: reasons[index]).bits.littleEndian
         }
         ([UInt32(pixels.count).littleEndian] + bitPatterns).withUnsafeBytes { records.append($0) }
     }
@@ -283,14 +283,14 @@ private final class FieldPlane {
         let (values, reasons) = (values.pointer(for: window.count), reasons.pointer(for: window.count))
         let wantsMode = rules?.columns.contains(.mode) == true
         var totals = sum
-        strip.forEachShare(part, in: window) { share, place in
+        strip.forEachShare(part, in: window) { share, index in
             totals.pixels += part[share]
-            guard counted[Int(reasons[place])] else { return }
+            guard counted[Int(reasons[index])] else { return }
             let area = part[share] * groundAreas[share]
             totals.area += area
-            guard reasons[place] == Reason.valid.rawValue else { return }
-            totals.total += area * Double(values[place])
-            if wantsMode { totals.areas[AreaSum.bin(values[place]), default: 0] += area }
+            guard reasons[index] == Reason.valid.rawValue else { return }
+            totals.total += area * Double(values[index])
+            if wantsMode { totals.areas[AreaSum.bin(values[index]), default: 0] += area }
         }
         sum = totals
     }
@@ -338,7 +338,7 @@ private final class FieldPlane {
 extension PixelWindow {
     /// Calls `body` for each covered pixel, with its indices in `shares` and in the enclosing window.
     fileprivate func forEachShare(
-        _ shares: UnsafePointer<Double>, in whole: PixelWindow, _ body: (_ share: Int, _ place: Int) -> Void
+        _ shares: UnsafePointer<Double>, in whole: PixelWindow, _ body: (_ share: Int, _ index: Int) -> Void
     ) {
         for row in 0..<height {
             let first = row * (width + 1)

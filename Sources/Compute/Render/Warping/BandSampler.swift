@@ -34,7 +34,7 @@ final class BandSampler {
         case reprojected(UnsafeMutablePointer<Double>, UnsafeMutablePointer<Double>)
     }
 
-    func place(_ window: PixelWindow, in sourceGrid: Grid) throws -> GridRelation {
+    func relation(_ window: PixelWindow, in sourceGrid: Grid) throws -> GridRelation {
         if let offset = outputGrid.offset(in: sourceGrid) {
             return .aligned(window.offset(x: offset.x, y: offset.y))
         }
@@ -91,7 +91,7 @@ final class BandSampler {
         into target: UnsafeMutablePointer<Float>
     ) throws {
         let hidden = method == .nearest ? nil : hidden
-        switch try place(window, in: band.grid) {
+        switch try relation(window, in: band.grid) {
         case .aligned(let source):
             let inBounds = source.intersection(band.grid.window)
             if inBounds != source { target.update(repeating: .nan, count: window.count) }
@@ -135,12 +135,12 @@ final class BandSampler {
     /// - Parameter method: is nil for class codes, which are not interpolated.
     func samples(of sourceGrid: Grid, for window: PixelWindow, _ method: Resampling?) throws -> PixelWindow? {
         let halo = method == .cubic ? 2 : 1
-        switch try place(window, in: sourceGrid) {
+        switch try relation(window, in: sourceGrid) {
         case .aligned(let source): return source
         case .reprojected(let xs, let ys): return Self.box(xs, ys, window.count, in: sourceGrid, halo: halo)
         case .separable(let x, let y):
-            func ends(_ places: [Double]) -> (first: Int, count: Int) {
-                let (first, last) = (places[0], places[places.count - 1])
+            func ends(_ centres: [Double]) -> (first: Int, count: Int) {
+                let (first, last) = (centres[0], centres[centres.count - 1])
                 if method == .bilinear {
                     let start = Neighbours(first).first
                     return (start, Neighbours(last).first + 2 - start)
@@ -184,10 +184,11 @@ final class BandSampler {
         let weights = columns.map(\.weight)
         let values = scratch.floats(.rowValues, atLeast: window.width + 2)
         let sums = scratch.floats(.rowWeights, atLeast: window.width + 2)
-        for (row, place) in rows.enumerated() {
+        for (row, neighbours) in rows.enumerated() {
             arb_bilinear_row(
                 pixels, window.width, Int32(window.width), Int32(window.height), first, weights,
-                Int32(clamping: place.first - window.y), place.weight, target + row * x.count, x.count,
+                Int32(clamping: neighbours.first - window.y), neighbours.weight, target + row * x.count,
+                x.count,
                 values, sums)
         }
         let sides = x.indices.filter { Self.edgeSample(x[$0], of: band.grid.columns) != nil }
@@ -203,9 +204,9 @@ final class BandSampler {
 
     /// Returns the outermost sample if a coordinate lies between its centre and the edge. If that holds on
     /// both axes, no other sample is available (`CornerPixels`).
-    private static func edgeSample(_ place: Double, of count: Int) -> Int? {
-        guard isOnAxis(place, on: count) else { return nil }
-        return place < 0.5 ? 0 : place > Double(count) - 0.5 ? count - 1 : nil
+    private static func edgeSample(_ position: Double, of count: Int) -> Int? {
+        guard isOnAxis(position, on: count) else { return nil }
+        return position < 0.5 ? 0 : position > Double(count) - 0.5 ? count - 1 : nil
     }
 
     /// The two samples that a coordinate lies between, and the weight of the second.
@@ -216,11 +217,11 @@ final class BandSampler {
         /// - Parameter coordinate: the position in samples from the raster's outer edge. It snaps to a
         ///   sample's centre if it is within a millionth of it.
         init(_ coordinate: Double) {
-            let place = max(-1e9, min(1e9, coordinate - 0.5))
-            let near = place.rounded()
-            let exact = abs(place - near) < 1e-6
-            first = Int(exact ? near : place.rounded(.down))
-            weight = exact ? 0 : Float(place - place.rounded(.down))
+            let position = max(-1e9, min(1e9, coordinate - 0.5))
+            let near = position.rounded()
+            let exact = abs(position - near) < 1e-6
+            first = Int(exact ? near : position.rounded(.down))
+            weight = exact ? 0 : Float(position - position.rounded(.down))
         }
     }
 
@@ -313,7 +314,7 @@ final class BandSampler {
     /// Fills `target` (`window.count` bytes) with the classes at the pixel centres; 0 (no data) outside the
     /// band.
     func sampleClasses(_ band: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>) throws {
-        switch try place(window, in: band.grid) {
+        switch try relation(window, in: band.grid) {
         case .aligned(let source) where band.grid.window.contains(source):
             try reader.readClasses(band, source, into: target, stride: window.width)
         case .aligned(let source):
@@ -378,21 +379,21 @@ final class BandSampler {
     /// Returns whether a coordinate is on an axis of `count` samples, or at most `reach` samples beyond it.
     /// Both ends are inclusive, because a pixel centred on the edge is half covered and thus valid (Grid.md).
     /// With coordinates in degrees, rounding can put that centre on either side of the edge.
-    private static func isOnAxis(_ place: Double, on count: Int, reach: Double = edgeTolerance) -> Bool {
-        place >= -reach && place <= Double(count) + reach
+    private static func isOnAxis(_ position: Double, on count: Int, reach: Double = edgeTolerance) -> Bool {
+        position >= -reach && position <= Double(count) + reach
     }
 
     /// Returns the nearest sample, or −1 or `count` if the coordinate is out of reach or not finite.
-    private static func nearest(_ place: Double, of count: Int, reach: Double = edgeTolerance) -> Int {
-        guard isOnAxis(place, on: count, reach: reach) else { return place < 0 ? -1 : count }
-        let sample = Int(place) < count ? Int(place) : count - 1
+    private static func nearest(_ position: Double, of count: Int, reach: Double = edgeTolerance) -> Int {
+        guard isOnAxis(position, on: count, reach: reach) else { return position < 0 ? -1 : count }
+        let sample = Int(position) < count ? Int(position) : count - 1
         return sample < 0 ? 0 : sample
     }
 
     /// Returns the nearest sample of a classification band. It allows one extra sample, because the coarser
     /// classification may end slightly before the other bands.
-    private static func nearestClass(_ place: Double, of count: Int) -> Int {
-        nearest(place, of: count, reach: 1)
+    private static func nearestClass(_ position: Double, of count: Int) -> Int {
+        nearest(position, of: count, reach: 1)
     }
 
     /// Marks with 1 the pixels of `window` whose centre lies inside `grid` or on its edge, with 0 the others.
@@ -401,7 +402,7 @@ final class BandSampler {
     func coverage(of grid: Grid, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>) throws
         -> Int
     {
-        switch try place(window, in: grid) {
+        switch try relation(window, in: grid) {
         case .aligned(let source):
             let inBounds = source.intersection(grid.window)
             target.update(repeating: inBounds == source ? 1 : 0, count: window.count)

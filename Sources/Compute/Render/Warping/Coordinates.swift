@@ -100,29 +100,29 @@ struct Coordinates {
         for row in part.y..<part.endY {
             let line = try points((0..<part.width).map { (Double(part.x + $0) + 0.5, Double(row) + 0.5) })
             for index in 0..<part.width {
-                let place = (row - window.y) * window.width + part.x - window.x + index
-                xs[place] = line.x[index]
-                ys[place] = line.y[index]
+                let offset = (row - window.y) * window.width + part.x - window.x + index
+                xs[offset] = line.x[index]
+                ys[offset] = line.y[index]
             }
         }
     }
 
     private func controlPoints(left: Int, top: Int, columns: Int, rows: Int, shift: Double) throws -> Points {
-        var places: [(Double, Double)] = []
-        places.reserveCapacity(columns * rows)
+        var positions: [(Double, Double)] = []
+        positions.reserveCapacity(columns * rows)
         for row in 0..<rows {
             for column in 0..<columns {
-                places.append(
+                positions.append(
                     (Double(left + column * Self.cell) + shift, Double(top + row * Self.cell) + shift))
             }
         }
-        return try points(places)
+        return try points(positions)
     }
 
     /// Job pixel coordinates to source pixel coordinates, both from the outer corner.
-    private func points(_ places: [(Double, Double)]) throws -> Points {
-        var x = places.map { job.originX + $0.0 * job.pixelWidth }
-        var y = places.map { job.originY - $0.1 * job.pixelHeight }
+    private func points(_ positions: [(Double, Double)]) throws -> Points {
+        var x = positions.map { job.originX + $0.0 * job.pixelWidth }
+        var y = positions.map { job.originY - $0.1 * job.pixelHeight }
         transform.transform(x: &x, y: &y)
         transform.wrapLongitudes(&x, near: source.bounds.centre.x)
         for index in x.indices {

@@ -68,17 +68,17 @@ final class SampleMask {
         // A reduced-resolution sample includes some of its surroundings.
         let fullResolutionWidth = grid.pixelWidth / Double(1 << (band.halvings ?? 0))
         let reach = self.reach + Double(band.reach) * fullResolutionWidth / maskGrid.pixelWidth
-        func place(_ centre: Double, _ count: Int) -> Int {
+        func clampedIndex(_ centre: Double, _ count: Int) -> Int {
             max(0, min(count - 1, Int(centre.rounded(.down))))
         }
         let columns = (window.x..<window.endX).map {
-            place(
+            clampedIndex(
                 (grid.originX - maskGrid.originX + (Double($0) + 0.5) * grid.pixelWidth)
                     / maskGrid.pixelWidth,
                 maskGrid.columns)
         }
         let rows = (window.y..<window.endY).map {
-            place(
+            clampedIndex(
                 (maskGrid.originY - grid.originY + (Double($0) + 0.5) * grid.pixelHeight)
                     / maskGrid.pixelHeight,
                 maskGrid.rows)
@@ -124,11 +124,11 @@ final class SampleMask {
         let reach =
             self.reach + (step.isFinite ? Double(band.reach) / Double(1 << (band.halvings ?? 0)) * step : 0)
         let halo = Int(reach.rounded(.up))
-        let places = zip(xs, ys).map { x, y -> (x: Int, y: Int)? in
+        let maskPixels = zip(xs, ys).map { x, y -> (x: Int, y: Int)? in
             guard x >= 0, y >= 0, x < Double(maskGrid.columns), y < Double(maskGrid.rows) else { return nil }
             return (Int(x), Int(y))
         }
-        let insideMask = places.compactMap(\.self)
+        let insideMask = maskPixels.compactMap(\.self)
         guard let left = insideMask.map(\.x).min(), let right = insideMask.map(\.x).max(),
             let top = insideMask.map(\.y).min(),
             let bottom = insideMask.map(\.y).max()
@@ -140,11 +140,11 @@ final class SampleMask {
         let classes = scratch.uint8s(.classes, atLeast: maskWindow.count)
         try reader.readClasses(classification, maskWindow, into: classes, stride: maskWindow.width)
         let hidden = Self.grown(classes, maskWindow, table, by: reach)
-        for (place, found) in places.enumerated() {
+        for (index, found) in maskPixels.enumerated() {
             guard let found, hidden[(found.y - maskWindow.y) * maskWindow.width + found.x - maskWindow.x] != 0
             else { continue }
             foundMasked = true
-            pixels[place / window.width * stride + place % window.width] = .nan
+            pixels[index / window.width * stride + index % window.width] = .nan
         }
     }
 }

@@ -95,11 +95,11 @@ struct SampledBand: Sendable {
             let needsNeighbours = !neighbours.isEmpty && !band.grid.window.contains(wanted)
             let loaded = needsNeighbours ? wanted : wanted.intersection(band.grid.window)
             let pixels = scratch.floats(.reduction, atLeast: loaded.count)
-            func readTile(_ tile: Band, at place: PixelWindow, hidden: SampleMask?) throws {
-                let part = loaded.intersection(place)
+            func readTile(_ tile: Band, at tileWindow: PixelWindow, hidden: SampleMask?) throws {
+                let part = loaded.intersection(tileWindow)
                 guard !part.isEmpty else { return }
                 let start = pixels + (part.y - loaded.y) * loaded.width + part.x - loaded.x
-                let source = part.offset(x: -place.x, y: -place.y)
+                let source = part.offset(x: -tileWindow.x, y: -tileWindow.y)
                 try reader.read(tile, source, into: start, stride: loaded.width)
                 try hidden?.blank(
                     start, source, stride: loaded.width, of: tile, from: reader, scratch: scratch)

@@ -44,9 +44,9 @@ public enum LocalThumbnail {
     private static func planes(_ samples: [BandSample], _ bands: [Band]) -> [UInt8] {
         var opacity = [UInt8](repeating: 0, count: samples[0].values.count)
         let shades = zip(samples, bands).map { sample, band in
-            sample.values.enumerated().map { place, value -> UInt8 in
+            sample.values.enumerated().map { index, value -> UInt8 in
                 guard value.isFinite, value != band.nodata.value, value != 0 else { return 0 }
-                opacity[place] = 255
+                opacity[index] = 255
                 let reflectance = band.radiometry.scale * (value + band.radiometry.offset)
                 // The eye tells dark shades apart better than bright ones.
                 return UInt8((min(1, max(0, reflectance / white)).squareRoot() * 255).rounded())

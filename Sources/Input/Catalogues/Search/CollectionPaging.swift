@@ -30,7 +30,7 @@ public struct CollectionPaging {
     }
 
     private mutating func startWithNextPageSize() {
-        current = PageQuery(url: root.place("/collections"))
+        current = PageQuery(url: root.endpoint("/collections"))
         if let size = sizes.removeFirst() { current?.limit(to: size) }
     }
 

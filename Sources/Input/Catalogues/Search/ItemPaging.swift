@@ -48,7 +48,7 @@ public struct ItemPaging {
         self.reader = reader
         pageSize = search.pageSize
         lastAcceptedSize = search.pageSize
-        current = PageQuery(url: self.root.place("/search"), body: search.members(isPlain: false))
+        current = PageQuery(url: self.root.endpoint("/search"), body: search.members(isPlain: false))
     }
 
     /// The next request, or nil once all items have been received.
@@ -159,7 +159,7 @@ public struct ItemPaging {
         current =
             usesGET
             ? getRequest(search)
-            : PageQuery(url: root.place("/search"), body: search.members(isPlain: isPlain))
+            : PageQuery(url: root.endpoint("/search"), body: search.members(isPlain: isPlain))
         fallbacks = []
         followsLink = false
     }
@@ -256,7 +256,7 @@ public struct ItemPaging {
         if let dates = search.dates {
             items.append(URLQueryItem(name: "datetime", value: dates.closedInterval))
         }
-        var query = PageQuery(url: root.place("/search"))
+        var query = PageQuery(url: root.endpoint("/search"))
         query.url.queryItems = items
         return query
     }

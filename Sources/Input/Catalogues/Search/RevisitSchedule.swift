@@ -59,10 +59,10 @@ public struct RevisitSchedule: Sendable {
         for scene in acquisitions {
             // A scene that names no satellite is attributed to one with global coverage.
             let allSlots = schedule.slots
-            let place = allSlots.firstIndex { scene.id.hasPrefix($0.satellite) && scene.time < $0.until } ?? 0
-            guard allSlots.indices.contains(place) else { continue }
-            for other in allSlots.indices where !allSlots[other].isOptional || other == place {
-                let phase = phase(scene.time + Double(allSlots[other].day - allSlots[place].day) * Self.day)
+            let slot = allSlots.firstIndex { scene.id.hasPrefix($0.satellite) && scene.time < $0.until } ?? 0
+            guard allSlots.indices.contains(slot) else { continue }
+            for other in allSlots.indices where !allSlots[other].isOptional || other == slot {
+                let phase = phase(scene.time + Double(allSlots[other].day - allSlots[slot].day) * Self.day)
                 if seen.insert([phase, other]).inserted { slots.append((phase, allSlots[other])) }
             }
         }

@@ -72,7 +72,7 @@ enum GeoJSONReader {
         return "\(authority):\(code)"
     }
 
-    private static func add(_ json: Json, at place: String, to layer: inout FeatureLayer) {
+    private static func add(_ json: Json, at position: String, to layer: inout FeatureLayer) {
         let isFeature = json["type"]?.string == "Feature" || json["geometry"] != nil
         var attributes: [Feature.Attribute] = []
         for (key, value) in isFeature ? json["properties"]?.fields ?? [] : [] {
@@ -87,7 +87,7 @@ enum GeoJSONReader {
             }
             attributes.append((key, text(value) ?? ""))
         }
-        var feature = Feature(at: place, attributes) {
+        var feature = Feature(at: position, attributes) {
             try (isFeature ? json[first: "geometry"] : json).map { try FeatureShape(geoJSON: $0) }
         }
         if isFeature, let id = json[first: "id"] {

@@ -18,7 +18,7 @@ struct GpxReader {
             .gpx, [layer], warnings: reader.warnings.sorted(), else: "it has no waypoints, routes or tracks")
     }
 
-    private mutating func read(_ element: XmlElement, at place: String) -> Feature {
+    private mutating func read(_ element: XmlElement, at position: String) -> Feature {
         var (fields, isArea): ([Feature.Attribute], Bool) = ([], false)
         for child in element.children {
             switch child.name {
@@ -41,7 +41,7 @@ struct GpxReader {
             let lines = try lines(segments, &fields)
             return isArea ? .area(lines) : .several(lines.map(FeatureShape.line))
         }
-        return Feature(at: place, fields) { try shape.get() }
+        return Feature(at: position, fields) { try shape.get() }
     }
 
     private static func position(_ point: XmlElement) throws -> Position {

@@ -50,7 +50,7 @@ public struct Feature {
     }
 
     /// The feature's position in its file, such as `line 12`.
-    public let place: String
+    public let position: String
     public var geometry: Geometry
     public var attributes: [Attribute]
     /// The identifier that the format keeps beside the columns.
@@ -61,14 +61,14 @@ public struct Feature {
     ///
     /// - Parameter geometryTerm: the word for a geometry in messages about this format.
     public init(
-        at place: String, _ attributes: [Attribute], lacking geometryTerm: String = "geometry",
+        at position: String, _ attributes: [Attribute], lacking geometryTerm: String = "geometry",
         read: () throws -> FeatureShape?
     ) {
-        self.place = place
+        self.position = position
         self.attributes = attributes
         do {
-            geometry = try read().map(Geometry.shape) ?? .missing("\(place) has no \(geometryTerm)")
-        } catch { geometry = .broken("\(place): \(error)") }
+            geometry = try read().map(Geometry.shape) ?? .missing("\(position) has no \(geometryTerm)")
+        } catch { geometry = .broken("\(position): \(error)") }
     }
 }
 

@@ -69,9 +69,9 @@ struct ColumnTitle {
     private static func words(_ title: String) -> [String] {
         let letters = Array(title.prefix(100))
         var words = [""]
-        for (place, letter) in letters.enumerated() {
-            let isAfterSmall = place > 0 && letters[place - 1].isLowercase
-            let isBeforeSmall = place + 1 < letters.count && letters[place + 1].isLowercase
+        for (index, letter) in letters.enumerated() {
+            let isAfterSmall = index > 0 && letters[index - 1].isLowercase
+            let isBeforeSmall = index + 1 < letters.count && letters[index + 1].isLowercase
             if !letter.isLetter || letter.isUppercase && (isAfterSmall || isBeforeSmall) { words.append("") }
             if letter.isLetter { words[words.count - 1] += letter.lowercased() }
         }

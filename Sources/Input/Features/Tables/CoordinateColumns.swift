@@ -88,19 +88,19 @@ enum CoordinateColumns: Equatable {
 
     /// Chooses the best-ranked column without qualifiers, or else the only qualified one.
     private static func angle(_ axis: AngleText.Axis, _ titles: [ColumnTitle?]) -> Angle? {
-        let axisColumns = titles.enumerated().compactMap { place, title in
-            title.flatMap { $0.axis == axis ? (place: place, title: $0) : nil }
+        let axisColumns = titles.enumerated().compactMap { column, title in
+            title.flatMap { $0.axis == axis ? (column: column, title: $0) : nil }
         }
         let degreeColumns = axisColumns.filter { $0.title.part == .degrees }
         let plain = degreeColumns.filter(\.title.qualifiers.isEmpty).min { $0.title.rank < $1.title.rank }
         guard let best = plain ?? (degreeColumns.count == 1 ? degreeColumns[0] : nil) else { return nil }
         // `lat_min` means minutes only directly after the degrees. Elsewhere it is a minimum.
         let fractions = zip(1..., [ColumnTitle.Part.minutes, .seconds]).prefix { step, part in
-            axisColumns.contains { $0.place == best.place + step && $0.title.part == part }
+            axisColumns.contains { $0.column == best.column + step && $0.title.part == part }
         }
         let isRange = axisColumns.contains { $0.title.part == .other } && fractions.count == 1
         return Angle(
-            degrees: best.place, fractions: isRange ? [] : fractions.map { best.place + $0.0 },
+            degrees: best.column, fractions: isRange ? [] : fractions.map { best.column + $0.0 },
             isNegated: best.title.isNegated)
     }
 

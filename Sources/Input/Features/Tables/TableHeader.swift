@@ -4,7 +4,7 @@ import Basics
 struct TableHeader {
     private(set) var names: [String]
     /// The columns that hold the coordinates or the geometry.
-    private(set) var place: CoordinateColumns
+    private(set) var coordinateColumns: CoordinateColumns
     /// The data rows below the header.
     private(set) var rows: TableRows
     private(set) var isCommaSeparated: Bool
@@ -33,7 +33,9 @@ struct TableHeader {
                 guard let row = try? rows.next() else { break }
                 if row.cells.count > widest.count { widest = row.cells }
                 guard
-                    let place = choice.coordinateColumns.map({ CoordinateColumns($0, in: row.cells) })
+                    let coordinateColumns = choice.coordinateColumns.map({
+                        CoordinateColumns($0, in: row.cells)
+                    })
                         ?? CoordinateColumns(row.cells)
                 else {
                     var below = rows
@@ -49,7 +51,8 @@ struct TableHeader {
                     continue
                 }
                 if row.line < bestLine || row.line == bestLine && row.cells.count > best?.names.count ?? 0 {
-                    best = Self(row.cells, place, rows, isCommaSeparated: separator == UInt8(ascii: ","))
+                    best = Self(
+                        row.cells, coordinateColumns, rows, isCommaSeparated: separator == UInt8(ascii: ","))
                     bestLine = row.line
                 }
                 break
@@ -83,9 +86,9 @@ struct TableHeader {
 
     /// Switches to a column of polygons if there is one, because coordinates beside it are usually centroids.
     private mutating func preferPolygons(inDegrees: Bool) {
-        if case .geometry = place { return }
+        if case .geometry = coordinateColumns { return }
         for cells in firstRows(20) {
-            for column in cells.indices where !place.indices.contains(column) {
+            for column in cells.indices where !coordinateColumns.indices.contains(column) {
                 guard case .area(let rings)? = (try? CoordinateColumns.shape(cells[column]))?.parts.first,
                     let vertex = rings.first?.first
                 else { continue }
@@ -102,14 +105,16 @@ struct TableHeader {
         }
     }
 
-    private init(_ names: [String], _ place: CoordinateColumns, _ rows: TableRows, isCommaSeparated: Bool) {
+    private init(
+        _ names: [String], _ coordinateColumns: CoordinateColumns, _ rows: TableRows, isCommaSeparated: Bool
+    ) {
         self.names = names
-        self.place = place
+        self.coordinateColumns = coordinateColumns
         self.rows = rows
         self.isCommaSeparated = isCommaSeparated
         self.rows.width = names.count
         findHemispheres()
-        let geometryColumns = place.indices + hemispheres
+        let geometryColumns = coordinateColumns.indices + hemispheres
         attributeColumns = names.indices.filter {
             !geometryColumns.contains($0) && !CoordinateColumns.isGeometry(names[$0])
         }
@@ -118,14 +123,14 @@ struct TableHeader {
     /// Compass letters alone do not make a hemisphere column, because slope aspects use them too. Either the
     /// title must say so, or both coordinates must be followed by such a column.
     private mutating func findHemispheres() {
-        guard case .pair(let latitude, let longitude) = place else { return }
+        guard case .pair(let latitude, let longitude) = coordinateColumns else { return }
         let rows = firstRows(500)
         func hasCompassLetters(_ column: Int, _ axis: AngleText.Axis?) -> Bool {
             let cells = rows.compactMap { column < $0.count && !$0[column].isEmpty ? $0[column] : nil }
             return !cells.isEmpty
                 && cells.allSatisfy { AngleText.side($0).map { axis == nil || $0.axis == axis } ?? false }
         }
-        let otherColumns = names.indices.filter { !place.indices.contains($0) }
+        let otherColumns = names.indices.filter { !coordinateColumns.indices.contains($0) }
         hemispheres = otherColumns.filter { column in
             let key = names[column].columnKey
             if Self.hemisphereTitles.contains(key) || key.hasPrefix("hemisph") { return true }

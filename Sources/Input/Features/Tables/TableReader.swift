@@ -9,16 +9,16 @@ enum TableReader {
         var layer = FeatureLayer()
         while layer.features.count <= limit, let row = try rows.next() {
             if row.isEmpty || row.cells.count == 1 && row.cells[0].hasPrefix("#") { continue }
-            let place = "line \(row.line)"
+            let position = "line \(row.line)"
             let cells = row.cells.map(CellText.unescaped)
-            var feature = Feature(at: place, header.fields(cells), lacking: "coordinates") {
+            var feature = Feature(at: position, header.fields(cells), lacking: "coordinates") {
                 try shape(header, cells)
             }
             if !cells.dropFirst(header.names.count).allSatisfy(\.isEmpty) {
                 let remedy =
                     header.isCommaSeparated ? "; with decimal commas, separate columns by semicolons" : ""
                 feature.geometry = .broken(
-                    "\(place) has \(cells.count) values for \(header.names.count) columns\(remedy)")
+                    "\(position) has \(cells.count) values for \(header.names.count) columns\(remedy)")
             }
             layer.features.append(feature)
         }
@@ -28,13 +28,13 @@ enum TableReader {
         var file = try FeatureFile(
             .table, [layer], warnings: header.warnings + [stray].compactMap(\.self),
             else: "it has a header but no rows")
-        file.coordinateColumns = header.place.indices.map { header.names[$0] }
+        file.coordinateColumns = header.coordinateColumns.indices.map { header.names[$0] }
         return file
     }
 
     private static func shape(_ header: TableHeader, _ cells: [String]) throws -> FeatureShape? {
         func cell(_ index: Int) -> String { index < cells.count ? cells[index] : "" }
-        switch header.place {
+        switch header.coordinateColumns {
         case .pair(let latitude, let longitude):
             if cell(latitude.degrees).isEmpty, cell(longitude.degrees).isEmpty { return nil }
             let sides = try header.hemispheres.flatMap { try AngleText.sides(cell($0), in: header.names[$0]) }

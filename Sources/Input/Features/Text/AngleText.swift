@@ -87,8 +87,8 @@ struct AngleText: Equatable {
             at += 1
             switch character {
             case "0"..."9", "-", "−", "+":
-                func isDigit(_ place: Int) -> Bool {
-                    place < characters.count && ("0"..."9").contains(characters[place])
+                func isDigit(_ index: Int) -> Bool {
+                    index < characters.count && ("0"..."9").contains(characters[index])
                 }
                 while isDigit(at)
                     || at < characters.count && isDigit(at + 1)

@@ -56,9 +56,9 @@ struct DecodedText {
     private static func declaration(_ bytes: [UInt8]) -> String? {
         let start = String(decoding: bytes.prefix(200), as: UTF8.self)
         guard start.hasPrefix("<?xml"), let end = start.firstRange(of: "?>"),
-            let place = start[..<end.lowerBound].firstRange(of: "encoding")
+            let keyword = start[..<end.lowerBound].firstRange(of: "encoding")
         else { return nil }
-        let value = start[place.upperBound..<end.lowerBound].drop { "= \"'".contains($0) }
+        let value = start[keyword.upperBound..<end.lowerBound].drop { "= \"'".contains($0) }
         return value.prefix { !"\"' ".contains($0) }.lowercased()
     }
 

@@ -55,9 +55,9 @@ package enum WellKnownText {
     /// Both `MULTIPOINT ((1 2), (3 4))` and `MULTIPOINT (1 2, 3 4)` are in use.
     private static func memberPoint(_ reader: inout TextReader) throws -> Position {
         guard reader.take("(") else { return try position(&reader) }
-        let place = try position(&reader)
+        let point = try position(&reader)
         guard reader.take(")") else { throw FeatureError("a bracket of the geometry is not closed") }
-        return place
+        return point
     }
 
     private static func position(_ reader: inout TextReader) throws -> Position {
@@ -78,7 +78,7 @@ package enum WellKnownText {
         }
         func line(_ positions: [Position]) -> String { list(positions, position) }
         switch shape {
-        case .point(let place): return "POINT (\(position(place)))"
+        case .point(let point): return "POINT (\(position(point)))"
         case .line(let positions): return "LINESTRING " + line(positions)
         case .area(let rings): return "POLYGON " + list(rings, line)
         case .several(let parts):

@@ -103,9 +103,9 @@ private final class ClassicArray: StoredArray {
         guard header.sample == nil, header.shape.count == 2, header.shape.product < 1 << 16 else {
             return nil
         }
-        return try (0..<header.shape[0]).map { place in
+        return try (0..<header.shape[0]).map { index in
             var bytes = [UInt8](repeating: 0, count: header.shape[1])
-            try bytes.withUnsafeMutableBytes { try access.read(into: $0, at: start + place * steps[0]) }
+            try bytes.withUnsafeMutableBytes { try access.read(into: $0, at: start + index * steps[0]) }
             return String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
         }
     }

@@ -44,12 +44,14 @@ final class HDF5Store: ArrayStore, @unchecked Sendable {
 
     /// - Parameter body: returns nil on failure. Reported read errors count too, because GDAL skips
     ///   unreadable attributes.
-    fileprivate static func withLibrary<T>(_ access: SourceAccess, at place: String, _ body: () throws -> T?)
+    fileprivate static func withLibrary<T>(
+        _ access: SourceAccess, at position: String, _ body: () throws -> T?
+    )
         throws -> T
     {
         let outcome = try HDF5Library.locked { try GDALRuntime.capturing(body) }
         guard let value = outcome.value, outcome.failure == nil else {
-            throw access.error(at: place, outcome, "it is damaged, or ends too early")
+            throw access.error(at: position, outcome, "it is damaged, or ends too early")
         }
         return value
     }
@@ -221,13 +223,13 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
     {
         var start = zip(index, header.chunk).map { UInt64($0 * $1) }
         let library = store.library
-        let place = "\(header.name.onOneLine)[\(start.map { String($0) }.joined(separator: ","))]"
+        let position = "\(header.name.onOneLine)[\(start.map { String($0) }.joined(separator: ","))]"
         let isDeflated = filters.last == Self.deflate
         let extent = header.extent(of: index)
         let written = storedShape.map { shape in
             index.indices.map { max(0, min(extent[$0], shape[$0] - Int(start[$0]))) }
         }
-        let stored = try HDF5Store.withLibrary(store.access, at: place) { () -> UnsafeRawBufferPointer?? in
+        let stored = try HDF5Store.withLibrary(store.access, at: position) { () -> UnsafeRawBufferPointer?? in
             var (size, skippedFilters): (UInt64, UInt32) = (0, 0)
             // A chunk that was never written has no size.
             if rawLayout != nil, written ?? extent == extent, library.chunkSize(arrayID, &start, &size) >= 0,
@@ -255,7 +257,7 @@ private final class HDF5Array: StoredArray, @unchecked Sendable {
             return ChunkLayout(strides: extent.strides, bytesRead: target.count)
         }
         do { if isDeflated { try tools.inflate(chunk: stored, into: target) } } catch {
-            throw store.access.corruptionError("at \(place), \(error)")
+            throw store.access.corruptionError("at \(position), \(error)")
         }
         rawLayout.bytesRead = stored.count
         return rawLayout

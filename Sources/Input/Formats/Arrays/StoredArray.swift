@@ -97,11 +97,11 @@ struct ChunkLayout: Sendable {
     /// The number of bytes that were read from the file.
     var bytesRead = 0
 
-    /// Returns a view of the sample at index `place` in a chunk, which may be extended to a rectangle.
-    func plane(in chunk: UnsafeRawPointer?, of sample: SampleType, at place: [Int]) -> arb_chunk_plane {
+    /// Returns a view of the sample at index `position` in a chunk, which may be extended to a rectangle.
+    func plane(in chunk: UnsafeRawPointer?, of sample: SampleType, at position: [Int]) -> arb_chunk_plane {
         arb_chunk_plane(
             chunk: chunk, sample_bytes: sample.bytes, shuffled: shuffled, is_big_endian: isBigEndian,
-            first: zip(place, strides).reduce(0) { $0 + $1.0 * $1.1 }, column_step: 0, row_step: 0,
+            first: zip(position, strides).reduce(0) { $0 + $1.0 * $1.1 }, column_step: 0, row_step: 0,
             columns: 1, rows: 1)
     }
 }
@@ -150,13 +150,13 @@ extension StoredArray {
         var values = [Double](repeating: .nan, count: header.shape.product)
         let buffer = tools.chunks(header.chunkBytes)
         let strides = header.shape.strides
-        for index in zip(header.shape, header.chunk).map({ ($0 + $1 - 1) / $1 }).places {
+        for index in zip(header.shape, header.chunk).map({ ($0 + $1 - 1) / $1 }).positions {
             let layout = try read(chunk: index, into: buffer, with: tools)
-            for place in header.extent(of: index).places {
-                let number = place.indices.reduce(0) {
-                    $0 + (index[$1] * header.chunk[$1] + place[$1]) * strides[$1]
+            for position in header.extent(of: index).positions {
+                let number = position.indices.reduce(0) {
+                    $0 + (index[$1] * header.chunk[$1] + position[$1]) * strides[$1]
                 }
-                values[number] = sample.value(layout.plane(in: buffer.baseAddress, of: sample, at: place))
+                values[number] = sample.value(layout.plane(in: buffer.baseAddress, of: sample, at: position))
             }
         }
         // Zarr gives coordinate arrays a default fill value of 0, which does not mean nodata.
@@ -199,15 +199,15 @@ extension [Int] {
     var strides: [Int] { indices.map { self[($0 + 1)...].reduce(1, *) } }
 
     /// The multidimensional index of each sample.
-    var places: some Sequence<[Int]> { (0..<product).lazy.map(place) }
+    var positions: some Sequence<[Int]> { (0..<product).lazy.map(position) }
 
-    func place(of number: Int) -> [Int] {
-        var place = self
+    func position(of number: Int) -> [Int] {
+        var position = self
         var rest = number
         for axis in indices.reversed() {
-            (rest, place[axis]) = rest.quotientAndRemainder(dividingBy: self[axis])
+            (rest, position[axis]) = rest.quotientAndRemainder(dividingBy: self[axis])
         }
-        return place
+        return position
     }
 }
 

@@ -162,9 +162,9 @@ final class ZarrArray: StoredArray {
         guard length <= size else { throw damage }
         var shardIndex = try folder.read(sharding.isIndexFirst ? 0..<length : size - length..<size, of: key)
         guard !sharding.hasChecksum || ZarrCodecs.removeChecksum(&shardIndex) else { throw damage }
-        let place = zip(index, counts).reduce(0) { $0 * $1.1 + $1.0 % $1.1 }
+        let slot = zip(index, counts).reduce(0) { $0 * $1.1 + $1.0 % $1.1 }
         let (start, count) = shardIndex.withUnsafeBytes {
-            $0.loadUnaligned(fromByteOffset: 16 * place, as: (Int, Int).self)
+            $0.loadUnaligned(fromByteOffset: 16 * slot, as: (Int, Int).self)
         }
         guard start != -1 else { return nil }
         guard (0...size).contains(start), (0...min(limit, size - start)).contains(count) else { throw damage }

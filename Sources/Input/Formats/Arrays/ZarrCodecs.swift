@@ -67,10 +67,10 @@ struct ZarrCodecs: Sendable {
         -> Int?
     {
         var bytes = stored
-        for (place, name) in compressors.enumerated().reversed() {
+        for (index, name) in compressors.enumerated().reversed() {
             if name == "crc32c" {
                 guard Self.removeChecksum(&bytes) else { return nil }
-            } else if place == 0 {
+            } else if index == 0 {
                 return Self.undo(name, bytes, into: target)
             } else {
                 let buffer = tools.compressed(atLeast: 2 * target.count + 1024)

@@ -42,30 +42,30 @@ package enum DistanceTransform {
 
     /// The lower envelope of the parabolas (x − q)² + f(q).
     private struct Envelope {
-        private var places: [Int]
+        private var vertices: [Int]
         private var heights: [Float]
         private var borders: [Float]
         private var count = 0
 
         init(capacity: Int) {
-            places = [Int](repeating: 0, count: capacity)
+            vertices = [Int](repeating: 0, count: capacity)
             heights = [Float](repeating: 0, count: capacity)
             borders = [Float](repeating: 0, count: capacity + 1)
         }
 
         mutating func build(_ values: ArraySlice<Float>, far: Float) {
             count = 0
-            for (place, value) in values.enumerated() where value < far {
+            for (position, value) in values.enumerated() where value < far {
                 var border = -Float.infinity
                 while count > 0 {
-                    let other = places[count - 1]
+                    let other = vertices[count - 1]
                     let left = heights[count - 1] + Float(other * other)
-                    border = (value + Float(place * place) - left) / Float(2 * (place - other))
+                    border = (value + Float(position * position) - left) / Float(2 * (position - other))
                     if border > borders[count - 1] { break }
                     count -= 1
                 }
                 if count == 0 { border = -.infinity }
-                places[count] = place
+                vertices[count] = position
                 heights[count] = value
                 borders[count] = border
                 count += 1
@@ -75,10 +75,10 @@ package enum DistanceTransform {
         func visit(_ width: Int, _ body: (Int, Float) -> Void) {
             guard count > 0 else { return }
             var current = 0
-            for place in 0..<width {
-                while current + 1 < count, borders[current + 1] < Float(place) { current += 1 }
-                let across = Float(place - places[current])
-                body(place, across * across + heights[current])
+            for position in 0..<width {
+                while current + 1 < count, borders[current + 1] < Float(position) { current += 1 }
+                let across = Float(position - vertices[current])
+                body(position, across * across + heights[current])
             }
         }
     }

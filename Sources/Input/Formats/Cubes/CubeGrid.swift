@@ -129,8 +129,8 @@ struct CubeGrid {
         for end in [0, count - 1] where isRounded {
             values[end] = Double("\(Float(values[end]))") ?? values[end]
         }
-        for place in 1..<count where wraps && abs(values[place] - values[place - 1]) > 180 {
-            values[place] -= 360 * ((values[place] - values[place - 1]) / 360).rounded()
+        for index in 1..<count where wraps && abs(values[index] - values[index - 1]) > 180 {
+            values[index] -= 360 * ((values[index] - values[index - 1]) / 360).rounded()
         }
         let step = (values[count - 1] - values[0]) / Double(count - 1)
         let deviation = values.indices.reduce(0) { max($0, abs(values[$1] - values[0] - Double($1) * step)) }

@@ -109,26 +109,26 @@ struct CubePlanes {
     }
 
     /// Returns the multidimensional index of band `number` within each of its chunks.
-    func place(of number: Int) -> [Int] { zip(bandShape.place(of: number - 1), header.chunk).map(%) }
+    func position(of number: Int) -> [Int] { zip(bandShape.position(of: number - 1), header.chunk).map(%) }
 
     /// Returns the first band that is stored in the same chunks as band `number`.
     func first(beside number: Int) -> Int {
-        number - zip(place(of: number), bandShape.strides).reduce(0) { $0 + $1.0 * $1.1 }
+        number - zip(position(of: number), bandShape.strides).reduce(0) { $0 + $1.0 * $1.1 }
     }
 
     /// Returns all bands that are stored in the same chunks as band `number`.
-    func bands(beside number: Int) -> [(number: Int, place: [Int])] {
+    func bands(beside number: Int) -> [(number: Int, position: [Int])] {
         let first = first(beside: number)
         let strides = bandShape.strides
-        let start = bandShape.place(of: first - 1)
-        return bandShape.indices.map { min(header.chunk[$0], bandShape[$0] - start[$0]) }.places.map {
+        let start = bandShape.position(of: first - 1)
+        return bandShape.indices.map { min(header.chunk[$0], bandShape[$0] - start[$0]) }.positions.map {
             (zip($0, strides).reduce(first) { $0 + $1.0 * $1.1 }, $0)
         }
     }
 
     /// Returns the index, in the array's grid of chunks, of the chunk that holds a window of a band.
     func index(of window: PixelWindow, band number: Int) -> [Int] {
-        var index = zip(bandShape.place(of: number - 1), header.chunk).map(/)
+        var index = zip(bandShape.position(of: number - 1), header.chunk).map(/)
         index[x.dimension] = x.flipped(window.x..<window.endX).lowerBound / x.chunk
         index[y.dimension] = y.flipped(window.y..<window.endY).lowerBound / y.chunk
         return index
@@ -140,8 +140,8 @@ struct CubePlanes {
         with tools: DecodingTools
     ) throws -> [Chunk] {
         let size = header.chunkBytes
-        return try chunks.enumerated().map { place, window in
-            let target = UnsafeMutableRawBufferPointer(rebasing: buffer[place * size..<(place + 1) * size])
+        return try chunks.enumerated().map { slot, window in
+            let target = UnsafeMutableRawBufferPointer(rebasing: buffer[slot * size..<(slot + 1) * size])
             return Chunk(
                 window: window,
                 layout: try array.read(chunk: index(of: window, band: number), into: target, with: tools),
@@ -150,8 +150,8 @@ struct CubePlanes {
     }
 
     /// - Parameter part: a window that must lie inside the chunk's window.
-    func plane(_ part: PixelWindow, at place: [Int], of chunk: Chunk) -> arb_chunk_plane {
-        var plane = chunk.layout.plane(in: chunk.bytes, of: sample, at: place)
+    func plane(_ part: PixelWindow, at position: [Int], of chunk: Chunk) -> arb_chunk_plane {
+        var plane = chunk.layout.plane(in: chunk.bytes, of: sample, at: position)
         let across = chunk.layout.strides[x.dimension]
         let down = chunk.layout.strides[y.dimension]
         let whole = chunk.window
@@ -165,13 +165,14 @@ struct CubePlanes {
 
     /// Copies one block of a band out of the decoded chunks of its tile.
     func copy(
-        _ block: PixelWindow, at place: [Int], from chunks: [Chunk], to target: UnsafeMutableRawBufferPointer
+        _ block: PixelWindow, at position: [Int], from chunks: [Chunk],
+        to target: UnsafeMutableRawBufferPointer
     ) {
         for chunk in chunks {
             let part = block.intersection(chunk.window)
             guard !part.isEmpty, let start = target.baseAddress else { continue }
             arb_gather_plane(
-                plane(part, at: place, of: chunk),
+                plane(part, at: position, of: chunk),
                 start + ((part.y - block.y) * block.width + part.x - block.x) * sample.bytes, block.width)
         }
     }

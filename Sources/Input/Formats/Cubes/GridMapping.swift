@@ -207,7 +207,7 @@ struct GridMapping {
                 [0x43, 0x44, 0x46, 1], int32s([0, dimensionList, 2]), text("y"), int32s([2]), text("x"),
                 int32s([2, 0, 0, variableList, 4]),
             ]
-            for (place, (name, dimensions, attributes)) in variables.enumerated() {
+            for (index, (name, dimensions, attributes)) in variables.enumerated() {
                 parts += [
                     text(name), int32s([dimensions.count] + dimensions + [attributeList, attributes.count]),
                 ]
@@ -218,7 +218,7 @@ struct GridMapping {
                         ? [text(key), int32s([chars]), text(value)]
                         : [text(key), int32s([double, numbers.count]), doubles(numbers)]
                 }
-                parts.append(int32s([double, 8 << dimensions.count, start + 16 * place]))
+                parts.append(int32s([double, 8 << dimensions.count, start + 16 * index]))
             }
             return parts.flatMap(\.self)
         }

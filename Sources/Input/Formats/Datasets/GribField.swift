@@ -74,9 +74,9 @@ struct GribField {
     private var placement: [Double] {
         let size = (edition == 1 ? [7...8, 9...10] : [31...34, 35...38]).map { Double(grid.unsigned($0)) }
         let (first, last) = corners
-        let places =
+        let coordinates =
             isInDegrees ? [first.x, last.x, min(first.y, last.y), max(first.y, last.y)] : [first.x, first.y]
-        return size + places
+        return size + coordinates
     }
 
     func hasGrid(of other: GribField) -> Bool {

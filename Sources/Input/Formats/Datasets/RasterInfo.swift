@@ -45,10 +45,10 @@ public struct RasterInfo: Hashable, Sendable {
             endIndex = count
         }
 
-        /// The band with the number `place + 1`.
-        public subscript(place: Int) -> Band {
-            var band = stored[stored.count == endIndex ? place : 0]
-            band.number = place + 1
+        /// The band with the number `index + 1`.
+        public subscript(index: Int) -> Band {
+            var band = stored[stored.count == endIndex ? index : 0]
+            band.number = index + 1
             return band
         }
     }

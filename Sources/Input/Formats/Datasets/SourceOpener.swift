@@ -89,10 +89,10 @@ public struct SourceLocations: SourceOpener, Codable, Hashable {
         if let path = signed[address] { return path }
         if let part = SubdatasetName(address) { return signedPath(part.file).map(part.moved) }
         guard let archive = Location(address).archive, let path = signed[archive],
-            let place = address.firstRange(of: archive)
+            let archiveRange = address.firstRange(of: archive)
         else { return nil }
         // GDAL can find the end of a signed archive URL only if the URL is enclosed in braces.
-        let member = address[place.upperBound...].drop { $0 == "}" }
+        let member = address[archiveRange.upperBound...].drop { $0 == "}" }
         return Location(path).opened(as: Location(address).fileSystem, inBraces: true).path + member
     }
 }

@@ -47,12 +47,12 @@ struct TiffBlockIndex: Sendable {
         let isTiled = directory.has(.tileOffsets)
         let tag: TiffEntries.Tag = isTiled ? .tileByteCounts : .stripByteCounts
         let sizes = directory.values(tag)
-        guard let places = directory.values(isTiled ? .tileOffsets : .stripOffsets),
+        guard let blockOffsets = directory.values(isTiled ? .tileOffsets : .stripOffsets),
             sizes != nil || !directory.has(tag)
         else { return nil }
-        offsets = places
+        offsets = blockOffsets
         // If the only strip of a file has a byte count of 0, libtiff computes the count itself.
-        counts = !isTiled && places.count == 1 && places[0] > 0 && sizes == [0] ? nil : sizes
+        counts = !isTiled && blockOffsets.count == 1 && blockOffsets[0] > 0 && sizes == [0] ? nil : sizes
     }
 
     /// Whether every block has a valid position or is sparse.

@@ -185,15 +185,15 @@ final class BandReader: BlockSource {
         over window: PixelWindow, _ times: Int, in bytes: UnsafeMutableRawBufferPointer
     ) {
         let samples = bytes.bindMemory(to: UInt16.self)
-        var empty = (0..<window.count).map { place -> UInt8 in
-            samples[place / window.width * blockWidth + place % window.width] == 0 ? 1 : 0
+        var empty = (0..<window.count).map { index -> UInt8 in
+            samples[index / window.width * blockWidth + index % window.width] == 0 ? 1 : 0
         }
         guard empty.contains(1) else { return }
         // The radius spans from the last sample of pure nodata to the first unaffected one.
         let radius = (2 * Double(band.reach) / Double(1 << times)).rounded(.up)
         DistanceTransform.grow(&empty, width: window.width, height: window.height, radius: radius)
-        for place in empty.indices where empty[place] == 1 {
-            samples[place / window.width * blockWidth + place % window.width] = 0
+        for index in empty.indices where empty[index] == 1 {
+            samples[index / window.width * blockWidth + index % window.width] = 0
         }
     }
 
@@ -209,8 +209,8 @@ final class BandReader: BlockSource {
             _ = band.convert(source, strideBytes: 0, into: target, stride: 0, columns: count, rows: 1)
         }
         let validity = try mask.map { try read($0, window) } ?? firstNonzero(window, values)
-        for place in validity.indices where validity[place] == 0 {
-            values[place / window.width * blockWidth + place % window.width] = .nan
+        for index in validity.indices where validity[index] == 0 {
+            values[index / window.width * blockWidth + index % window.width] = .nan
         }
         return result
     }
@@ -224,7 +224,7 @@ final class BandReader: BlockSource {
         for other in try others + companions.map({ try $0.band(1) }) {
             guard found.contains(0) else { break }
             let other = try read(other, window)
-            for place in found.indices where found[place] == 0 { found[place] = other[place] }
+            for index in found.indices where found[index] == 0 { found[index] = other[index] }
         }
         return found
     }
@@ -234,9 +234,11 @@ final class BandReader: BlockSource {
     private func decodeRaw(
         column: Int, row: Int, into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools
     ) throws -> Int? {
-        guard let raw, let place = RawBlocks.bytes(column: column, row: row, of: handle) else { return nil }
-        try raw.decode(place, column: column, row: row, into: target, with: tools)
-        return place.count
+        guard let raw, let byteRange = RawBlocks.bytes(column: column, row: row, of: handle) else {
+            return nil
+        }
+        try raw.decode(byteRange, column: column, row: row, into: target, with: tools)
+        return byteRange.count
     }
 
     /// - Returns: the compressed bytes read; nil where GDAL should read.
@@ -322,9 +324,9 @@ final class BandReader: BlockSource {
     private func applyMask(
         where validity: [Float], _ window: PixelWindow, in samples: UnsafeMutableRawBufferPointer
     ) {
-        for place in validity.indices where validity[place] == 0 {
+        for index in validity.indices where validity[index] == 0 {
             let pixel = PixelWindow(
-                x: window.x + place % window.width, y: window.y + place / window.width, width: 1, height: 1)
+                x: window.x + index % window.width, y: window.y + index / window.width, width: 1, height: 1)
             fillEmpty(pixel, of: window, in: samples)
         }
     }
@@ -376,9 +378,9 @@ final class BandReader: BlockSource {
         }
     }
 
-    private func damaged(_ file: String, _ place: String) -> RasterError {
+    private func damaged(_ file: String, _ position: String) -> RasterError {
         RasterError(
-            "cannot read \(file) \(place): its TIFF directory does not specify the position of a "
+            "cannot read \(file) \(position): its TIFF directory does not specify the position of a "
                 + "block; restore the file or remove it from the job", .damaged, file: file)
     }
 }

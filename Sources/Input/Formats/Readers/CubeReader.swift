@@ -44,7 +44,7 @@ struct CubeReader {
                     chunks, as: blocks(of: tile).map { ($0, try jobWindow($0)) }, beside: key, of: band, cache
                 )
                 return cut(
-                    block, try jobWindow(block), at: planes.place(of: band.number), from: chunks, cache)
+                    block, try jobWindow(block), at: planes.position(of: band.number), from: chunks, cache)
             }
             if let found { try body(key, block, found) }
             return found != nil
@@ -83,25 +83,25 @@ struct CubeReader {
         _ chunks: [CubePlanes.Chunk], as blocks: [(PixelWindow, PixelWindow?)], beside asked: BlockKey,
         of band: Band, _ cache: BlockCache
     ) {
-        for (number, place) in planes.bands(beside: band.number) where wanted.contains(number) {
+        for (number, position) in planes.bands(beside: band.number) where wanted.contains(number) {
             let name = band.cacheName(of: number)
             for (block, jobWindow) in blocks {
                 let key = BlockKey(name, number, block)
                 if key != asked, cache.wants(key, in: jobWindow) {
-                    cache.keep(cut(block, jobWindow, at: place, from: chunks, cache), as: key)
+                    cache.keep(cut(block, jobWindow, at: position, from: chunks, cache), as: key)
                 }
             }
         }
     }
 
     private func cut(
-        _ block: PixelWindow, _ jobWindow: PixelWindow?, at place: [Int], from chunks: [CubePlanes.Chunk],
+        _ block: PixelWindow, _ jobWindow: PixelWindow?, at position: [Int], from chunks: [CubePlanes.Chunk],
         _ cache: BlockCache
     ) -> DecodedBlock {
         let decoded = DecodedBlock(
             byteCount: block.count * planes.sample.bytes, width: block.width, jobWindow: jobWindow,
             pool: cache.pool, isOneOfMany: planes.depth > 1 && !cache.isForPointQuery)
-        planes.copy(block, at: place, from: chunks, to: decoded.bytes)
+        planes.copy(block, at: position, from: chunks, to: decoded.bytes)
         return decoded
     }
 }

@@ -43,8 +43,8 @@ extension SourceReader {
                 for (column, x) in columns.enumerated() {
                     let isInside = x >= covered.x && x < covered.endX && y >= covered.y && y < covered.endY
                     let found = isInside ? classes[(y - covered.y) * covered.width + x - covered.x] : 0
-                    let place = row * stride + column
-                    if severity[Int(found)] > severity[Int(target[place])] { target[place] = found }
+                    let offset = row * stride + column
+                    if severity[Int(found)] > severity[Int(target[offset])] { target[offset] = found }
                 }
             }
         }
@@ -72,11 +72,11 @@ extension SourceReader {
             try numbers.withUnsafeMutableBufferPointer {
                 if let start = $0.baseAddress { try read(band, window, into: start, stride: window.width) }
             }
-            for place in numbers.indices {
-                let value = numbers[place]
+            for index in numbers.indices {
+                let value = numbers[index]
                 let rank =
                     value.isNaN ? 0 : value >= 0 && value < Float(table.count) ? table[Int(value)] + 2 : 1
-                bestRanks[place] = min(bestRanks[place], rank)
+                bestRanks[index] = min(bestRanks[index], rank)
             }
         }
         for row in 0..<window.height {

@@ -127,17 +127,17 @@ public final class SourceReader {
             }
             if case .numbers(let mapping) = band.decoding {
                 let classes = (0...255).map { mapping.sclClass(of: Float($0)) }
-                for place in numbers.indices {
-                    let value = numbers[place]
+                for index in numbers.indices {
+                    let value = numbers[index]
                     let isByte = value >= 0 && value <= 255 && value == value.rounded()
-                    target[place / window.width * stride + place % window.width] =
+                    target[index / window.width * stride + index % window.width] =
                         value.isNaN ? 0 : isByte ? classes[Int(value)] : mapping.sclClass(of: value)
                 }
                 return
             }
-            for place in numbers.indices {
-                let value = numbers[place]
-                target[place / window.width * stride + place % window.width] =
+            for index in numbers.indices {
+                let value = numbers[index]
+                target[index / window.width * stride + index % window.width] =
                     value.isNaN ? 0 : value >= 0 && value < 256 ? UInt8(value) : 255
             }
             return

@@ -46,16 +46,16 @@ final class TiffBandReader: BlockSource {
         let block = DecodedBlock(
             byteCount: blockWidth * blockHeight * band.sample.bytes, width: blockWidth, jobWindow: jobWindow,
             pool: pool)
-        let place = layout.index.bytes(column: column, row: row, band: band.number)
+        let byteRange = layout.index.bytes(column: column, row: row, band: band.number)
         let decode = { [raw] in
-            try raw.decode(place, column: column, row: row, into: block.bytes, with: tools)
+            try raw.decode(byteRange, column: column, row: row, into: block.bytes, with: tools)
         }
         if let part = part(column: column, row: row) {
             try ServerReads.shared.reading(part, decode)
         } else {
             try decode()
         }
-        return (block, place.count)
+        return (block, byteRange.count)
     }
 
     func part(column: Int, row: Int) -> ServerRange? {

@@ -78,14 +78,14 @@ extension Dataset {
         let block = (width: max(1, Int(width)), height: max(1, Int(height)))
         let count = Self.blocksAcross
         guard block.width < size.columns else {
-            return (0..<count * count).map { place in
-                let row = rows * (2 * place + 1) / (2 * count * count)
+            return (0..<count * count).map { index in
+                let row = rows * (2 * index + 1) / (2 * count * count)
                 return PixelWindow(x: 0, y: size.rows * row / rows, width: size.columns, height: 1)
             }
         }
-        return (0..<count * count).map { place in
-            let x = size.columns * (2 * (place % count) + 1) / (2 * count) / block.width * block.width
-            let y = size.rows * (2 * (place / count) + 1) / (2 * count) / block.height * block.height
+        return (0..<count * count).map { index in
+            let x = size.columns * (2 * (index % count) + 1) / (2 * count) / block.width * block.width
+            let y = size.rows * (2 * (index / count) + 1) / (2 * count) / block.height * block.height
             return PixelWindow(
                 x: x, y: y, width: min(block.width, size.columns - x),
                 height: min(block.height, size.rows - y))

@@ -89,7 +89,7 @@ extension Cube: SampledRaster {
             }
         }
         for chunk in chunks {
-            var plane = planes.plane(chunk.window, at: planes.place(of: number), of: chunk)
+            var plane = planes.plane(chunk.window, at: planes.position(of: number), of: chunk)
             let start = plane.first
             let across = samples(columns, of: grid.columns, in: chunk.window.x..<chunk.window.endX)
             (plane.columns, plane.rows) = (1, 1)
@@ -115,7 +115,7 @@ extension Cube: SampledRaster {
         guard across * down > count else { return planes.chunks(in: info.grid.window) }
         let columns = min(across, max(count / down, Int(Double(count).squareRoot())))
         let rows = min(down, count / columns)
-        return [rows, columns].places.flatMap {
+        return [rows, columns].positions.flatMap {
             planes.chunks(
                 in: PixelWindow(
                     x: (2 * $0[1] + 1) * planes.x.size / (2 * columns),

@@ -32,11 +32,11 @@ extension Dataset {
                 }
             }
             guard read != nil else { return nil }
-            for place in values.indices {
-                let x = size.columns * (place % columns) / columns - column * tile.width
-                let y = size.rows * (place / columns) / rows - row * tile.height
+            for index in values.indices {
+                let x = size.columns * (index % columns) / columns - column * tile.width
+                let y = size.rows * (index / columns) / rows - row * tile.height
                 guard (0..<tile.width).contains(x), (0..<tile.height).contains(y) else { continue }
-                values[place] = Double(block[y * tile.width + x])
+                values[index] = Double(block[y * tile.width + x])
             }
         }
         return BandSample(columns: columns, rows: rows, values: values)

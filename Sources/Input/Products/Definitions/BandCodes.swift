@@ -15,8 +15,8 @@ package struct BandCodes {
     /// - Parameters:
     ///   - names: the band descriptions of a multi-band raster, or the names of band files.
     ///   - context: the descriptions of all bands, including those without codes. The default is `names`.
-    ///   - places: the names of the raster or the folder, and of the folders above, nearest first.
-    package init(_ names: [String], context: [String]? = nil, in places: [String]) {
+    ///   - pathNames: the names of the raster or the folder, and of the folders above, nearest first.
+    package init(_ names: [String], context: [String]? = nil, in pathNames: [String]) {
         let words = (context ?? names).map(Self.tokens)
         let codes = Set(
             names.flatMap(Self.tokens).filter {
@@ -29,10 +29,10 @@ package struct BandCodes {
         for matches in words.compactMap(Self.products) { narrow(to: matches) }
         for name in names { narrow(to: Product.named(in: name)) }
         // Weak hints at a satellite (`isLoose`) count only in the nearest name.
-        for (index, place) in places.enumerated() {
-            narrow(to: Product.named(in: place, isLoose: index == 0))
+        for (index, pathName) in pathNames.enumerated() {
+            narrow(to: Product.named(in: pathName, isLoose: index == 0))
         }
-        let years = places.prefix(1).flatMap(Self.years) + names.flatMap(Self.years)
+        let years = pathNames.prefix(1).flatMap(Self.years) + names.flatMap(Self.years)
         if !years.isEmpty {
             narrow(to: satellites.filter { satellite in years.contains(where: satellite.years.contains) })
         }

@@ -78,8 +78,8 @@ package struct BandFileName: Equatable {
             }
         }
         tokens.remove(at: index)
-        if let place = tokens.firstIndex(where: { ["FRE", "SRE"].contains($0) }) {
-            correction = tokens.remove(at: place)
+        if let correctionIndex = tokens.firstIndex(where: { ["FRE", "SRE"].contains($0) }) {
+            correction = tokens.remove(at: correctionIndex)
         }
         prefix = tokens.joined(separator: "_")
     }

@@ -31,10 +31,10 @@ package struct NamePattern: Hashable, Sendable {
     /// A matched name with the byte range of each field.
     package struct Match {
         let name: [UInt8]
-        fileprivate(set) var places: [(field: Field, range: Range<Int>)] = []
+        fileprivate(set) var captures: [(field: Field, range: Range<Int>)] = []
 
         package subscript(_ field: Field) -> String? {
-            places.first { $0.field == field }.map { String(decoding: name[$0.range], as: UTF8.self) }
+            captures.first { $0.field == field }.map { String(decoding: name[$0.range], as: UTF8.self) }
         }
 
         /// The timestamp, such as `20240703T101559`, as far as the name has it, or nil without a year.
@@ -51,9 +51,9 @@ package struct NamePattern: Hashable, Sendable {
         /// Returns the name without its band and wildcards, which all files of one scene share.
         package func identity(without band: Range<Int>?) -> String {
             let omitted =
-                places.filter { $0.field == .rest || $0.field == .band }.map(\.range) + [band ?? 0..<0]
+                captures.filter { $0.field == .rest || $0.field == .band }.map(\.range) + [band ?? 0..<0]
             return NameWords.joined(
-                name.indices.filter { place in !omitted.contains { $0.contains(place) } }.map { name[$0] })
+                name.indices.filter { offset in !omitted.contains { $0.contains(offset) } }.map { name[$0] })
         }
     }
 
@@ -128,7 +128,7 @@ package struct NamePattern: Hashable, Sendable {
             for count in stride(
                 from: minCount, through: min(candidateBytes.count, field.digits ?? .max), by: 1)
             where matches(piece + 1, at: start + count, &found, &failed) {
-                found.places.insert((field, start..<start + count), at: 0)
+                found.captures.insert((field, start..<start + count), at: 0)
                 return true
             }
             return false

@@ -2,13 +2,18 @@
 package struct NameWords: Codable, Hashable, Sendable {
     package private(set) var words: [String] = []
     /// The byte range of each word in the name.
-    private var places: [Range<Int>] = []
+    private var ranges: [Range<Int>] = []
+
+    private enum CodingKeys: String, CodingKey {
+        case words
+        case ranges = "places"
+    }
 
     package init(_ name: String) {
         let bytes = Array(name.utf8)
         for part in bytes.split(whereSeparator: { !Self.isLetter($0) }) {
             words.append(String(decoding: part, as: UTF8.self).lowercased())
-            places.append(part.startIndex..<part.endIndex)
+            ranges.append(part.startIndex..<part.endIndex)
         }
     }
 
@@ -32,12 +37,12 @@ package struct NameWords: Codable, Hashable, Sendable {
         let count = other.words.count
         guard count > 0, count <= words.count else { return nil }
         let first = (0...words.count - count).last { words[$0..<$0 + count].elementsEqual(other.words) }
-        return first.map { places[$0].lowerBound..<places[$0 + count - 1].upperBound }
+        return first.map { ranges[$0].lowerBound..<ranges[$0 + count - 1].upperBound }
     }
 
     /// Returns whether the word after this range changes its meaning, as `std` does in `ndvi_std_dev`.
     package func isQualified(_ range: Range<Int>) -> Bool {
-        places.firstIndex { $0.lowerBound >= range.upperBound }.map {
+        ranges.firstIndex { $0.lowerBound >= range.upperBound }.map {
             Product.plain.qualifiers.contains(words[$0])
         } ?? false
     }

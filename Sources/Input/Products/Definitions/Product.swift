@@ -83,7 +83,7 @@ public struct Product: Hashable, Sendable {
     package var finest = 0.0
     package var bands: [Band] = [] {
         didSet {
-            let pairs = bands.indices.flatMap { place in bands[place].names.map { ($0.identifier, place) } }
+            let pairs = bands.indices.flatMap { index in bands[index].names.map { ($0.identifier, index) } }
             bandIndices = Dictionary(pairs) { first, _ in first }
         }
     }

@@ -23,13 +23,13 @@ package struct SensorIdentity: Equatable {
 
     /// Identifies the sensor of a folder's files.
     ///
-    /// - Parameter places: the names of the folder and of those above it.
+    /// - Parameter pathNames: the names of the folder and of those above it.
     /// - Throws: `SceneError` if the names fit several satellites.
-    package init(files: [String], in places: [String], called address: String) throws {
+    package init(files: [String], in pathNames: [String], called address: String) throws {
         let names = files.map(BandFileName.stem)
         let productsByFile = names.map { Product.named(in: $0) }
         let decided = Set(productsByFile.filter { $0.count == 1 }.joined())
-        let codes = BandCodes(zip(names, productsByFile).filter { $0.1.count != 1 }.map(\.0), in: places)
+        let codes = BandCodes(zip(names, productsByFile).filter { $0.1.count != 1 }.map(\.0), in: pathNames)
         if !decided.isEmpty {
             let landsats = decided.subtracting([.sentinel2])
             self.init(sensor: landsats.isEmpty ? .sentinel2 : .landsat)
@@ -43,13 +43,13 @@ package struct SensorIdentity: Equatable {
                     + "could mean bands of "
                     + Self.remedy(codes.satellites, folder: address), isAboutBands: true)
         }
-        self.init(codes, in: places)
+        self.init(codes, in: pathNames)
     }
 
     /// Identifies the sensor from unambiguous band codes, or from common names such as `red`.
-    package init(_ codes: BandCodes, in places: [String]) {
-        satellite = codes.satellites.count == 1 ? codes.satellites.first : Product.ofOfficialName(places)
-        let named = places.first.map { Product.named(in: $0) } ?? []
+    package init(_ codes: BandCodes, in pathNames: [String]) {
+        satellite = codes.satellites.count == 1 ? codes.satellites.first : Product.ofOfficialName(pathNames)
+        let named = pathNames.first.map { Product.named(in: $0) } ?? []
         let isLandsat = !named.isEmpty && !named.contains(.sentinel2)
         sensor = satellite?.sensor ?? (isLandsat ? .landsat : .plain)
         if let assumption = codes.assumption, let satellite {

@@ -21,10 +21,10 @@ package struct APIRoot {
     }
 
     /// Returns the URL of a path below the landing page.
-    package func place(_ path: String) -> URLComponents {
-        var place = address
-        place.percentEncodedPath += path
-        return place
+    package func endpoint(_ path: String) -> URLComponents {
+        var components = address
+        components.percentEncodedPath += path
+        return components
     }
 
     /// Rebases a link's path onto the landing page, because servers behind a proxy omit or repeat their path

@@ -25,7 +25,7 @@ package struct ItemLinks {
         let names = ["collections", item["collection"]?.string, "items", item["id"]?.string]
         let allowed = CharacterSet.alphanumerics.union(CharacterSet(charactersIn: "-._~"))
         let path = names.compactMap { $0?.addingPercentEncoding(withAllowedCharacters: allowed) }
-        let apiURL = root.place("/" + path.joined(separator: "/")).url
+        let apiURL = root.endpoint("/" + path.joined(separator: "/")).url
         guard let written = selfLink.flatMap({ URL(string: $0, relativeTo: apiURL)?.absoluteURL }) else {
             return apiURL
         }

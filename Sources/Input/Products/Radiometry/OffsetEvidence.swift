@@ -40,13 +40,13 @@ package struct OffsetEvidence {
             var count = 0
             var below = 0
             var unexplained = 0
-            countUp(to: sample.values.count) { place in
-                guard let value = Self.number(sample.values[place]) else { return }
+            countUp(to: sample.values.count) { index in
+                guard let value = Self.number(sample.values[index]) else { return }
                 count += 1
                 guard value < threshold else { return }
                 below += 1
                 // Clear water and deep shadow may truly be negative, and their infrared is then near zero.
-                let infraredValue = infrared?.value(at: place, of: sample) ?? 0
+                let infraredValue = infrared?.value(at: index, of: sample) ?? 0
                 if !Self.nearZero.contains(infraredValue > 0 ? infraredValue : value) { unexplained += 1 }
             }
             valid = max(valid, count)
@@ -72,10 +72,10 @@ package struct OffsetEvidence {
         var low = 0
         var dark = 0
         let (second, third) = (samples[1], samples[2])
-        countUp(to: first.values.count) { place in
-            guard let a = number(first.values[place]), let b = number(second.value(at: place, of: first)),
-                let c = number(third.value(at: place, of: first)),
-                let infraredValue = number(infrared.value(at: place, of: first))
+        countUp(to: first.values.count) { index in
+            guard let a = number(first.values[index]), let b = number(second.value(at: index, of: first)),
+                let c = number(third.value(at: index, of: first)),
+                let infraredValue = number(infrared.value(at: index, of: first))
             else { return }
             let (highest, lowest) = (max(max(a, b), c), min(min(a, b), c))
             valid += 1

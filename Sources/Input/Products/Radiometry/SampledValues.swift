@@ -37,8 +37,8 @@ package struct SampledValues: Equatable {
         let positive = [Double](unsafeUninitializedCapacity: values.count) { buffer, kept in
             values.withUnsafeBufferPointer { values in
                 guard let source = values.baseAddress, let target = buffer.baseAddress else { return }
-                countUp(to: values.count) { place in
-                    let value = source[place]
+                countUp(to: values.count) { index in
+                    let value = source[index]
                     if value == nodata {
                         hasNodata = true
                     } else if value > 0, !isHighFill(value) {

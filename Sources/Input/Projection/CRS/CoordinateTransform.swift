@@ -91,7 +91,7 @@ public final class CoordinateTransform {
 
     /// Transforms a point to the CRS of `grid`, and wraps its longitude into the grid's range. Returns nil if
     /// PROJ fails.
-    public func place(x: Double, y: Double, on grid: Grid) -> (x: Double, y: Double)? {
+    public func point(x: Double, y: Double, on grid: Grid) -> (x: Double, y: Double)? {
         guard let found = transform(x: x, y: y) else { return nil }
         var wrapped = [found.x]
         wrapLongitudes(&wrapped, near: grid.bounds.centre.x)

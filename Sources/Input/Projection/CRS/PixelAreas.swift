@@ -59,9 +59,9 @@ package struct PixelAreas {
     package func fill(_ part: PixelWindow, into target: UnsafeMutablePointer<Double>, stride: Int) {
         for row in 0..<part.height {
             let (upper, down) = (part.y + row - window.y).quotientAndRemainder(dividingBy: stepY)
-            func value(_ place: Int) -> Double {
-                let above = measuredAreas[upper * pointsPerRow + place]
-                let below = measuredAreas[(upper + 1) * pointsPerRow + place]
+            func value(_ index: Int) -> Double {
+                let above = measuredAreas[upper * pointsPerRow + index]
+                let below = measuredAreas[(upper + 1) * pointsPerRow + index]
                 return above + (below - above) * Double(down) / Double(stepY)
             }
             var column = 0
@@ -69,8 +69,8 @@ package struct PixelAreas {
                 let (left, first) = (part.x + column - window.x).quotientAndRemainder(dividingBy: stepX)
                 let start = value(left)
                 let slope = (value(left + 1) - value(left)) / Double(stepX)
-                for place in first..<min(stepX, first + part.width - column) {
-                    target[row * stride + column] = start + slope * Double(place)
+                for step in first..<min(stepX, first + part.width - column) {
+                    target[row * stride + column] = start + slope * Double(step)
                     column += 1
                 }
             }

@@ -133,10 +133,10 @@ package struct TiffDirectory {
             guard let id = short(at), let number = short(at + 2), let count = long(at + 4) else { return nil }
             guard let type = TiffTag.FieldType(rawValue: UInt16(number)) else { continue }
             let length = count * type.bytes
-            guard let place = length <= 4 ? at + 8 : long(at + 8), place + length <= file.count else {
+            guard let offset = length <= 4 ? at + 8 : long(at + 8), offset + length <= file.count else {
                 return nil
             }
-            tags.append(TiffTag(UInt16(id), type, bytes: Array(file[place..<place + length])))
+            tags.append(TiffTag(UInt16(id), type, bytes: Array(file[offset..<offset + length])))
         }
         return tags
     }

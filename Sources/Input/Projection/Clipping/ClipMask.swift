@@ -40,10 +40,10 @@ package final class ClipMask: Sendable {
         let bounds = grid.bounds(of: window.widened(by: 2))
         let shapes = longitudeShifts.map { shift in
             let polygons = PolygonList()
-            let place = Bounds(
+            let windowBounds = Bounds(
                 left: bounds.left + shift, bottom: bounds.bottom, right: bounds.right + shift, top: bounds.top
             )
-            for rings in outline.polygons(in: place) { polygons.append(rings) }
+            for rings in outline.polygons(in: windowBounds) { polygons.append(rings) }
             return polygons
         }
         guard shapes.contains(where: { !$0.isEmpty }) else { return plane }

@@ -206,9 +206,9 @@ package final class VectorFile {
         CPLPushErrorHandlerEx(
             { kind, _, message in
                 guard kind.rawValue >= CE_Failure.rawValue, let message,
-                    let place = CPLGetErrorHandlerUserData()
+                    let userData = CPLGetErrorHandlerUserData()
                 else { return }
-                Unmanaged<ErrorLog>.fromOpaque(place).takeUnretainedValue().lines.append(
+                Unmanaged<ErrorLog>.fromOpaque(userData).takeUnretainedValue().lines.append(
                     Location.restoringPaths(in: String(cString: message)))
             }, Unmanaged.passUnretained(log).toOpaque())
         let value = withExtendedLifetime(log, body)

@@ -84,19 +84,19 @@ private struct SignedFiles: SourceOpener {
 /// Gives access to a plan's files at the locations where planning found them.
 public struct PlanSources: SourceOpener {
     /// The locations of files on disks, and of files that the request names by a signed URL.
-    public var places = SourceLocations()
+    public var locations = SourceLocations()
     /// The files of search results, or nil without a search.
     public var found: FoundFiles?
 
-    /// Uses `found` for the files of search results, and `places` for all others.
-    public init(places: SourceLocations = SourceLocations(), found: FoundFiles? = nil) {
-        self.places = places
+    /// Uses `found` for the files of search results, and `locations` for all others.
+    public init(locations: SourceLocations = SourceLocations(), found: FoundFiles? = nil) {
+        self.locations = locations
         self.found = found
     }
 
     /// Returns current access to a file.
     public func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
-        try found?.access(to: file, insteadOf: former) ?? places.access(to: file, insteadOf: former)
+        try found?.access(to: file, insteadOf: former) ?? locations.access(to: file, insteadOf: former)
     }
 }
 

@@ -58,10 +58,11 @@ package final class SceneFiles: Codable, Equatable, Sendable {
 
         /// Returns the signed form of those addresses that were given with a signature.
         func signedPaths(of addresses: some Sequence<String>) -> [String] {
-            let places = state.withLock { SourceLocations(signed: $0.sources.places.signed) }
-            guard !places.signed.isEmpty else { return [] }
+            let locations = state.withLock { SourceLocations(signed: $0.sources.locations.signed) }
+            guard !locations.signed.isEmpty else { return [] }
             return addresses.compactMap {
-                if case .signed(let path) = places.access(to: SourceFile(address: $0), insteadOf: nil).way {
+                if case .signed(let path) = locations.access(to: SourceFile(address: $0), insteadOf: nil).way
+                {
                     path
                 } else {
                     nil
@@ -77,7 +78,7 @@ package final class SceneFiles: Codable, Equatable, Sendable {
             do {
                 return try allowedFolders.admit(
                     try found?.access(to: file, insteadOf: former)
-                        ?? state.withLock { $0.sources.places.access(to: file, insteadOf: former) })
+                        ?? state.withLock { $0.sources.locations.access(to: file, insteadOf: former) })
             } catch {
                 ReadWatch.note(error, of: SourceAccess(file.address).watched)
                 throw error
@@ -108,7 +109,7 @@ package final class SceneFiles: Codable, Equatable, Sendable {
     /// Registers a path as a user or an item wrote it, and remembers its signature.
     ///
     /// - Returns: the file's own address, without a signature.
-    func address(of path: String) -> String { registry.state.withLock { $0.sources.places.take(path) } }
+    func address(of path: String) -> String { registry.state.withLock { $0.sources.locations.take(path) } }
 
     /// - Throws: `RasterError` if the URL of a search result's file cannot be signed.
     private func access(_ address: String) throws -> SourceAccess {
@@ -304,7 +305,7 @@ package final class SceneFiles: Codable, Equatable, Sendable {
     func note(_ address: String) throws {
         guard SourceAddress.isLocal(address) else { return }
         let former = registry.state.withLock { state in
-            if let disk { state.sources.places.disks[address] = disk }
+            if let disk { state.sources.locations.disks[address] = disk }
             return state.disks.updateValue(disk, forKey: address)
         }
         if let other = former, other?.node != disk?.node {

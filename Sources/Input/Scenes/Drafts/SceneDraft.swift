@@ -145,17 +145,17 @@ package struct SceneDraft: Codable, Equatable, Sendable {
     /// it is usually the newer processing.
     static func joined(_ parts: [SceneDraft]) -> [SceneDraft] {
         var all = [SceneDraft]()
-        var places = [String: Int]()
+        var indexByKey = [String: Int]()
         let exact = Set(parts.flatMap { $0.sources.filter { !$0.value.isQualified }.keys })
         for var part in parts {
             part.sources = part.sources.filter { !$0.value.isQualified || !exact.contains($0.key) }
             let key = part.whole.map { "\($0) \(part.about.acquired ?? 0)" }
-            guard let place = key.flatMap({ places[$0] }) else {
-                if let key { places[key] = all.count }
+            guard let index = key.flatMap({ indexByKey[$0] }) else {
+                if let key { indexByKey[key] = all.count }
                 all.append(part)
                 continue
             }
-            var (scene, other) = all[place].hasBands ? (all[place], part) : (part, all[place])
+            var (scene, other) = all[index].hasBands ? (all[index], part) : (part, all[index])
             let masks =
                 scene.moreMasks + other.moreMasks
                 + [other.sources[BandName.classification]].compactMap(\.self)
@@ -175,7 +175,7 @@ package struct SceneDraft: Codable, Equatable, Sendable {
             scene.moreMasks = masks.filter { known.insert($0.mask).inserted }
             other.warnings.removeAll(where: scene.warnings.contains)
             scene.warnings += other.warnings
-            all[place] = scene
+            all[index] = scene
         }
         return all
     }

@@ -95,34 +95,34 @@ struct CubeScenes {
     private func scenes(of draft: SceneDraft, _ series: [(name: String, steps: [CubeStep])]) -> [SceneDraft] {
         var undatedDraft = draft
         var scenes = [SceneDraft]()
-        var places = [StepKey: Int]()
+        var indexByKey = [StepKey: Int]()
         for (name, _) in series { undatedDraft.sources[name] = nil }
         for (name, steps) in series {
             var seen: [Double?: Int] = [:]
             for step in steps {
                 let key = StepKey(time: step.date?.start, count: seen[step.date?.start, default: 0] + 1)
                 seen[key.time] = key.count
-                let place = places[key] ?? scenes.count
-                if places.updateValue(place, forKey: key) == nil {
+                let index = indexByKey[key] ?? scenes.count
+                if indexByKey.updateValue(index, forKey: key) == nil {
                     scenes.append(undatedDraft)
-                    scenes[place].about.date = step.date
+                    scenes[index].about.date = step.date
                 }
                 var source = draft.sources[name]
                 source?.number = step.number
                 source?.isStep = true
-                scenes[place].sources[name] = source
+                scenes[index].sources[name] = source
             }
         }
         guard scenes.count > 1 else { return scenes }
         let isDaily =
-            Set(places.keys.map { $0.time.map { ($0 / 86_400).rounded(.down) } }).count == scenes.count
-        for (key, place) in places {
+            Set(indexByKey.keys.map { $0.time.map { ($0 / 86_400).rounded(.down) } }).count == scenes.count
+        for (key, index) in indexByKey {
             let suffix = key.count > 1 || key.time == nil ? "_\(key.count)" : ""
-            scenes[place].about.id +=
+            scenes[index].about.id +=
                 (key.time.map { "_" + (isDaily ? Timestamp.day($0) : Timestamp.text($0)) } ?? "") + suffix
             // The datatake in the file name can apply to at most one of the dates.
-            scenes[place].about.datatake = nil
-            scenes[place].whole? += suffix
+            scenes[index].about.datatake = nil
+            scenes[index].whole? += suffix
         }
         return scenes
     }
@@ -141,13 +141,13 @@ extension CubeVariable {
     /// is like `t_850`, or `red` if the axis lists named bands.
     var levels: [(label: String, number: Int)] {
         var all = [(labelParts: [name], steps: axes.map { _ in 0 })]
-        for place in furtherAxes {
-            let axis = axes[place]
+        for axisIndex in furtherAxes {
+            let axis = axes[axisIndex]
             let isBands = axis.labels != nil && ["band", "bands", "variable"].contains(axis.name)
             all = all.flatMap { level in
                 (0..<min(axis.count, Self.maxLevels / all.count)).map { step in
                     var level = level
-                    level.steps[place] = step
+                    level.steps[axisIndex] = step
                     if isBands {
                         level.labelParts[0] = axis.label(step)
                     } else {

@@ -49,11 +49,11 @@ struct DatedBands {
         } else {
             return nil
         }
-        var places: [String: Int] = [:]
+        var indexByLabel: [String: Int] = [:]
         for (number, part) in zip(1..., parts) where grib?.skipped.contains(number) != true {
-            let place = places[part.label] ?? series.count
-            if places.updateValue(place, forKey: part.label) == nil { series.append((part.label, [])) }
-            series[place].steps.append(CubeStep(date: part.date, number: number))
+            let index = indexByLabel[part.label] ?? series.count
+            if indexByLabel.updateValue(index, forKey: part.label) == nil { series.append((part.label, [])) }
+            series[index].steps.append(CubeStep(date: part.date, number: number))
         }
         guard series.count < labels.count || info.driver == "GRIB" else { return nil }
     }

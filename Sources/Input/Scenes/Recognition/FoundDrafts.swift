@@ -22,17 +22,17 @@ enum FoundDrafts {
 
     private static func draft(_ item: StacItem, _ id: String, _ files: SceneFiles) throws -> SceneDraft {
         var draft = SceneDraft(address: id, files: files, about: item.about, isFound: true)
-        for (band, places) in item.places {
-            let path = try files.address(of: SourceAddress.virtualPath(places[0].href))
-            var evidence = ItemScenes.evidence(item, band, places[0], files.names(above: path))
+        for (band, assetBands) in item.assetBands {
+            let path = try files.address(of: SourceAddress.virtualPath(assetBands[0].href))
+            var evidence = ItemScenes.evidence(item, band, assetBands[0], files.names(above: path))
             // An item's claim that the reflectance offset is already applied refers only to the catalogue's
             // GeoTIFFs. Original JP2 files are as ESA made them.
             if SourceAddress.name(of: path).lowercased().hasSuffix(".jp2") {
                 evidence.isOffsetApplied = false
             }
             draft.sources[band] = SceneDraft.Source(
-                address: path, number: places[0].number, evidence: evidence, mask: item.mask(of: band),
-                isWholeFile: places[0].isWholeFile, variable: places[0].variable)
+                address: path, number: assetBands[0].number, evidence: evidence, mask: item.mask(of: band),
+                isWholeFile: assetBands[0].isWholeFile, variable: assetBands[0].variable)
         }
         draft.moreMasks = try item.moreMasks.map {
             SceneDraft.Source(address: try files.address(of: SourceAddress.virtualPath($0.href)), mask: $1)

@@ -6,7 +6,7 @@ import Requests
 /// Lists the bands in the assets of a STAC item, and matches them to the names in profiles and formulas.
 struct ItemBands {
     private struct Entry {
-        let place: StacItem.AssetBand
+        let assetBand: StacItem.AssetBand
         /// The asset's key without the resolution and the format.
         let key: String
         /// The band's `name` and `common_name`. The latter does not distinguish the red-edge bands.
@@ -17,7 +17,7 @@ struct ItemBands {
 
         /// The band's name if no product profile defines it.
         var fallbackName: String {
-            count > 1 ? names.first ?? "\(place.assetKey)_b\(place.number)" : place.assetKey
+            count > 1 ? names.first ?? "\(assetBand.assetKey)_b\(assetBand.number)" : assetBand.assetKey
         }
     }
 
@@ -40,7 +40,7 @@ struct ItemBands {
                 let band = described.indices.contains(number - 1) ? described[number - 1] : nil
                 let rasterBand = raster.indices.contains(number - 1) ? raster[number - 1] : nil
                 let type = (rasterBand?["data_type"] ?? asset["data_type"])?.string ?? ""
-                var place = StacItem.AssetBand(
+                var assetBand = StacItem.AssetBand(
                     assetKey: key, href: href, number: number,
                     facts: BandFacts(item: [rasterBand, band, asset].compactMap(\.self)),
                     isFloat: type.hasPrefix("float"),
@@ -48,21 +48,23 @@ struct ItemBands {
                 let names = [band?["name"]?.string, band?[first: "common_name", "eo:common_name"]?.string]
                 if isCube {
                     // A GeoTIFF of the same band is read faster.
-                    (place.variable, place.rank) = (
-                        described.count > 1 ? names[0] ?? "" : "", place.rank + 200_000
+                    (assetBand.variable, assetBand.rank) = (
+                        described.count > 1 ? names[0] ?? "" : "", assetBand.rank + 200_000
                     )
                 }
                 entries.append(
                     Entry(
-                        place: place, key: base, names: names.compactMap(\.self), count: described.count,
+                        assetBand: assetBand, key: base, names: names.compactMap(\.self),
+                        count: described.count,
                         isRaster: isRaster))
             }
             for (name, _) in asset["cube:variables"]?.members ?? []
             where isCube && described.isEmpty && name != key {
-                let place = StacItem.AssetBand(
+                let assetBand = StacItem.AssetBand(
                     assetKey: key, href: href, number: 1, facts: BandFacts(), isFloat: false, rank: 400_000,
                     variable: name)
-                entries.append(Entry(place: place, key: base, names: [name], count: 2, isRaster: true))
+                entries.append(
+                    Entry(assetBand: assetBand, key: base, names: [name], count: 2, isRaster: true))
             }
         }
     }
@@ -70,29 +72,29 @@ struct ItemBands {
     /// Returns the assets that hold each of a product's bands and its mask, best first.
     ///
     /// - Parameter byCodes: whether to match the product's band codes, such as `B4`, besides common names.
-    func places(of product: Product, byCodes: Bool = true) -> [String: [StacItem.AssetBand]] {
+    func assetBands(of product: Product, byCodes: Bool = true) -> [String: [StacItem.AssetBand]] {
         var found: [String: [StacItem.AssetBand]] = [:]
         for entry in entries {
             guard product.isProfileDefined else {
                 if let name = Self.name(of: entry, product, byCodes) {
-                    found[name, default: []].append(entry.place)
+                    found[name, default: []].append(entry.assetBand)
                 }
                 continue
             }
             for (name, number) in Self.bands(in: entry, of: product) {
-                var place = entry.place
-                place.number = number ?? place.number
-                if number != nil || name == BandName.classification { place.isWholeFile = false }
+                var assetBand = entry.assetBand
+                assetBand.number = number ?? assetBand.number
+                if number != nil || name == BandName.classification { assetBand.isWholeFile = false }
                 // An asset key that equals a name of the band ranks before one that only contains it.
-                if product[NameWords(entry.key).identifier] == nil { place.rank += 1 }
-                found[name, default: []].append(place)
+                if product[NameWords(entry.key).identifier] == nil { assetBand.rank += 1 }
+                found[name, default: []].append(assetBand)
             }
         }
         return found.mapValues { $0.sorted { ($0.rank, $0.assetKey) < ($1.rank, $1.assetKey) } }
     }
 
     /// Returns the assets that hold the bands named in the request's formulas.
-    func places(_ readOptions: ReadOptions) -> [String: [StacItem.AssetBand]] {
+    func assetBands(_ readOptions: ReadOptions) -> [String: [StacItem.AssetBand]] {
         guard readOptions.identifiers?.isEmpty != true else { return [:] }
         let rasters = entries.filter(\.isRaster)
         let others =
@@ -100,7 +102,9 @@ struct ItemBands {
         var found: [String: [StacItem.AssetBand]] = [:]
         for names in [rasters.map(\.fallbackName)] + others.map({ $0.map { $0 ?? "" } }) {
             found.merge(
-                readOptions.bandIndices(among: names.map(NameWords.init)).mapValues { [rasters[$0].place] }
+                readOptions.bandIndices(among: names.map(NameWords.init)).mapValues {
+                    [rasters[$0].assetBand]
+                }
             ) {
                 known, _ in known
             }
@@ -111,17 +115,18 @@ struct ItemBands {
                 let number = Int(match.2)
             else { continue }
             let candidates = rasters.filter { entry in
-                match.1.map { NameWords(entry.place.assetKey).identifier == $0 }
+                match.1.map { NameWords(entry.assetBand.assetKey).identifier == $0 }
                     ?? (entry.names.isEmpty && (entry.count > 1 || rasters.count == 1))
             }
             guard
-                var place = candidates.filter({ $0.place.number == number || $0.count == 0 }).max(by: {
-                    $0.count < $1.count
-                })?.place
+                var assetBand = candidates.filter({ $0.assetBand.number == number || $0.count == 0 }).max(
+                    by: {
+                        $0.count < $1.count
+                    })?.assetBand
             else { continue }
-            place.number = number
-            place.isWholeFile = false
-            found[identifier] = [place]
+            assetBand.number = number
+            assetBand.isWholeFile = false
+            found[identifier] = [assetBand]
         }
         return found
     }
@@ -153,10 +158,12 @@ struct ItemBands {
     private static func bands(in entry: Entry, of product: Product) -> [(String, Int?)] {
         let key = NameWords(entry.key)
         guard product.mask(named: key) == nil else {
-            return entry.place.number == 1 ? [(BandName.classification, nil)] : []
+            return entry.assetBand.number == 1 ? [(BandName.classification, nil)] : []
         }
         guard product.stack.isEmpty else {
-            guard key.longest(of: product.stack, { [$0] }) != nil, entry.place.number == 1 else { return [] }
+            guard key.longest(of: product.stack, { [$0] }) != nil, entry.assetBand.number == 1 else {
+                return []
+            }
             return product.bands.compactMap { band in band.number.map { (band.name, $0) } }
         }
         let names = (entry.count <= 1 ? [key] : []) + entry.names.map(NameWords.init)

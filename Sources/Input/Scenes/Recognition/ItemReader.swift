@@ -74,18 +74,18 @@ public struct ItemReader: Sendable {
         scene.describe(item, json)
         let links = ItemLinks(item: json, root: root)
         let referencedBands = required.union(readOptions.identifiers ?? []).compactMap {
-            item.about.band(for: $0) { item.places[$0] != nil }
+            item.about.band(for: $0) { item.assetBands[$0] != nil }
         }
-        for (name, places) in item.places
+        for (name, assetBands) in item.assetBands
         where bands?.contains(name) ?? true || referencedBands.contains(name) {
             let isGeneric =
                 name != BandName.classification
                 && (!BandName.common.contains(name) || item.about.sensor == .plain)
-            if let band = band(places, isGeneric: isGeneric, in: json, links) { scene.bands[name] = band }
+            if let band = band(assetBands, isGeneric: isGeneric, in: json, links) { scene.bands[name] = band }
         }
         for (number, more) in item.moreMasks.enumerated() {
             scene.bands["\(BandName.classification) \(number + 2)"] = band(
-                [more.place], isGeneric: false, in: json, links)
+                [more.assetBand], isGeneric: false, in: json, links)
         }
         let masks =
             scene.bands[BandName.classification] == nil
@@ -104,7 +104,7 @@ public struct ItemReader: Sendable {
             }
         guard missing.isEmpty || isPart || requiredAsStored?.contains(where: lacks) == false else {
             let names = missing.sorted().joined(separator: ", ")
-            let isNamed = missing.contains { item.places[$0] != nil }
+            let isNamed = missing.contains { item.assetBands[$0] != nil }
             throw leftOut(
                 isNamed
                     ? "has no remote file for \(names)"
@@ -116,13 +116,13 @@ public struct ItemReader: Sendable {
     }
 
     /// Chooses an allowed URL for a band: the first with the preferred protocol, or else any.
-    private func band(_ places: [StacItem.AssetBand], isGeneric: Bool, in json: Json, _ links: ItemLinks)
+    private func band(_ assetBands: [StacItem.AssetBand], isGeneric: Bool, in json: Json, _ links: ItemLinks)
         -> FoundBand?
     {
         var fallback: FoundBand?
-        for place in places {
-            let asset = json["assets"]?[place.assetKey]
-            let mainURL = links.resolve(place.href)
+        for assetBand in assetBands {
+            let asset = json["assets"]?[assetBand.assetKey]
+            let mainURL = links.resolve(assetBand.href)
             var hrefs = [mainURL]
             let others = (asset?["alternate"]?.members ?? []).map(\.value)
             let terms = StorageTerms(json)
@@ -131,7 +131,7 @@ public struct ItemReader: Sendable {
                 hrefs += others.compactMap { $0["href"]?.string }.map(links.resolve)
             }
             for href in hrefs where ServerAddress.isAllowed(href) {
-                var band = FoundBand(place, at: href, isGeneric: isGeneric)
+                var band = FoundBand(assetBand, at: href, isGeneric: isGeneric)
                 let isFree =
                     isInStorage(href) ? !paidURLs.map(links.resolve).contains(href) : terms.isFree(asset)
                 band.isRequesterPays = paidURLs.isEmpty || isFree ? nil : true
@@ -154,19 +154,19 @@ public struct ItemReader: Sendable {
 
 extension FoundBand {
     /// - Parameter isGeneric: false for masks and a known sensor's reflectance, where nodata 0 is not stored.
-    fileprivate init(_ place: StacItem.AssetBand, at href: String, isGeneric: Bool) {
-        self.init(asset: place.assetKey, href: href)
-        number = place.number == 1 && (place.isWholeFile || !isGeneric) ? nil : place.number
-        variable = place.variable
-        var rest = place.facts
-        (scale, offset, isFloat) = (rest.scale, rest.offset, place.isFloat ? true : nil)
+    fileprivate init(_ assetBand: StacItem.AssetBand, at href: String, isGeneric: Bool) {
+        self.init(asset: assetBand.assetKey, href: href)
+        number = assetBand.number == 1 && (assetBand.isWholeFile || !isGeneric) ? nil : assetBand.number
+        variable = assetBand.variable
+        var rest = assetBand.facts
+        (scale, offset, isFloat) = (rest.scale, rest.offset, assetBand.isFloat ? true : nil)
         nodata = rest.nodata?.first.flatMap { $0 != 0 || isGeneric ? $0 : nil }
         (rest.scale, rest.offset) = (nil, nil)
         if rest.nodata?.count == 1 { rest.nodata = nil }
         facts = rest == BandFacts() || !isGeneric && rest.nodata == nil ? nil : rest
     }
 
-    fileprivate var place: StacItem.AssetBand {
+    fileprivate var assetBand: StacItem.AssetBand {
         var all = facts ?? BandFacts()
         (all.scale, all.offset) = (scale, offset)
         all.nodata = all.nodata.map { Array($0.prefix(BandFacts.maxNodata)) } ?? nodata.map { [$0] }
@@ -216,10 +216,12 @@ extension FoundScene {
     /// Rebuilds the STAC item from the fields that were kept.
     func item(as requested: Product? = nil) -> StacItem {
         // Further masks are stored under keys such as `scl 2`, and are grouped with `scl` here.
-        let places = Dictionary(
-            bands.sorted { $0.key < $1.key }.map { (String($0.key.prefix { $0 != " " }), [$0.value.place]) },
+        let assetBands = Dictionary(
+            bands.sorted { $0.key < $1.key }.map {
+                (String($0.key.prefix { $0 != " " }), [$0.value.assetBand])
+            },
             uniquingKeysWith: +)
-        return StacItem(about: about(as: requested), isOffsetApplied: isOffsetApplied, places: places)
+        return StacItem(about: about(as: requested), isOffsetApplied: isOffsetApplied, assetBands: assetBands)
     }
 }
 

@@ -50,10 +50,10 @@ enum ItemScenes {
     ) -> String? {
         let link = feature["links"]?.array?.first { $0["rel"]?.string == "self" }?["href"]?.string
         guard let link, link.hasPrefix("/"), SourceAddress.isLocal(folder),
-            let href = item.places.min(by: { $0.key < $1.key })?.value.first?.href
+            let href = item.assetBands.min(by: { $0.key < $1.key })?.value.first?.href
         else { return nil }
-        func isFound(in place: String) -> Bool {
-            (try? SourceAddress.resolve(href, in: place)).map {
+        func isFound(in base: String) -> Bool {
+            (try? SourceAddress.resolve(href, in: base)).map {
                 SourceAddress.isLocal($0) && files.isFile($0)
             }
                 ?? false
@@ -115,19 +115,21 @@ enum ItemScenes {
     ) throws -> SceneDraft {
         var draft = SceneDraft(address: address, about: item.about)
         let names = try listed ?? Self.names(in: folder, files)
-        for (band, places) in item.places.sorted(by: { $0.key < $1.key }) {
+        for (band, assetBands) in item.assetBands.sorted(by: { $0.key < $1.key }) {
             let choice = try local(
-                band, places, folder: folder, names: isAlone ? names : [], of: item, files)
-            let place = choice?.place ?? places[0]
-            let path = try choice?.path ?? files.address(of: SourceAddress.resolve(place.href, in: folder))
+                band, assetBands, folder: folder, names: isAlone ? names : [], of: item, files)
+            let assetBand = choice?.assetBand ?? assetBands[0]
+            let path =
+                try choice?.path ?? files.address(of: SourceAddress.resolve(assetBand.href, in: folder))
             draft.sources[band] = SceneDraft.Source(
-                address: path, number: place.number,
-                evidence: evidence(item, band, place, files.names(above: path)), mask: item.mask(of: band),
-                isWholeFile: place.isWholeFile, variable: place.variable)
+                address: path, number: assetBand.number,
+                evidence: evidence(item, band, assetBand, files.names(above: path)),
+                mask: item.mask(of: band),
+                isWholeFile: assetBand.isWholeFile, variable: assetBand.variable)
         }
-        draft.moreMasks = try item.moreMasks.map { place, mask in
+        draft.moreMasks = try item.moreMasks.map { assetBand, mask in
             SceneDraft.Source(
-                address: try files.address(of: SourceAddress.resolve(place.href, in: folder)), mask: mask)
+                address: try files.address(of: SourceAddress.resolve(assetBand.href, in: folder)), mask: mask)
         }
         if item.about.sensor == .landsat, !draft.sources.values.contains(where: \.isLocal),
             let level1File = names.first(where: {
@@ -176,40 +178,43 @@ enum ItemScenes {
     /// Finds the local file of a band: the asset's own path, or else a file in the folder that has the
     /// asset's file name or is named after the band.
     private static func local(
-        _ band: String, _ places: [StacItem.AssetBand], folder: String, names: [String], of item: StacItem,
+        _ band: String, _ assetBands: [StacItem.AssetBand], folder: String, names: [String],
+        of item: StacItem,
         _ files: SceneFiles
-    ) throws -> (place: StacItem.AssetBand, path: String)? {
-        for place in places {
+    ) throws -> (assetBand: StacItem.AssetBand, path: String)? {
+        for assetBand in assetBands {
             // An address is a URL or a path: `scene%201/B04.tif` may be either.
-            for href in [place.href, place.href.removingPercentEncoding ?? place.href] {
+            for href in [assetBand.href, assetBand.href.removingPercentEncoding ?? assetBand.href] {
                 let path = try SourceAddress.resolve(href, in: folder)
-                if SourceAddress.isLocal(path), files.isFile(path) { return (place, path) }
+                if SourceAddress.isLocal(path), files.isFile(path) { return (assetBand, path) }
             }
         }
-        for place in places {
-            let fileName = SourceAddress.name(of: place.href)
-            if let name = names.first(where: { $0 == fileName || place.href.hasSuffix("/\($0)") }) {
-                return (place, SourceAddress.join(folder, name))
+        for assetBand in assetBands {
+            let fileName = SourceAddress.name(of: assetBand.href)
+            if let name = names.first(where: { $0 == fileName || assetBand.href.hasSuffix("/\($0)") }) {
+                return (assetBand, SourceAddress.join(folder, name))
             }
         }
-        guard places[0].number == 1,
+        guard assetBands[0].number == 1,
             let name = names.first(where: {
                 BandFileName.isRaster($0)
                     && (item.about.profile.isProfileDefined
-                        ? NameWords($0).range(of: NameWords(places[0].assetKey)) != nil
+                        ? NameWords($0).range(of: NameWords(assetBands[0].assetKey)) != nil
                         : BandFileName($0, sensor: item.about.sensor, satellite: item.about.product)?.band
                             == band)
             })
         else { return nil }
         // Match a JP2 file with the item's `-jp2` asset, if it has one.
         let isOriginal = name.lowercased().hasSuffix(".jp2")
-        let place = places.first { $0.assetKey.lowercased().hasSuffix("-jp2") == isOriginal } ?? places[0]
-        return (place, SourceAddress.join(folder, name))
+        let assetBand =
+            assetBands.first { $0.assetKey.lowercased().hasSuffix("-jp2") == isOriginal } ?? assetBands[0]
+        return (assetBand, SourceAddress.join(folder, name))
     }
 
     /// Collects evidence about a band's scale and offset from the item, or else from the file's path.
     static func evidence(
-        _ item: StacItem, _ band: String, _ place: StacItem.AssetBand, _ names: @autoclosure () -> [String]
+        _ item: StacItem, _ band: String, _ assetBand: StacItem.AssetBand,
+        _ names: @autoclosure () -> [String]
     ) -> RadiometryEvidence {
         guard band != BandFileName.classification else { return RadiometryEvidence() }
         let needsNameEvidence = item.about.sensor == .landsat || item.about.baseline == nil
@@ -221,8 +226,8 @@ enum ItemScenes {
         let isCollection1 = named.landsat == .collection1
         return RadiometryEvidence(
             isOffsetApplied: item.isOffsetApplied == true,
-            deniesAppliedOffset: item.isOffsetApplied == false ? true : nil, item: place.facts,
-            isItemFloat: place.isFloat,
+            deniesAppliedOffset: item.isOffsetApplied == false ? true : nil, item: assetBand.facts,
+            isItemFloat: assetBand.isFloat,
             baseline: item.about.baseline ?? named.baseline,
             landsat: item.about.sensor != .landsat
                 ? nil : isLevel1 ? .level1 : isCollection1 ? .collection1 : nil)

@@ -31,13 +31,13 @@ enum PlainScenes {
     ) -> SceneDraft? {
         var draft = SceneDraft(address: address, about: Acquisition(id: raster.stem, sensor: .plain))
         draft.about.evidence = readOptions.product == nil ? .none : .request
-        let places = files.names(above: raster.path)
+        let pathNames = files.names(above: raster.path)
         if let product = readOptions.product, product.isProfileDefined {
             draft.about.describe(as: product, product.files.match(raster.stem))
             // The draft is unnamed if its file name fits no pattern of the requested product.
             draft.isUnnamed = product.files.match(raster.stem) == nil
         }
-        draft.about.date = draft.about.date ?? NamedDate.of(places)
+        draft.about.date = draft.about.date ?? NamedDate.of(pathNames)
         draft.otherBands = raster.layers.map { NameWords($0.label).identifier }.filter(FormulaNames.isBand)
         draft.sources = sources(in: raster, readOptions, byNumber: true)
         guard raster.layers.count == 1 else { return draft.sources.isEmpty ? nil : draft }
@@ -48,7 +48,7 @@ enum PlainScenes {
                 !named.range.isEmpty && NameWords(raster.stem).isQualified(named.range)
         } else if draft.sources.isEmpty, name(of: raster.stem) == "b1" {
             // A file that is named by its date alone has the band that its folder names.
-            let folder = places.dropFirst().first { name(of: $0) != "b1" } ?? ""
+            let folder = pathNames.dropFirst().first { name(of: $0) != "b1" } ?? ""
             if let word = bandIdentifier(in: folder, readOptions)?.word
                 ?? (readOptions.identifiers == nil ? "b1" : nil)
             {
@@ -127,9 +127,9 @@ enum PlainScenes {
 
     /// Suggests band names to a user whose request matches no band of a file.
     static func bandSuggestion(_ raster: RasterContents) -> String {
-        var names = raster.layers.enumerated().map { place, layer in
+        var names = raster.layers.enumerated().map { index, layer in
             let identifier = NameWords(layer.label).identifier
-            return FormulaNames.isBand(identifier) ? identifier : "b\(layer.number ?? place + 1)"
+            return FormulaNames.isBand(identifier) ? identifier : "b\(layer.number ?? index + 1)"
         }
         if names == ["b1"] { names = [name(of: raster.stem)] }
         return "or use the values as stored: `indices=\(names.prefix(8).joined(separator: ","))`"

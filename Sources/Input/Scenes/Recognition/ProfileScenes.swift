@@ -171,9 +171,9 @@ struct ProfileScenes {
                 return try raster.steps(of: part)
             }
             guard !sources.isEmpty else { continue }
-            if let place = labels.firstIndex(where: { product.mask(named: $0) != nil }), bands.isEmpty {
-                sources[BandName.classification] = raster.layers[place].source
-                sources[BandName.classification]?.mask = product.mask(named: labels[place])
+            if let index = labels.firstIndex(where: { product.mask(named: $0) != nil }), bands.isEmpty {
+                sources[BandName.classification] = raster.layers[index].source
+                sources[BandName.classification]?.mask = product.mask(named: labels[index])
             }
             sources.merge(
                 PlainScenes.sources(in: raster, readOptions, byNumber: false).filter {
@@ -190,13 +190,13 @@ struct ProfileScenes {
     static func sources(_ labels: [NameWords], of product: Product) -> [String: Int] {
         var found: [String: Int] = [:]
         for isExact in [true, false] {
-            for (place, label) in labels.enumerated() where product.mask(named: label) == nil {
+            for (index, label) in labels.enumerated() where product.mask(named: label) == nil {
                 let exact = product[label.identifier]?.name
                 let near = label.longest(of: product.bands, \.names).flatMap {
                     label.isQualified($0.range) ? nil : $0.thing.name
                 }
                 let name = isExact ? exact : exact ?? near
-                if let name, found[name] == nil { found[name] = place }
+                if let name, found[name] == nil { found[name] = index }
             }
         }
         return found
@@ -207,9 +207,11 @@ struct ProfileScenes {
         _ file: Candidate, _ sources: [String: SceneDraft.Source], without band: Range<Int>?,
         called address: String
     ) -> SceneDraft {
-        let places = files.names(above: file.path)
+        let pathNames = files.names(above: file.path)
         let folder = SourceAddress.folder(of: file.path)
-        let rest = BandFileName.stem(places[0]).utf8.enumerated().filter { band?.contains($0.offset) != true }
+        let rest = BandFileName.stem(pathNames[0]).utf8.enumerated().filter {
+            band?.contains($0.offset) != true
+        }
         let isInside = !file.matchesFolder && file.match?[.band] == nil
         var id = file.match?.identity(without: isInside ? band : nil) ?? ""
         // A folder with a product's name may hold several dates.
@@ -220,7 +222,7 @@ struct ProfileScenes {
         var about = Acquisition(id: id, sensor: file.product.sensor)
         about.describe(as: file.product, file.match)
         about.evidence = readOptions.product == nil ? .name : .request
-        about.date = about.date ?? NamedDate.of(places)
+        about.date = about.date ?? NamedDate.of(pathNames)
         var draft = SceneDraft(address: address, about: about, sources: sources)
         draft.whole = SourceAddress.join(folder, id)
         draft.isUnnamed = file.match == nil

@@ -62,10 +62,10 @@ struct RasterContents {
                     label: variable.name, number: member.number,
                     source: SceneDraft.Source(address: member.address, isWholeFile: true)))
         }
-        for (place, level) in levels.enumerated() where levels.count > 1 {
+        for (index, level) in levels.enumerated() where levels.count > 1 {
             layers.append(
                 Layer(
-                    label: level.label, number: isAlone ? place + 1 : nil,
+                    label: level.label, number: isAlone ? index + 1 : nil,
                     source: SceneDraft.Source(address: member.address, number: level.number)))
         }
     }

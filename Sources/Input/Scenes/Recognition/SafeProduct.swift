@@ -36,12 +36,12 @@ package struct SafeProduct {
         guard depth > 0 else { return [] }
         let found = try productNames(among: names, inArchive: Location(path).isArchived).map {
             name -> (name: String, products: [SafeProduct]) in
-            var place = SourceAddress.join(path, name)
+            var entryPath = SourceAddress.join(path, name)
             if name.lowercased().hasSuffix(".zip") {
-                try files.checkArchive(place)
-                place = SourceAddress.archive(place)
+                try files.checkArchive(entryPath)
+                entryPath = SourceAddress.archive(entryPath)
             }
-            return (name, products: try find(at: place, called: address, in: files, depth: depth - 1))
+            return (name, products: try find(at: entryPath, called: address, in: files, depth: depth - 1))
         }
         let products = found.flatMap(\.products)
         if !products.isEmpty,
@@ -104,8 +104,9 @@ package struct SafeProduct {
     private func draft(_ product: SafeMetadata, _ granule: SafeMetadata.Granule) throws -> SceneDraft {
         var warnings: [String] = []
         let (images, missing) = try imageFiles(granule, warnings: &warnings)
-        let place = images.first.map { SourceAddress.folder(of: $0.path) } ?? folder
-        let granuleInfo = try granuleMetadata(near: place, granule: granule.identifier, warnings: &warnings)
+        let imageFolder = images.first.map { SourceAddress.folder(of: $0.path) } ?? folder
+        let granuleInfo = try granuleMetadata(
+            near: imageFolder, granule: granule.identifier, warnings: &warnings)
         let name = product.uri ?? SourceAddress.name(of: folder)
         let ids = ProductName(granule.identifier)
         let isAlone = product.granules.count == 1
@@ -194,12 +195,14 @@ package struct SafeProduct {
 
     /// Finds an image that the XML lists: relative to the product, or in `IMG_DATA` for old products.
     private func locate(_ image: String, granule: String) throws -> String? {
-        var places = [image]
+        var relativePaths = [image]
         if !image.contains("/") {
-            places = ["", "R10m/", "R20m/", "R60m/"].map { "GRANULE/\(granule)/IMG_DATA/\($0)\(image)" }
+            relativePaths = ["", "R10m/", "R20m/", "R60m/"].map {
+                "GRANULE/\(granule)/IMG_DATA/\($0)\(image)"
+            }
         }
-        for place in places {
-            guard let path = SourceAddress.inside(folder, place) else {
+        for relativePath in relativePaths {
+            guard let path = SourceAddress.inside(folder, relativePath) else {
                 throw SceneError(
                     "cannot read scene \(address.onOneLine): its XML refers to \(image.quoted), "
                         + "which is outside the product; restore the product or remove it from the job")
@@ -218,24 +221,25 @@ package struct SafeProduct {
     private func granuleMetadata(
         near images: String, granule: String, warnings: inout [String]
     ) throws -> GranuleMetadata? {
-        var place = images
-        while place.count > folder.count, SourceAddress.name(of: SourceAddress.folder(of: place)) != "GRANULE"
+        var granuleFolder = images
+        while granuleFolder.count > folder.count,
+            SourceAddress.name(of: SourceAddress.folder(of: granuleFolder)) != "GRANULE"
         {
-            place = SourceAddress.folder(of: place)
+            granuleFolder = SourceAddress.folder(of: granuleFolder)
         }
-        let names = files.isFolder(place) ? try files.list(place) : []
+        let names = files.isFolder(granuleFolder) ? try files.list(granuleFolder) : []
         // Not every server lists its folders in a way that GDAL understands.
         let usual = "MTD_TL.xml"
         guard
             let xml = names.first(where: {
                 $0.wholeMatch(of: compiled(/MTD_TL\.xml|S2.*_MTD_.*_TL_.*\.xml/)) != nil
             })
-                ?? (files.status(SourceAddress.join(place, usual)) == nil ? nil : usual)
+                ?? (files.status(SourceAddress.join(granuleFolder, usual)) == nil ? nil : usual)
         else {
             warnings.append("the granule's own XML (MTD_TL.xml) is missing")
             return nil
         }
-        return GranuleMetadata(try files.xml(SourceAddress.join(place, xml)))
+        return GranuleMetadata(try files.xml(SourceAddress.join(granuleFolder, xml)))
     }
 
     private func stem(_ name: String) -> String { name.hasSuffix(".SAFE") ? String(name.dropLast(5)) : name }
@@ -246,13 +250,14 @@ package struct SafeProduct {
         let product = ProductName(SourceAddress.name(of: folder))
         var drafts: [SceneDraft] = []
         for granule in try files.list(root) {
-            let place = "\(root)/\(granule)/IMG_DATA"
-            guard files.isFolder(place) else { continue }
-            let rasters = try BandFolder.names(in: place, files).filter(BandFileName.isRaster)
+            let imageFolder = "\(root)/\(granule)/IMG_DATA"
+            guard files.isFolder(imageFolder) else { continue }
+            let rasters = try BandFolder.names(in: imageFolder, files).filter(BandFileName.isRaster)
             let sources = BandFolder.finest(BandFolder.bandFiles(rasters, sensor: .sentinel2))
             let names = ProductName(granule)
             var ignoredWarnings: [String] = []
-            let granuleInfo = try granuleMetadata(near: place, granule: granule, warnings: &ignoredWarnings)
+            let granuleInfo = try granuleMetadata(
+                near: imageFolder, granule: granule, warnings: &ignoredWarnings)
             let about = Acquisition(
                 id: stem(SourceAddress.name(of: folder)), sensor: .sentinel2,
                 level: product.level ?? names.level ?? (sources["scl"] == nil ? nil : "L2A"),
@@ -266,7 +271,7 @@ package struct SafeProduct {
                 warnings: ["the product's XML is missing; bands and baseline are taken from file names"])
             draft.sources = sources.mapValues {
                 SceneDraft.Source(
-                    address: SourceAddress.join(place, $0.name),
+                    address: SourceAddress.join(imageFolder, $0.name),
                     evidence: .ofImage($0.name, baseline: about.baseline))
             }
             drafts.append(draft)

@@ -21,11 +21,11 @@ package struct SceneFinder {
     /// Strays are the paths that turned out to hold no scene.
     package typealias Found = (drafts: [SceneDraft], strays: [NotAScene])
 
-    func drafts(at place: SceneSearchPath) throws -> Found {
-        switch place.kind {
-        case .named: try drafts(files.address(of: place.path), called: place.address)
-        case .entry: try drafts(place.path, called: place.address, depth: place.depth)
-        case .raster: (try rasters.drafts(place.path, called: place.address), [])
+    func drafts(at searchPath: SceneSearchPath) throws -> Found {
+        switch searchPath.kind {
+        case .named: try drafts(files.address(of: searchPath.path), called: searchPath.address)
+        case .entry: try drafts(searchPath.path, called: searchPath.address, depth: searchPath.depth)
+        case .raster: (try rasters.drafts(searchPath.path, called: searchPath.address), [])
         }
     }
 
@@ -34,20 +34,20 @@ package struct SceneFinder {
         at names: [String], in folder: String, called address: String, _ kind: SceneSearchPath.Kind,
         depth: Int = 0
     ) throws -> Found {
-        let places = names.map {
+        let searchPaths = names.map {
             SceneSearchPath(
                 path: SourceAddress.join(folder, $0), address: SourceAddress.join(address, $0), kind: kind,
                 depth: depth)
         }
-        let results = places.count < BatchQueue.minItems ? nil : try findMany?(places)
+        let results = searchPaths.count < BatchQueue.minItems ? nil : try findMany?(searchPaths)
         var found: Found = ([], [])
-        for (index, place) in places.enumerated() {
+        for (index, searchPath) in searchPaths.enumerated() {
             do {
-                let inner = try results?[index].get() ?? drafts(at: place)
+                let inner = try results?[index].get() ?? drafts(at: searchPath)
                 found.drafts += inner.drafts
                 found.strays += inner.strays
             } catch let error as SceneError where kind == .raster && error.isAboutBands {
-                found.strays.append(NotAScene(place.address, error.description))
+                found.strays.append(NotAScene(searchPath.address, error.description))
             } catch let stray as NotAScene {
                 found.strays.append(stray)
             }

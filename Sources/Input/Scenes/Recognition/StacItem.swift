@@ -23,20 +23,20 @@ package struct StacItem: Equatable {
     /// Whether the pixels already have the reflectance offset applied (`earthsearch:boa_offset_applied`).
     var isOffsetApplied: Bool?
     /// The candidate assets for each band name (and `scl`), best first.
-    var places: [String: [AssetBand]]
+    var assetBands: [String: [AssetBand]]
 
     static func isItem(_ json: Json) -> Bool {
         json["type"]?.string == "Feature" && json["assets"]?.members != nil
     }
 
-    private static func hasBands(_ places: [String: [AssetBand]]) -> Bool {
-        places.keys.contains { $0 != BandFileName.classification }
+    private static func hasBands(_ assetBands: [String: [AssetBand]]) -> Bool {
+        assetBands.keys.contains { $0 != BandFileName.classification }
     }
 
-    init(about: Acquisition, isOffsetApplied: Bool?, places: [String: [AssetBand]]) {
+    init(about: Acquisition, isOffsetApplied: Bool?, assetBands: [String: [AssetBand]]) {
         self.about = about
         self.isOffsetApplied = isOffsetApplied
-        self.places = places
+        self.assetBands = assetBands
     }
 
     /// - Throws: `SceneError` when it is not a STAC item, or it offers no band that is known or wanted.
@@ -48,7 +48,9 @@ package struct StacItem: Equatable {
         }
         let bands = ItemBands(assets)
         let candidates = readOptions.product.map { [$0] } ?? Self.matchingProfiles(json)
-        let product = candidates.first { readOptions.product != nil || Self.hasBands(bands.places(of: $0)) }
+        let product = candidates.first {
+            readOptions.product != nil || Self.hasBands(bands.assetBands(of: $0))
+        }
         about = Self.acquisition(json, of: product?.sensor ?? Self.sensor(json), called: name)
         if let product {
             if product.isProfileDefined {
@@ -66,24 +68,24 @@ package struct StacItem: Equatable {
                 "sentinel:boa_offset_applied"]?.bool
         // Band codes are ambiguous if the Landsat generation is unknown. Items usually have common names too.
         let profile = about.profile
-        places = bands.places(of: profile, byCodes: about.product != nil || about.sensor != .landsat)
-        let taken = Set(places.values.joined().map { "\($0.assetKey) \($0.number)" })
-        for (word, assetBands) in bands.places(readOptions)
-        where places[word] == nil && (profile.band(word) == nil || profile == .plain) {
+        assetBands = bands.assetBands(of: profile, byCodes: about.product != nil || about.sensor != .landsat)
+        let taken = Set(assetBands.values.joined().map { "\($0.assetKey) \($0.number)" })
+        for (word, namedAssets) in bands.assetBands(readOptions)
+        where assetBands[word] == nil && (profile.band(word) == nil || profile == .plain) {
             if readOptions.identifiers != nil
-                || !taken.contains("\(assetBands[0].assetKey) \(assetBands[0].number)")
+                || !taken.contains("\(namedAssets[0].assetKey) \(namedAssets[0].number)")
             {
-                places[word] = assetBands
+                assetBands[word] = namedAssets
             }
         }
         about.properties = readOptions.filter.map { Self.properties(of: json, $0.names) }
         if readOptions.keepsProperties {
             about.properties = Self.properties(of: json, nil).merging(about.properties ?? [:]) { $1 }
         }
-        if about.level == nil, profile == .sentinel2, places[BandFileName.classification] != nil {
+        if about.level == nil, profile == .sentinel2, assetBands[BandFileName.classification] != nil {
             about.level = "L2A"
         }
-        if !Self.hasBands(places),
+        if !Self.hasBands(assetBands),
             readOptions.filter.map({ $0.holds(for: about.properties ?? [:]) == true }) ?? true
         {
             throw SceneError(
@@ -97,18 +99,18 @@ package struct StacItem: Equatable {
     /// How the band of this name is decoded, if it is a mask that the product's profile names.
     func mask(of band: String) -> Product.Mask? {
         guard band == BandFileName.classification, about.profile.isProfileDefined,
-            let place = places[band]?.first
+            let assetBand = assetBands[band]?.first
         else { return nil }
-        return about.profile.mask(named: NameWords(place.assetKey))
+        return about.profile.mask(named: NameWords(assetBand.assetKey))
     }
 
     /// The best asset for each further mask that the product's profile names.
-    var moreMasks: [(place: AssetBand, mask: Product.Mask)] {
+    var moreMasks: [(assetBand: AssetBand, mask: Product.Mask)] {
         var known = Set([mask(of: BandName.classification)])
-        return (about.profile.isProfileDefined ? places[BandName.classification] ?? [] : []).compactMap {
-            place in
-            about.profile.mask(named: NameWords(place.assetKey)).flatMap {
-                known.insert($0).inserted ? (place, $0) : nil
+        return (about.profile.isProfileDefined ? assetBands[BandName.classification] ?? [] : []).compactMap {
+            assetBand in
+            about.profile.mask(named: NameWords(assetBand.assetKey)).flatMap {
+                known.insert($0).inserted ? (assetBand, $0) : nil
             }
         }
     }

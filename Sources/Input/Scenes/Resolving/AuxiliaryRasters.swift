@@ -66,9 +66,9 @@ struct AuxiliaryRasters {
     }
 
     private func open(_ address: String, as name: String) throws -> (files: SceneFiles, info: RasterInfo) {
-        let place = try providers.place(of: address)
-        let files = SceneFiles(on: place.disk, registry)
-        do { return (files, try files.info(files.address(of: place.path))) } catch {
+        let location = try providers.location(of: address)
+        let files = SceneFiles(on: location.disk, registry)
+        do { return (files, try files.info(files.address(of: location.path))) } catch {
             throw SceneError("cannot use \(name): \(error)")
         }
     }

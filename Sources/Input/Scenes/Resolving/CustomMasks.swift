@@ -22,11 +22,11 @@ struct CustomMasks {
     init?(of request: MosaicRequest, _ providers: SceneProviders, _ registry: SceneFiles.FileRegistry) throws
     {
         guard let address = request.maskFile, request.mask != .none else { return nil }
-        let place = try providers.place(of: address)
-        pattern = place.path
+        let location = try providers.location(of: address)
+        pattern = location.path
         kind = request.maskKind
         number = request.bands[BandName.classification]
-        files = SceneFiles(on: place.disk, registry)
+        files = SceneFiles(on: location.disk, registry)
         maskedValues = if case .classes(let numbers) = request.mask { numbers } else { nil }
     }
 
@@ -160,8 +160,10 @@ struct CustomMasks {
         if let maskedValues {
             band.chunks = info.variable == nil ? nil : info.chunks
             band.decoding = .numbers(.hidden(maskedValues))
-            let place = info.bands.count > 1 ? " of band \(stored.number)" : ""
-            return (band, "hiding \(maskedValues.map { "\($0)" }.joined(separator: ","))\(place)", .request)
+            let bandNote = info.bands.count > 1 ? " of band \(stored.number)" : ""
+            return (
+                band, "hiding \(maskedValues.map { "\($0)" }.joined(separator: ","))\(bandNote)", .request
+            )
         }
         let name = names.first { MaskTool.named($0) != nil } ?? names[2]
         let namedTool = MaskTool.of(kind) ?? MaskTool.named(name)

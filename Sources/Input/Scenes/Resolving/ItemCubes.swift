@@ -16,15 +16,16 @@ struct ItemCubes {
     func opened(_ drafts: [SceneDraft], _ skipped: inout SkippedScenes, by work: PlanningWork) throws
         -> [SceneDraft]
     {
-        let places = drafts.indices.filter { !cubeBandNames(of: drafts[$0]).isEmpty }
-        guard !places.isEmpty else { return drafts }
-        let addresses = places.flatMap { drafts[$0].sources.values.map(\.address) }
+        let cubeIndices = drafts.indices.filter { !cubeBandNames(of: drafts[$0]).isEmpty }
+        guard !cubeIndices.isEmpty else { return drafts }
+        let addresses = cubeIndices.flatMap { drafts[$0].sources.values.map(\.address) }
         let expanded = Dictionary(
             uniqueKeysWithValues: zip(
-                places, try work.map(places, as: .opening, reading: addresses) { try steps(of: drafts[$0]) }))
-        return try drafts.indices.flatMap { place -> [SceneDraft] in
-            do { return try expanded[place]?.get() ?? [drafts[place]] } catch {
-                try skipped.add(drafts[place], error)
+                cubeIndices,
+                try work.map(cubeIndices, as: .opening, reading: addresses) { try steps(of: drafts[$0]) }))
+        return try drafts.indices.flatMap { index -> [SceneDraft] in
+            do { return try expanded[index]?.get() ?? [drafts[index]] } catch {
+                try skipped.add(drafts[index], error)
                 return []
             }
         }

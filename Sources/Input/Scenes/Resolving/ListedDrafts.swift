@@ -17,16 +17,16 @@ struct ListedDrafts {
     func drafts(_ skipped: inout SkippedScenes, by work: PlanningWork) throws -> [SceneDraft] {
         let named = try Set(request.scenes.map(SourceAddress.virtualPath))
         // A folder may hold scenes of several dates, of which the search selected only some.
-        let places = Set((request.found ?? []).compactMap(\.address)).subtracting(named).sorted()
+        let addresses = Set((request.found ?? []).compactMap(\.address)).subtracting(named).sorted()
         var unassigned = request
         unassigned.bands = [:]
         var lookup = SceneLookup(request: unassigned, readOptions: readOptions, work: work)
         // Other nodes derive the read options from the request, whose `bands` was just cleared.
         if readOptions.assignsBands { lookup.work.helpers = nil }
-        let found = try lookup.find(places.map { try providers.lookup(of: $0, registry) })
+        let found = try lookup.find(addresses.map { try providers.lookup(of: $0, registry) })
         let known = Dictionary(
             uniqueKeysWithValues: zip(
-                places, found.map { $0.map { Dictionary(grouping: $0.drafts, by: \.about.id) } }))
+                addresses, found.map { $0.map { Dictionary(grouping: $0.drafts, by: \.about.id) } }))
         var drafts: [SceneDraft] = []
         for scene in request.found ?? [] {
             guard let address = scene.address, let result = known[address] else { continue }

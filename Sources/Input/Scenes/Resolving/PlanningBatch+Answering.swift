@@ -29,7 +29,7 @@ extension PlanningBatch {
         var answer = try watch.watching { try self.answer(files, registry, planning) }
         // Any item may have mistaken a failed read for a missing file, so all items count as failed.
         if !watch.faults.isEmpty { answer = answer.map { Answer(counts: $0.counts.map { _ in nil }) } }
-        answer?.signed = Array(Set(registry.sources.places.signed.values).subtracting(signed))
+        answer?.signed = Array(Set(registry.sources.locations.signed.values).subtracting(signed))
         answer?.stamp = probe == nil ? nil : DiskStamp(of: registry.recordedPaths, within: allowedFolders)
         answer?.isBlind = watch.mayMissFailures
         return answer
@@ -40,9 +40,9 @@ extension PlanningBatch {
         -> Answer?
     {
         switch work {
-        case .find(let places):
+        case .find(let searchPaths):
             let lookup = SceneLookup(request: request, readOptions: try ReadOptions(request), work: planning)
-            let found = try lookup.find(places.map { ($0, files) }).map { try? $0.get() }
+            let found = try lookup.find(searchPaths.map { ($0, files) }).map { try? $0.get() }
             var answer = Answer(
                 counts: found.map { $0?.drafts.count },
                 drafts: CompactList(found.flatMap { $0?.drafts ?? [] }))

@@ -59,7 +59,7 @@ struct SceneAssembler {
                 "its pixel values cannot be checked, so they are interpreted from names and metadata "
                     + "only: \(error)")
         }
-        for (place, name) in names.enumerated() { scene.bands[name] = try bands[place].band(sampled: sample) }
+        for (index, name) in names.enumerated() { scene.bands[name] = try bands[index].band(sampled: sample) }
         let lines = bands.compactMap { scene.bands[$0.name].flatMap($0.line) } + draft.notes
         scene.reading?.bands = lines.isEmpty ? nil : lines
         scene.warnings += bands.flatMap(\.warnings)

@@ -44,17 +44,17 @@ enum SceneDuplicates {
     static func withoutCopies(_ scenes: [(draft: SceneDraft, scene: Scene)]) -> [Scene] {
         var kept: [(draft: SceneDraft, scene: Scene)] = []
         // Indices into `kept` of the scenes without a strip, by tile and datatake.
-        var places: [[String]: [Int]] = [:]
+        var indicesByKey: [[String]: [Int]] = [:]
         for (draft, scene) in scenes {
             let key = draft.about.strip == nil ? key(draft) : nil
-            let original = key.flatMap { places[$0] }?.first {
+            let original = key.flatMap { indicesByKey[$0] }?.first {
                 name(draft) == name(kept[$0].draft) && isSame(scene, kept[$0].scene)
             }
             if let original {
                 kept[original].scene.warnings.append(
                     "ignoring \(draft.address.onOneLine), a copy of the same product")
             } else {
-                if let key { places[key, default: []].append(kept.count) }
+                if let key { indicesByKey[key, default: []].append(kept.count) }
                 kept.append((draft, scene))
             }
         }
@@ -110,9 +110,9 @@ enum SceneDuplicates {
     /// Adds a warning about each dropped draft to the kept one of the same strip, or else the same datatake.
     private static func addingWarnings(_ dropped: [SceneDraft], _ kept: [SceneDraft]) -> [SceneDraft] {
         var noted = kept
-        let places = Dictionary(grouping: kept.indices) { key(kept[$0]) }
+        let indicesByKey = Dictionary(grouping: kept.indices) { key(kept[$0]) }
         for duplicate in dropped {
-            let same = places[key(duplicate)] ?? []
+            let same = indicesByKey[key(duplicate)] ?? []
             guard !same.contains(where: { kept[$0] == duplicate }) else { continue }
             guard
                 let index = same.first(where: { kept[$0].about.strip == duplicate.about.strip }) ?? same.first

@@ -120,12 +120,12 @@ struct SceneJoin {
         for part in set.filter({ $0.draft.about.profile != .plain })
             + set.filter({ $0.draft.about.profile == .plain })
         {
-            guard let place = kept.firstIndex(where: { areAlike($0.part, part) }) else {
+            guard let index = kept.firstIndex(where: { areAlike($0.part, part) }) else {
                 kept.append((part, part.draft))
                 continue
             }
-            kept[place].draft.sources.merge(part.draft.sources) { existing, _ in existing }
-            kept[place].draft.warnings += part.draft.warnings
+            kept[index].draft.sources.merge(part.draft.sources) { existing, _ in existing }
+            kept[index].draft.warnings += part.draft.warnings
         }
         var draft = kept[0].draft
         draft.parts = kept.dropFirst().map(\.draft)

@@ -6,7 +6,7 @@ import Threads
 /// Finds the scenes at many paths or URLs, in parallel and with the help of other nodes. A draft is a scene
 /// as known from names and metadata.
 struct SceneLookup: Sendable {
-    typealias Item = (place: SceneSearchPath, files: SceneFiles)
+    typealias Item = (searchPath: SceneSearchPath, files: SceneFiles)
 
     private static let bytesPerScene = 5000
 
@@ -20,9 +20,9 @@ struct SceneLookup: Sendable {
     func find(_ items: [Item]) throws -> [Result<SceneFinder.Found, any Error>] {
         try MemoryAccount.reserve(Self.bytesPerScene * items.count, for: "finding \(items.count) scenes")
         let step = SharedStep<Item, SceneFinder.Found>(
-            step: .finding, items: items, location: { ($0.files, $0.place.path) },
+            step: .finding, items: items, location: { ($0.files, $0.searchPath.path) },
             local: { try SceneLookup(request: request, readOptions: readOptions, work: $1).findHere($0) },
-            batch: { PlanningBatch(.find($0.map(\.place)), of: request) },
+            batch: { PlanningBatch(.find($0.map(\.searchPath)), of: request) },
             values: { answer, items in
                 answer.divide(answer.drafts)?.enumerated().map { index, drafts in
                     var strays = answer.strays[index] ?? []
@@ -43,14 +43,15 @@ struct SceneLookup: Sendable {
         // A few paths would leave threads and nodes idle, so they share one folder's contents at a time.
         let areFew = items.count < BatchQueue.minItems
         let folderLock = NSLock()
-        return try work.map(items, as: .finding, reading: items.lazy.map(\.place.path)) { place, files in
+        return try work.map(items, as: .finding, reading: items.lazy.map(\.searchPath.path)) {
+            searchPath, files in
             var finder = SceneFinder(bands: request.bands, files: files, readOptions: readOptions)
             if areFew {
                 finder.findMany = { entries in
                     try folderLock.withLock { try find(entries.map { ($0, files) }) }
                 }
             }
-            return try finder.drafts(at: place)
+            return try finder.drafts(at: searchPath)
         }
     }
 }

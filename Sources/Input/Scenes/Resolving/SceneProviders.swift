@@ -50,7 +50,7 @@ public struct SceneProviders: Codable, Equatable, Sendable {
     /// Resolves an address of the request to a path, and to the disk of its provider if it has one.
     ///
     /// - Throws: `SceneError` for an invalid address.
-    func place(of address: String) throws -> (path: String, disk: PeerDisk?) {
+    func location(of address: String) throws -> (path: String, disk: PeerDisk?) {
         let path = try SourceAddress.virtualPath(address)
         if let peer = Location(path).peer { return (peer.path, PeerDisk(node: peer.node)) }
         return (path, nodes[address])
@@ -58,7 +58,7 @@ public struct SceneProviders: Codable, Equatable, Sendable {
 
     /// Returns the search path for an address, and a reader for its files.
     func lookup(of address: String, _ registry: SceneFiles.FileRegistry) throws -> SceneLookup.Item {
-        let (path, disk) = try place(of: address)
+        let (path, disk) = try location(of: address)
         return (SceneSearchPath(path: path, address: address), SceneFiles(on: disk, registry))
     }
 
@@ -78,7 +78,7 @@ public struct SceneProviders: Codable, Equatable, Sendable {
         guard let disk = nodes[address] else {
             return try fence.access(to: SourceAddress.virtualPath(address))
         }
-        return try fence.admit(SourceAccess(try place(of: address).path, by: .peer(disk)))
+        return try fence.admit(SourceAccess(try location(of: address).path, by: .peer(disk)))
     }
 
     /// Returns the error for formats such as HDF, whose libraries can read only local files.
@@ -94,14 +94,14 @@ extension MosaicPlan {
     ///
     /// - Parameters:
     ///   - planningNode: the planning node's id.
-    ///   - places: where planning found the files.
+    ///   - locations: where planning found the files.
     /// - Throws: `SceneError` for a file that only its own machine can read.
-    public func providers(planningNode: String, _ places: SourceLocations) throws -> [String: String] {
+    public func providers(planningNode: String, _ locations: SourceLocations) throws -> [String: String] {
         var byAddress: [String: String] = [:]
         for address in scenes.flatMap({ $0.allBands.flatMap(\.files).map(\.address) }) + sideFiles
         where Location(fileOf: address).isOnDisk {
             guard SubdatasetName(address)?.isCube != false else { throw SceneProviders.unshared(address) }
-            byAddress[address] = places.disks[address]?.node ?? planningNode
+            byAddress[address] = locations.disks[address]?.node ?? planningNode
         }
         return byAddress
     }

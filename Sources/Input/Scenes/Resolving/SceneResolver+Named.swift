@@ -17,8 +17,8 @@ extension SceneResolver {
         // A pattern such as `scenes/*` catches the masks beside them.
         let others = request.scenes.filter { !readOptions.isMask($0) && $0 != request.maskFile }
         let addresses = others.isEmpty ? request.scenes : others
-        let places = try addresses.map { try providers.lookup(of: $0, registry) }
-        for find in try SceneLookup(request: request, readOptions: readOptions, work: work).find(places) {
+        let lookups = try addresses.map { try providers.lookup(of: $0, registry) }
+        for find in try SceneLookup(request: request, readOptions: readOptions, work: work).find(lookups) {
             do {
                 let found = try find.get()
                 drafts += found.drafts
@@ -97,12 +97,12 @@ extension SceneResolver {
     func rejectDuplicatePaths() throws {
         var known: [String: String] = [:]
         for address in request.scenes {
-            let place = try providers.place(of: address)
-            let file = SourceFile(address: place.path).address
-            let isHere = place.disk == nil && !Location(file).isVirtual && SubdatasetName(file) == nil
+            let location = try providers.location(of: address)
+            let file = SourceFile(address: location.path).address
+            let isHere = location.disk == nil && !Location(file).isVirtual && SubdatasetName(file) == nil
             let real =
                 isHere
-                ? PathNames.realPath(file) ?? file : "\(place.disk?.node ?? "") \(file)"
+                ? PathNames.realPath(file) ?? file : "\(location.disk?.node ?? "") \(file)"
             if let other = known.updateValue(address, forKey: real) {
                 throw SceneError(
                     "scenes \(other.quoted) and \(address.quoted) are the same; remove one")

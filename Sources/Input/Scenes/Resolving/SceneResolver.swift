@@ -49,9 +49,9 @@ public struct SceneResolver: Sendable {
         var models: [String: PlannedModel] = [:]
         for (name, source) in (request.models ?? [:]).sorted(by: { $0.key < $1.key }) {
             if PlannedModel.isAddress(source) {
-                let place = try providers.place(of: source)
-                let files = SceneFiles(on: place.disk, registry)
-                models[name] = try files.model(name, at: files.address(of: place.path))
+                let location = try providers.location(of: source)
+                let files = SceneFiles(on: location.disk, registry)
+                models[name] = try files.model(name, at: files.address(of: location.path))
             } else {
                 models[name] = try ModelStore.planned(name, at: source, from: registry)
             }
@@ -160,7 +160,7 @@ public struct SceneResolver: Sendable {
         let readOptions = try ReadOptions(request)
         guard request.search == nil, request.found == nil,
             try !request.neededBands().isSubset(of: BandName.common),
-            try request.scenes.allSatisfy({ SourceAddress.isLocal(try providers.place(of: $0).path) }),
+            try request.scenes.allSatisfy({ SourceAddress.isLocal(try providers.location(of: $0).path) }),
             // Errors are ignored here, because planning reports them, and the scenes may be on other nodes.
             let found = try? drafts(readOptions)
         else { return }

@@ -83,8 +83,8 @@ struct SceneSelector {
     /// Dates all scenes of a pass that crosses midnight (UTC) to the day on which it began.
     static func datedByPass(_ drafts: [SceneDraft]) -> [SceneDraft] {
         let margin = 2 * Overpass.maxDuration
-        let nearMidnight = drafts.indices.filter { place in
-            drafts[place].about.acquired.map { abs($0.remainder(dividingBy: 86_400)) < margin } ?? false
+        let nearMidnight = drafts.indices.filter { index in
+            drafts[index].about.acquired.map { abs($0.remainder(dividingBy: 86_400)) < margin } ?? false
         }
         let numbers = Overpasses(nearMidnight.map { drafts[$0].about.scene }).numbers
         let passes = Dictionary(grouping: nearMidnight.indices) { numbers[$0] }
@@ -92,9 +92,9 @@ struct SceneSelector {
         for members in passes.values.map({ $0.map { nearMidnight[$0] } }) {
             guard let first = members.compactMap({ drafts[$0].about.acquired }).min() else { continue }
             let day = Timestamp.day(first)
-            for place in members where drafts[place].about.acquired.map(Timestamp.day) != day {
-                dated[place].about.acquired = first
-                dated[place].warnings.append(
+            for index in members where drafts[index].about.acquired.map(Timestamp.day) != day {
+                dated[index].about.acquired = first
+                dated[index].warnings.append(
                     "the satellite pass began before midnight (UTC), so the scene is dated to the previous "
                         + "day"
                 )

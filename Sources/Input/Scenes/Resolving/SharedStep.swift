@@ -27,9 +27,9 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         var helperProgress: PlanningProgress?
         var isOver = false
 
-        mutating func store(_ outcomes: [Result<Value, any Error>?], at places: [Int]) {
-            for (place, result) in zip(places, outcomes) where result != nil {
-                results[place] = result
+        mutating func store(_ outcomes: [Result<Value, any Error>?], at indices: [Int]) {
+            for (index, result) in zip(indices, outcomes) where result != nil {
+                results[index] = result
                 done += 1
             }
         }
@@ -39,13 +39,13 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
     func run(by work: PlanningWork) throws -> Results {
         guard let helpers = work.helpers else { return try local(items, work) }
         var itemsByProvider: [String?: [Int]] = [:]
-        for (place, item) in items.enumerated() {
+        for (index, item) in items.enumerated() {
             // Skip a node's disk that the request names directly, as that node has not confirmed that it
             // shares the path.
             guard let files = location(item)?.files, files.disk == nil || files.disk?.source != nil else {
                 continue
             }
-            itemsByProvider[files.disk?.node, default: []].append(place)
+            itemsByProvider[files.disk?.node, default: []].append(index)
         }
         let queue = BatchQueue(itemsByProvider, nodes: helpers.nodes)
         guard !queue.batches.isEmpty else { return try local(items, work) }
@@ -71,21 +71,21 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
                 })
         }
         let localWork = PlanningWork(threads: work.threads) { try report($0.step == step ? $0.done : 0) }
-        func perform(_ places: [Int]) throws {
-            let outcomes = try local(places.map { items[$0] }, localWork)
-            state.withLock { $0.store(outcomes, at: places) }
+        func perform(_ indices: [Int]) throws {
+            let outcomes = try local(indices.map { items[$0] }, localWork)
+            state.withLock { $0.store(outcomes, at: indices) }
         }
         var helperTimeout = Duration.seconds(1)
         while !state.withLock({ $0.queue.isFinished }) {
             try report(0)
-            let places = state.wait(atMost: .milliseconds(250)) { [helperTimeout] state -> [Int]? in
+            let indices = state.wait(atMost: .milliseconds(250)) { [helperTimeout] state -> [Int]? in
                 if let next = state.queue.takeLocal(lateIfBefore: .now - helperTimeout) {
                     return state.queue.batches[next].items
                 }
                 return state.queue.isFinished ? [] : nil
             }
-            if let places {
-                helperTimeout = max(helperTimeout, try ContinuousClock().measure { try perform(places) } * 3)
+            if let indices {
+                helperTimeout = max(helperTimeout, try ContinuousClock().measure { try perform(indices) } * 3)
             }
         }
         try perform(

@@ -20,7 +20,7 @@ extension SceneSearch {
         var filter = SceneFilter(query, in: request.area)
         if query.collections.isEmpty { filter.collections = try await collections(of: catalogue) }
         var searches = ItemSearch.all(filter, collections: filter.collections)
-        for place in searches.indices { searches[place].pageSize = Self.maxSurveyed }
+        for index in searches.indices { searches[index].pageSize = Self.maxSurveyed }
         let findings = try await catalogue.scenes(searches, reader: reader, maxPages: 1)
         var found = request
         found.found = filter.choose(findings.scenes)

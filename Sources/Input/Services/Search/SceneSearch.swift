@@ -148,8 +148,9 @@ public struct SceneSearch: Sendable {
             guard let period = chosen.period else {
                 return results.leftOut.isEmpty && results.rejected.isEmpty ? nil : results
             }
-            let places = Dictionary(grouping: chosen.scenes, by: \.place).values
-            guard places.allSatisfy({ Set($0.map { $0.acquired.map(Timestamp.day) }).count == 1 }) else {
+            let scenesByLocation = Dictionary(grouping: chosen.scenes, by: \.locationKey).values
+            guard scenesByLocation.allSatisfy({ Set($0.map { $0.acquired.map(Timestamp.day) }).count == 1 })
+            else {
                 throw RequestError(
                     "\(catalogue.service.name) has no scene of the last 12 months in this area, "
                         + "but has some from \(period.sentence); "

@@ -293,7 +293,7 @@ final class AssemblyPhase: Sendable {
         image.colours = ColourScale(draft.band)
         try CogWriter.write(image, to: cog.writer) { level, row, column in
             level < blobs.levelCount
-                ? blobs.place(index: draft.number, level: level, row: row, column: column)
+                ? blobs.blockLocation(index: draft.number, level: level, row: row, column: column)
                 : top[LevelBlock(level: level, row: row, column: column)]
         } progress: { [self] bytes in
             try advance(bytes)
@@ -324,6 +324,6 @@ final class AssemblyPhase: Sendable {
             }
         }
         try top.make()
-        return top.places
+        return top.locations
     }
 }

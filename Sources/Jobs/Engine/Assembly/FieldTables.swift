@@ -94,7 +94,7 @@ final class FieldTables: Sendable {
         let names = fields.names.map(TableCell.text)
         let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
         var counts = [Double](repeating: 0, count: Reason.allCases.count)
-        var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
+        var fieldsByWindow: [TaskWindowKey: [Int]] = [:]
         for period in results.withLock({ $0[layer.name, default: []] }) {
             let plan = period.part.job.plan.during(periodOf: period.part.job.plan.layers[period.index])
             let (days, scenes) = (plan.days(ofMosaic: 0), plan.periodScenes(ofMosaic: 0))
@@ -103,16 +103,16 @@ final class FieldTables: Sendable {
             let sceneFinders = zip(zones, outlines).map { zone, outlines in
                 { (field: Int) in zone.scenes(among: scenes, in: outlines.window(of: field)) }
             }
-            var records = FieldRecords(period.part, index: period.index, fields: &fieldsByPlace)
+            var records = FieldRecords(period.part, index: period.index, fields: &fieldsByWindow)
             var last: (scenes: [Int], cells: [UInt8])?
-            for (field, place) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
-                let touching = place.map { zone, number in sceneFinders[zone](number) } ?? []
+            for (field, zoneAndIndex) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
+                let touching = zoneAndIndex.map { zone, number in sceneFinders[zone](number) } ?? []
                 if touching != last?.scenes {
                     // Without periods, a row's dates come only from the scenes that touch its field.
                     let dates = plan.isSeries || touching.isEmpty ? days : plan.days(ofScenes: touching)
                     last = (touching, Array(",\(dates.from),\(dates.to),\(touching.count)".utf8))
                 }
-                let area = place.map { outlines[$0].areas[$1] } ?? fields.areas[field]
+                let area = zoneAndIndex.map { outlines[$0].areas[$1] } ?? fields.areas[field]
                 var classified = 0.0
                 try records.forEachSum(of: field) { key, measured in
                     var sum = measured
@@ -128,7 +128,7 @@ final class FieldTables: Sendable {
                         if plan.rules.clip == nil, unmeasuredPixels > 1e-6 * area {
                             sum.ground.addUnseen(
                                 squareMetres: try unmeasuredPixels
-                                    * (place.map {
+                                    * (zoneAndIndex.map {
                                         try zones[$0].grid.pixelArea(amid: outlines[$0].window(of: $1))
                                     } ?? plan.grid.pixelArea(amid: fields.window(of: field))))
                         }
@@ -157,7 +157,7 @@ final class FieldTables: Sendable {
     private func writePixels(to table: inout TableText) throws -> ReasonCounts {
         let results = results.withLock { $0 }
         let readerCount = plan.layers.count * plan.mosaicCount
-        var fieldsByPlace: [TaskWindowKey: [Int]] = [:]
+        var fieldsByWindow: [TaskWindowKey: [Int]] = [:]
         // The columns have the names and the order of the corresponding rasters.
         let columns = (0..<plan.mosaicCount).flatMap { period in
             plan.layers.compactMap { layer in
@@ -166,7 +166,7 @@ final class FieldTables: Sendable {
                         name: plan.period(ofMosaic: period).map { layer.during($0).name } ?? layer.name,
                         records: FieldRecords(
                             series[period].part, index: series[period].index, readerCount: readerCount,
-                            fields: &fieldsByPlace)
+                            fields: &fieldsByWindow)
                     )
                 }
             }

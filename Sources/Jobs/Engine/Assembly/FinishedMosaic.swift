@@ -137,7 +137,7 @@ public struct FinishedMosaic {
             result: .tables(PlannedTables(tables.kind, of: tables.fields), computation))
         plan.rules.areas?.by = fields.by
         request.by = fields.by
-        for (place, name) in names.enumerated() { plan.layers[place].classes = classes[name] }
+        for (index, name) in names.enumerated() { plan.layers[index].classes = classes[name] }
         for number in plan.periods.indices {
             let start = Timestamp.seconds(plan.days(ofMosaic: number).from)
             for scene in periods[number].scenes { plan.scenes[scene].acquired = start }

@@ -40,8 +40,8 @@ struct PixelTable {
         table.text += TableCell.line(["field"] + kept + positionColumns + names)
         let grids = plan.taskGrids
         let outlines = tables.fieldsByZone
-        for (field, place) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
-            guard let (zone, number) = place else { continue }
+        for (field, zoneAndIndex) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
+            guard let (zone, number) = zoneAndIndex else { continue }
             let start = TableCell.text(fields.names[field]) + TableCell.values(of: fields.kept, in: field)
             let tasks = columns.indices.map { columns[$0].records.tasks(of: field) }
             for window in Set(tasks.joined().map(\.window)).sorted(by: { ($0.y, $0.x) < ($1.y, $1.x) }) {

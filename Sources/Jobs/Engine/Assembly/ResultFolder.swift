@@ -86,12 +86,12 @@ public struct ResultFolder {
     /// Returns the request with absolute paths. The original working directory is unknown, but is probably an
     /// ancestor of the scenes or of the result.
     private func withAbsolutePaths() -> MosaicRequest {
-        let places = [
+        let knownPaths = [
             item.links.first?.href.removingPercentEncoding ?? "", path,
             FileManager.default.currentDirectoryPath,
         ]
-        let folders = places.flatMap { place in
-            let parts = place.split(separator: "/")
+        let folders = knownPaths.flatMap { knownPath in
+            let parts = knownPath.split(separator: "/")
             return (0...parts.count).reversed().map { parts.prefix($0).map { "/" + $0 }.joined() }
         }
         func root(_ name: String) -> String {

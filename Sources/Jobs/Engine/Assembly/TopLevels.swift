@@ -21,7 +21,7 @@ final class TopLevels<Coder: BlockCoder> {
     private let coder = Coder()
     private let isDiscrete: Bool
     private let sink = ByteSink(capacity: 1 << 21)
-    private(set) var places: [LevelBlock: BlockLocation] = [:]
+    private(set) var locations: [LevelBlock: BlockLocation] = [:]
 
     private static var edge: Int { Grid.blockEdge }
 
@@ -79,7 +79,7 @@ final class TopLevels<Coder: BlockCoder> {
         guard !pixels.isEmpty else { return nil }
         sink.truncate()
         if let length = coder.encode(pixels, stride: columns, columns: columns, rows: rows, into: sink) {
-            places[LevelBlock(level: level, row: row, column: column)] = try spool.append(
+            locations[LevelBlock(level: level, row: row, column: column)] = try spool.append(
                 sink.bytes.prefix(length))
         }
         return Overview.halved(pixels, columns: columns, rows: rows, isDiscrete: isDiscrete)
@@ -124,11 +124,11 @@ final class SpoolFile: Sendable {
 
     func append(_ bytes: Slice<UnsafeRawBufferPointer>) throws -> BlockLocation {
         try length.withLock { length in
-            let place = BlockLocation(fileDescriptor: descriptor, offset: length, length: bytes.count)
+            let location = BlockLocation(fileDescriptor: descriptor, offset: length, length: bytes.count)
             try OutputFile(descriptor: descriptor, path: "the overviews' temporary file").write(
                 UnsafeRawBufferPointer(rebasing: bytes), at: length)
             length += bytes.count
-            return place
+            return location
         }
     }
 }

@@ -63,8 +63,8 @@ struct FieldZoning {
         var known: [[Grid?]: Int] = [:]
         for (number, scene) in scenes.enumerated() {
             let grids = bands.sorted().map { scene.bands[$0]?.grid }
-            if let place = known[grids] {
-                footprints[place].scenes.append(number)
+            if let index = known[grids] {
+                footprints[index].scenes.append(number)
             } else if let crs = ScenePlacement.finest(scene, bands)?.crs {
                 let placement = try ScenePlacement.placements(of: [scene], bands, in: crs)[0]
                 let area = try Area(covering: placement.extent, in: crs)
@@ -155,7 +155,7 @@ struct FieldZoning {
             ]
         var drafts = [ZoneDraft]()
         var known = [GridKey: [Int]]()
-        func place(of draft: ZoneDraft, in all: inout [ZoneDraft], byPeriods: Bool) -> Int {
+        func findOrAppend(of draft: ZoneDraft, in all: inout [ZoneDraft], byPeriods: Bool) -> Int {
             let found = all.firstIndex {
                 $0.sceneCRSs == draft.sceneCRSs && draft.baseGrid.offset(in: $0.baseGrid) != nil
                     && (!byPeriods || $0.periods == draft.periods)
@@ -174,14 +174,14 @@ struct FieldZoning {
                     guard !inPeriod.isEmpty else { continue }
                     let grid =
                         try seen[inPeriod]
-                        ?? place(of: draft(of: inPeriod, utm: key.utm), in: &grids, byPeriods: false)
+                        ?? findOrAppend(of: draft(of: inPeriod, utm: key.utm), in: &grids, byPeriods: false)
                     seen[inPeriod] = grid
                     grids[grid].periods?.append(name)
                 }
                 if grids.count == 1 { grids[0].periods = nil }
-                known[key] = grids.map { place(of: $0, in: &drafts, byPeriods: true) }
+                known[key] = grids.map { findOrAppend(of: $0, in: &drafts, byPeriods: true) }
             }
-            for place in known[key] ?? [] { drafts[place].rows.append(row) }
+            for zone in known[key] ?? [] { drafts[zone].rows.append(row) }
         }
         return drafts
     }

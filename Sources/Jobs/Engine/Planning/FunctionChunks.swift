@@ -51,7 +51,7 @@ public struct FunctionChunks {
         for (zone, part) in plan.zonePlans.enumerated() {
             let transform = try CoordinateTransform(from: .wgs84, to: part.grid.crs)
             guard
-                let pixel = transform.place(x: longitude, y: latitude, on: part.grid).flatMap(
+                let pixel = transform.point(x: longitude, y: latitude, on: part.grid).flatMap(
                     part.grid.pixel),
                 let task = plan.tasks.first(where: { $0.zone ?? 0 == zone && $0.window.contains(pixel) })
             else { continue }

@@ -16,11 +16,21 @@ public struct InputLocality: Codable, Sendable {
     /// A run of a provider's scenes, sorted by path, that ends where the next range begins.
     private struct AddressRange: Codable {
         let first: String
-        let place: Int
+        let group: Int
+
+        private enum CodingKeys: String, CodingKey {
+            case first
+            case group = "place"
+        }
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case groups = "places"
+        case ranges
     }
 
     private static let rangesPerProvider = 16
-    public var places: [SceneGroup] = []
+    public var groups: [SceneGroup] = []
     /// The keys are the providers, as text so that JSON has them in a fixed order.
     private var ranges: [String: [AddressRange]] = [:]
 
@@ -41,13 +51,13 @@ public struct InputLocality: Codable, Sendable {
         let found = ends.isEmpty ? [] : readers(ends.flatMap { [$0.first, $0.last] })
         for (number, (provider, first, last)) in ends.enumerated() {
             let both = found[2 * number].intersection(found[2 * number + 1]).subtracting([provider]).sorted()
-            let place = places.firstIndex { $0.provider == provider && $0.readers == both } ?? places.count
-            if place == places.count {
-                places.append(SceneGroup(provider: provider, readers: both, samples: [first, last]))
+            let group = groups.firstIndex { $0.provider == provider && $0.readers == both } ?? groups.count
+            if group == groups.count {
+                groups.append(SceneGroup(provider: provider, readers: both, samples: [first, last]))
             }
-            places[place].samples[1] = last
-            if ranges["\(provider)"]?.last?.place != place {
-                ranges["\(provider)", default: []].append(AddressRange(first: first.address, place: place))
+            groups[group].samples[1] = last
+            if ranges["\(provider)"]?.last?.group != group {
+                ranges["\(provider)", default: []].append(AddressRange(first: first.address, group: group))
             }
         }
     }
@@ -59,7 +69,7 @@ public struct InputLocality: Codable, Sendable {
             else {
                 return nil
             }
-            return ranges["\(provider)"]?.last { $0.first <= address }?.place
+            return ranges["\(provider)"]?.last { $0.first <= address }?.group
         }
     }
 

@@ -92,7 +92,7 @@ public struct JobContent: Codable, Sendable {
 
     /// Returns the estimated cost of each task. `job` must have been made from this content.
     public func estimates(of job: RenderPlan) -> [TaskEstimate] {
-        compact?.estimates ?? TaskEstimate.all(of: job, places: inputLocality.numbers(in: self))
+        compact?.estimates ?? TaskEstimate.all(of: job, groups: inputLocality.numbers(in: self))
     }
 
     /// Returns the content of the job that renders one sheet or the overview of this mosaic.

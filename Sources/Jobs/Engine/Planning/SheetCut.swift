@@ -13,7 +13,12 @@ public struct SheetCut: Codable, Hashable, Sendable {
         /// The hexadecimal hash of everything that determines the sheet's files.
         public let key: String
         /// The index of the scene group in `InputLocality` that has most of the sheet's scenes.
-        public var place: Int?
+        public var group: Int?
+
+        private enum CodingKeys: String, CodingKey {
+            case number, key
+            case group = "place"
+        }
     }
 
     /// The memory and disk space that the largest sheet needs on the node that assembles it.
@@ -43,7 +48,7 @@ public struct SheetCut: Codable, Hashable, Sendable {
     }
 
     /// Returns a sheet's position in the mosaic. Its window is empty if there is no such sheet.
-    public func place(of number: Int) -> SheetPosition {
+    public func position(of number: Int) -> SheetPosition {
         SheetPosition(number: number, in: grid.window, side: side)
     }
 
@@ -63,7 +68,7 @@ public struct SheetCut: Codable, Hashable, Sendable {
         guard [side, grid.columns, grid.rows, taskEdge].allSatisfy(sizes.contains) else { return false }
         return zip(sheets, sheets.dropFirst()).allSatisfy { $0.number < $1.number }
             && sheets.allSatisfy {
-                (1...SheetPart.maxCount).contains($0.number) && !place(of: $0.number).window.isEmpty
+                (1...SheetPart.maxCount).contains($0.number) && !position(of: $0.number).window.isEmpty
                     && ContentHash(hexadecimal: $0.key) != nil
             }
     }
@@ -97,14 +102,14 @@ extension JobContent {
         let name = hash(self)
         var cut = SheetCut(plan, side: side)
         var need = SheetCut.Need()
-        cut.sheets = try plan.sheets(side: side).map { place in
-            let sheet = try part(SheetPart(plan: name, window: place.window, side: side))
+        cut.sheets = try plan.sheets(side: side).map { position in
+            let sheet = try part(SheetPart(plan: name, window: position.window, side: side))
             need.memory = max(need.memory, MemoryNeed(sheet.plan, png: request.png).minimum)
-            need.diskBytes = max(need.diskBytes, place.window.count * SheetCut.pixelBytes(of: sheet.plan))
+            need.diskBytes = max(need.diskBytes, position.window.count * SheetCut.pixelBytes(of: sheet.plan))
             let scenes = Dictionary(grouping: inputs?.numbers(in: sheet).compactMap(\.self) ?? []) { $0 }
             return SheetCut.Sheet(
-                number: place.number(in: plan.grid.window, side: side), key: hash(sheet),
-                place: scenes.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key)
+                number: position.number(in: plan.grid.window, side: side), key: hash(sheet),
+                group: scenes.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key)
         }
         var overview = try part(
             SheetPart(plan: name, window: plan.grid.window, side: side, scale: plan.overviewScale),

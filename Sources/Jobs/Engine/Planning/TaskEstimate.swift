@@ -13,7 +13,12 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
     /// The approximate CPU time in seconds.
     public var cost: Double
     /// The parts of `inputBytes` that are on the disks of nodes, keyed by scene group in `InputLocality`.
-    public var bytesByPlace: [Int: Int] = [:]
+    public var bytesByGroup: [Int: Int] = [:]
+
+    private enum CodingKeys: String, CodingKey {
+        case inputBytes, resultBytes, memory, cost
+        case bytesByGroup = "bytesByPlace"
+    }
 
     /// Measured CPU seconds, per decoded byte for the codecs and per pixel for the output. The output's
     /// figure comes from `scripts/bench raster`.
@@ -37,8 +42,8 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
 
     /// Returns an estimate for each task of the job, in task order.
     ///
-    /// - Parameter places: each scene's group in `InputLocality`, where known.
-    public static func all(of job: RenderPlan, places: [Int?]? = nil) -> [TaskEstimate] {
+    /// - Parameter groups: each scene's group in `InputLocality`, where known.
+    public static func all(of job: RenderPlan, groups: [Int?]? = nil) -> [TaskEstimate] {
         let plan = job.plan
         let memory = job.memoryNeed.worker
         let bands = plan.usedBands
@@ -70,8 +75,8 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
                     costShare * fractionRead * common
                     / ((extent.right - extent.left) * (extent.top - extent.bottom))
                 input += share * scenes[number].bytes
-                if let place = places?[number] {
-                    bytesByGroup[place, default: 0] += Int(share * scenes[number].bytes)
+                if let group = groups?[number] {
+                    bytesByGroup[group, default: 0] += Int(share * scenes[number].bytes)
                 }
                 cost += share * scenes[number].seconds + costShare * (isCube ? Cost.cubeStep : Cost.scene)
                 // Under `first`, the scenes after one that covers the whole task are rarely read.
@@ -83,7 +88,7 @@ public struct TaskEstimate: Codable, Hashable, Sendable {
                 inputBytes: Int(input), resultBytes: Int(pixels * bytesPerPixel), memory: memory,
                 cost: cost + chunk * Cost.functionSample + pixels
                     * (isCube && plan.makesTables ? Cost.cubeSample : Cost.outputPixel),
-                bytesByPlace: bytesByGroup)
+                bytesByGroup: bytesByGroup)
         }
     }
 

@@ -134,7 +134,7 @@ final class TaskBlobs: Sendable {
     }
 
     /// Locates a compressed block of a level below `levelCount`. Returns nil if it has no valid pixel.
-    func place(index: Int, level: Int, row: Int, column: Int) -> BlockLocation? {
+    func blockLocation(index: Int, level: Int, row: Int, column: Int) -> BlockLocation? {
         let shift = levelCount - 1 - level
         guard let number = task(row: row >> shift, column: column >> shift) else { return nil }
         let blob = results[number].blob

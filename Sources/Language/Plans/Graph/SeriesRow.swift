@@ -7,7 +7,7 @@ struct SeriesRow: Sendable {
     /// Seconds since 1970, or NaN if unknown.
     let time: Double
     /// The position in the task's list of scenes, passes or steps, from 1.
-    let place: Int
+    let position: Int
     /// The cloud cover in percent.
     var cloudCover = 100.0
     /// Whether the row lies in the period, such as a month, for which the mosaic is made.
@@ -35,11 +35,11 @@ struct SeriesRow: Sendable {
     func key(in order: Statistic.Order) -> (Double, Int) {
         let seconds = time.isNaN ? 0 : time
         return switch order {
-        case .time: (seconds, place)
-        case .newest: (-seconds, -place)
-        case .planned: (0, place)
-        case .reversed: (0, -place)
-        case .leastCloud: (cloudCover, place)
+        case .time: (seconds, position)
+        case .newest: (-seconds, -position)
+        case .planned: (0, position)
+        case .reversed: (0, -position)
+        case .leastCloud: (cloudCover, position)
         }
     }
 }

@@ -132,7 +132,7 @@ private final class StageWorkspace {
         case .within(let period):
             let rows = series(of: number)
             return copyStep(rows.indices.filter { rows[$0].belongs(to: period) }.map { ($0, $0) }, to: number)
-        case .component(let place): return copyStep([(place, 0)], to: number)
+        case .component(let component): return copyStep([(component, 0)], to: number)
         case .fill(let rule): return fillStep(number, by: rule)
         case .reduce(let rule, _): return reduceStep(number, by: rule.statistic, group)
         case .sort:
@@ -162,9 +162,9 @@ private final class StageWorkspace {
         // Rows are contiguous, so one call handles all of them unless an operand has fewer.
         let isSingleCall = operands.allSatisfy { stage.rows[$0] == rows }
         let size = isSingleCall ? rows * lanes : lanes
-        let calls = (0..<(isSingleCall ? 1 : rows)).map { place in
-            let given = operands.map { UnsafePointer(row(place, of: $0)) }
-            return (row(place, of: number), given[0], given.dropFirst().first, given.dropFirst(2).first)
+        let calls = (0..<(isSingleCall ? 1 : rows)).map { index in
+            let given = operands.map { UnsafePointer(row(index, of: $0)) }
+            return (row(index, of: number), given[0], given.dropFirst().first, given.dropFirst(2).first)
         }
         return {
             for (output, first, second, third) in calls {
@@ -180,12 +180,12 @@ private final class StageWorkspace {
         let given = planes(rows, of: [operands[0]])
         let covers = planes(rows, of: operands.dropFirst())
         let results: [UnsafeMutablePointer<Float>?] = rows.map { row($0, of: number) }
-        var places = [UInt32](repeating: 0, count: rows.count)
+        var covered = [UInt32](repeating: 0, count: rows.count)
         return { [lanes] in
             covers.withUnsafeBufferPointer { covers in
                 arb_along(
                     given, covers.isEmpty ? nil : covers.baseAddress, rows.count, window.lag, window.length,
-                    results, lanes, &places)
+                    results, lanes, &covered)
             }
         }
     }
@@ -195,16 +195,16 @@ private final class StageWorkspace {
         let nodes = stage.graph.nodes
         let siblings = stage.siblings(of: number)
         guard let model, siblings.first == number else { return {} }
-        let calls = (0..<stage.rows[number]).map { place in
+        let calls = (0..<stage.rows[number]).map { index in
             let results = siblings.compactMap {
                 sibling -> (result: Int, plane: UnsafeMutablePointer<Float>)? in
                 if case .apply(.model(_, _, let result)) = nodes[sibling].operation {
-                    (result, row(place, of: sibling))
+                    (result, row(index, of: sibling))
                 } else {
                     nil
                 }
             }
-            return (nodes[number].operands.map { UnsafePointer(row(place, of: $0)) }, results)
+            return (nodes[number].operands.map { UnsafePointer(row(index, of: $0)) }, results)
         }
         return { [lanes] in
             for (arguments, results) in calls { model.evaluate(arguments, into: results, count: lanes) }
@@ -213,9 +213,9 @@ private final class StageWorkspace {
 
     private func dateStep(_ number: Int, _ operation: IndexOperation) -> Step {
         let operands = stage.graph.nodes[number].operands
-        let rows = series(of: number).enumerated().map { place, entry in
+        let rows = series(of: number).enumerated().map { index, entry in
             let date = DateNumbers(secondsSince1970: entry.time, season: stage.graph.season)
-            return (row(place, of: number), date[operation], planes([place], of: operands))
+            return (row(index, of: number), date[operation], planes([index], of: operands))
         }
         return { [lanes, spareRow] in
             for (output, value, given) in rows {
@@ -244,16 +244,16 @@ private final class StageWorkspace {
         case .gauss(let deviation):
             var first = 0
             var end = 0
-            let windows = wanted.sorted().map { place in
-                while days[place] - days[first] > rule.reach { first += 1 }
-                while end < days.count, days[end] - days[place] <= rule.reach { end += 1 }
-                let distances = days[first..<end].map { ($0 - days[place]) / deviation }
-                return (place, first, distances.map { Power.exp(-$0 * $0 / 2) })
+            let windows = wanted.sorted().map { index in
+                while days[index] - days[first] > rule.reach { first += 1 }
+                while end < days.count, days[end] - days[index] <= rule.reach { end += 1 }
+                let distances = days[first..<end].map { ($0 - days[index]) / deviation }
+                return (index, first, distances.map { Power.exp(-$0 * $0 / 2) })
             }
             return { [lanes] in
-                for (place, first, weights) in windows {
+                for (index, first, weights) in windows {
                     arb_smooth(
-                        given + first * lanes, weights, weights.count, place - first, output + place * lanes,
+                        given + first * lanes, weights, weights.count, index - first, output + index * lanes,
                         lanes)
                 }
             }
@@ -278,11 +278,11 @@ private final class StageWorkspace {
         guard picked > 0 else { return { kernel(call) } }
         // The statistic picks one scene per pixel, which also supplies the other planes and its number.
         let companions = (1..<picked).map { (planes(group.rows, of: [operands[$0]]), call.results[$0]) }
-        let places = group.rows.map { Float(all[$0].place) }
+        let positions = group.rows.map { Float(all[$0].position) }
         return {
             kernel(call)
             for (planes, result) in companions { arb_take_chosen(planes, call.chosen, result, call.pixels) }
-            arb_name_chosen(places, call.chosen, call.results[picked], call.pixels)
+            arb_name_chosen(positions, call.chosen, call.results[picked], call.pixels)
         }
     }
 }

@@ -33,7 +33,7 @@ public struct TaskScene: Sendable {
     public internal(set) var reasons: [Int] = []
 
     /// The scene's position in the task, from 1.
-    public var place: Int { row.place }
+    public var position: Int { row.position }
 }
 
 /// A schedule that reads each of some scenes once and computes graph nodes from them (Engine.md, Sweeps).
@@ -54,7 +54,7 @@ public struct Sweep: Sendable {
         /// The rank of each input row, or nil for a row that is skipped.
         public let ranks: [Float?]
         /// The result nodes, each with its operand's index. The index after the last operand means the rank.
-        public let results: [(node: Int, place: Int)]
+        public let results: [(node: Int, operand: Int)]
     }
 
     public let graph: OutputGraph
@@ -84,7 +84,7 @@ public struct Sweep: Sendable {
         let passes = runs.map { run in
             let first = run.scenes[0].scene.row
             return SeriesRow(
-                time: first.time, place: run.row + 1, cloudCover: first.cloudCover,
+                time: first.time, position: run.row + 1, cloudCover: first.cloudCover,
                 isInPeriod: first.isInPeriod, scopes: run.scenes.flatMap(\.scene.row.scopes))
         }
         let series: [GraphNode.Axis: [SeriesRow]] = [
@@ -177,13 +177,13 @@ public struct Sweep: Sendable {
         var ranks = [Float?](repeating: nil, count: rows.count)
         // If the statistic selects a scene, the rank doubles as that scene's number.
         for (rank, row) in group.rows.enumerated() {
-            ranks[row] = Float(node.components > 0 ? rows[row].place : rank + 1)
+            ranks[row] = Float(node.components > 0 ? rows[row].position : rank + 1)
         }
         let components = needed.compactMap { other -> (Int, Int)? in
-            guard case .component(let place) = graph.nodes[other].operation,
+            guard case .component(let component) = graph.nodes[other].operation,
                 graph.nodes[other].operands == [number]
             else { return nil }
-            return (other, place)
+            return (other, component)
         }
         return Fold(
             running: running, operands: [group.source] + node.operands.dropFirst(), ranks: ranks,

@@ -61,7 +61,7 @@ public struct TaskGraph: Sendable {
                 }
                 return scene.reasons.isEmpty ? nil : scene
             }
-            if picksFirst { sweptScenes.sort { $0.place < $1.place } }
+            if picksFirst { sweptScenes.sort { $0.position < $1.position } }
             let targets = zip(graph.outputs, outputReasons).filter { statusPlanes.contains($1[0]) }.flatMap(
                 \.0.nodes)
             let inputs = statusPlanes.map { reasons[$0] }
@@ -100,7 +100,7 @@ public struct TaskGraph: Sendable {
         var scenes = step.scenes
         graph.inputs = zip(step.cacheKey.inputs, graph.inputs).map { $0 ?? $1 }
         let wanted = graph.inputs.indices.filter { step.cacheKey.inputs[$0] != nil }
-        for place in scenes.indices { scenes[place].reasons = wanted }
+        for index in scenes.indices { scenes[index].reasons = wanted }
         return Sweep(
             graph, scenes: scenes, step: overSteps?.series[.steps]?[step.row], targets: stepNodes,
             reasons: Array(graph.inputs.indices), shortcuts)

@@ -47,8 +47,8 @@ extension Grid {
 
     /// Returns the distance in pixels from an edge to the first pixel centre on or after it.
     private func inset(_ edge: Double) -> Double {
-        let place = edge - 0.5
-        return (place - 1e-3).rounded(.up) - place
+        let position = edge - 0.5
+        return (position - 1e-3).rounded(.up) - position
     }
 }
 

@@ -215,8 +215,8 @@ extension FieldOutlines {
         var lastX = 0
         var lastY = 0
         for polygon in polygons {
-            for (place, ring) in polygon.enumerated() {
-                PackedNumbers.put(place == 0 ? ring.x.count : -ring.x.count, &bytes)
+            for (index, ring) in polygon.enumerated() {
+                PackedNumbers.put(index == 0 ? ring.x.count : -ring.x.count, &bytes)
                 for vertex in ring.x.indices {
                     let (x, y) = (fixedPoint(ring.x[vertex]), fixedPoint(ring.y[vertex]))
                     PackedNumbers.put(x - lastX, &bytes)
@@ -273,7 +273,7 @@ extension FieldOutlines {
         }
         areas.append(abs(area))
         windows.append(PixelWindow.around(ringWindows))
-        byteOffsets.append(numbers.place)
+        byteOffsets.append(numbers.offset)
         x += found.x
         y += found.y
         ends += found.ends
@@ -348,11 +348,11 @@ public struct FieldColumn: Codable, Hashable, Sendable {
 struct PackedNumbers {
     private static let first = UInt8(ascii: "?")
     private let bytes: [UInt8]
-    private(set) var place: Int
+    private(set) var offset: Int
 
-    init(_ bytes: [UInt8], from place: Int) {
+    init(_ bytes: [UInt8], from offset: Int) {
         self.bytes = bytes
-        self.place = place
+        self.offset = offset
     }
 
     /// Appends a number in zigzag encoding (0, −1, 1, −2, …), so that numbers near 0 are short.
@@ -368,9 +368,9 @@ struct PackedNumbers {
     /// Returns the next number, or nil at the end of the data or if the data is invalid.
     mutating func next() -> Int? {
         var (number, shift) = (UInt64(0), UInt64(0))
-        while place < bytes.count, shift < 64, bytes[place] >= Self.first, bytes[place] < Self.first + 64 {
-            let digit = UInt64(bytes[place] - Self.first)
-            place += 1
+        while offset < bytes.count, shift < 64, bytes[offset] >= Self.first, bytes[offset] < Self.first + 64 {
+            let digit = UInt64(bytes[offset] - Self.first)
+            offset += 1
             number |= (digit & 31) << shift
             shift += 5
             if digit < 32 { return Int(number >> 1) ^ -Int(number & 1) }

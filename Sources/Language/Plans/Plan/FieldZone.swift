@@ -31,10 +31,10 @@ public struct FieldZone: Hashable, Sendable {
     func isActive(in period: String?) -> Bool { periods?.contains(period ?? "") ?? true }
 
     /// Returns the zone restricted to some scenes, given a map from old to new scene indices.
-    func renumbered(_ places: [Int: Int]) -> FieldZone {
+    func renumbered(_ newNumbers: [Int: Int]) -> FieldZone {
         var zone = self
-        zone.extents = zip(scenes, extents).filter { places[$0.0] != nil }.map(\.1)
-        zone.scenes = scenes.compactMap { places[$0] }
+        zone.extents = zip(scenes, extents).filter { newNumbers[$0.0] != nil }.map(\.1)
+        zone.scenes = scenes.compactMap { newNumbers[$0] }
         return zone
     }
 }

@@ -63,9 +63,9 @@ public struct FunctionInput: Sendable {
             }
             var steps = [Int?](repeating: nil, count: function.steps.count)
             let first = tasks.count
-            for (place, name) in function.steps.map(\.period).enumerated() {
+            for (index, name) in function.steps.map(\.period).enumerated() {
                 guard let period = periodNumbers[name ?? ""], let read = scenes[period] else { continue }
-                steps[place] = tasks.count
+                steps[index] = tasks.count
                 periods[period].taskNumbers?.append(tasks.count)
                 tasks.append(
                     MosaicTask(

@@ -14,15 +14,15 @@ extension MosaicPlan {
         if rules.select.pick == .first, layers.count > 1, !independent.isEmpty {
             rules.loneBands = independent.sorted()
         }
-        for (place, layer) in layers.enumerated() {
+        for (index, layer) in layers.enumerated() {
             guard let source = uses.sources[layer.name] else { continue }
             let bands =
                 rules.auxiliaryLayers?[source.name].map { [$0] }
                 ?? scenes.compactMap { $0.bands[source.name] }
             let units = Set(bands.compactMap(\.unit))
-            layers[place].bandUnit = units.count == 1 ? units.first : nil
+            layers[index].bandUnit = units.count == 1 ? units.first : nil
             if source.isExact, bands.contains(where: { $0.isClasses == true }) {
-                layers[place].isClasses = true
+                layers[index].isClasses = true
             }
         }
     }

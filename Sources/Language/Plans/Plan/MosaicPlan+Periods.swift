@@ -46,15 +46,15 @@ extension MosaicPlan {
         guard case .series(let periods) = computation else { return (self, Array(tasks.indices)) }
         let period = periods[number]
         let taskNumbers = tasks(ofMosaic: number)
-        let places = Dictionary(uniqueKeysWithValues: period.scenes.enumerated().map { ($1, $0) })
+        let newNumbers = Dictionary(uniqueKeysWithValues: period.scenes.enumerated().map { ($1, $0) })
         var part = self
         part.scenes = period.scenes.map { scenes[$0] }
         part.extents = period.scenes.map { extents[$0] }
-        part.renumberScenesOfZones(places)
-        part.tasks = taskNumbers.map { tasks[$0] }.enumerated().map { place, task in
+        part.renumberScenesOfZones(newNumbers)
+        part.tasks = taskNumbers.map { tasks[$0] }.enumerated().map { index, task in
             MosaicTask(
-                number: place, window: task.window,
-                scenes: task.scenes.compactMap { places[$0] }, period: task.period, zone: task.zone)
+                number: index, window: task.window,
+                scenes: task.scenes.compactMap { newNumbers[$0] }, period: task.period, zone: task.zone)
         }
         var renumbered = MosaicPeriod(name: period.name, scenes: Array(part.scenes.indices))
         (renumbered.taskCount, renumbered.span) = (period.taskCount, period.span)

@@ -76,11 +76,11 @@ extension MosaicPlan {
         guard case .tables(let tables, _) = result else { return [] }
         let count = tables.fields.count
         guard hasZones else { return (0..<count).map { (0, $0) } }
-        var places = [(zone: Int, field: Int)?](repeating: nil, count: count)
+        var zonesAndIndices = [(zone: Int, field: Int)?](repeating: nil, count: count)
         for (number, zone) in zones.enumerated() where zone.isActive(in: period(ofMosaic: mosaic)?.name) {
-            for (field, row) in zone.rows.enumerated() { places[row] = (number, field) }
+            for (field, row) in zone.rows.enumerated() { zonesAndIndices[row] = (number, field) }
         }
-        return places
+        return zonesAndIndices
     }
 
     /// The distinct CRSs of the grids on which tasks render.

@@ -92,16 +92,16 @@ public struct MosaicPlan: Hashable, Sendable {
         }
         tasks = newTasks
         if sharesSteps || isSeries && hasDeepChunks, !isByPeriod {
-            orderByPlace(cutters.map { $0.squares(of: Set(all)).map(\.window) })
+            orderByWindow(cutters.map { $0.squares(of: Set(all)).map(\.window) })
         }
     }
 
     /// Orders tasks by location and then period, so that a node with a range of tasks can reuse time steps.
     ///
     /// - Parameter windows: the task windows of each zone, in order.
-    private mutating func orderByPlace(_ windows: [[PixelWindow]]) {
-        let places = windows.map { Dictionary(uniqueKeysWithValues: zip($0, $0.indices)) }
-        let keys = tasks.map { ($0.zone ?? 0, places[$0.zone ?? 0][$0.window] ?? 0, $0.number) }
+    private mutating func orderByWindow(_ windows: [[PixelWindow]]) {
+        let ranks = windows.map { Dictionary(uniqueKeysWithValues: zip($0, $0.indices)) }
+        let keys = tasks.map { ($0.zone ?? 0, ranks[$0.zone ?? 0][$0.window] ?? 0, $0.number) }
         let mosaics = mosaicsOfTasks
         tasks.sort { keys[$0.number] < keys[$1.number] }
         let numbers = Dictionary(grouping: tasks.indices) { mosaics[tasks[$0].number] }
@@ -117,7 +117,7 @@ private struct TaskCutter {
     private let grid: Grid
     private let scenes: [(number: Int, extent: Bounds)]
     /// Maps a scene's number in the plan to its indices in `scenes`.
-    private let places: [Int: [Int]]
+    private let indicesByScene: [Int: [Int]]
     private let edge: Int
     /// A square also gets the scenes within this many pixels.
     private let margin: Int
@@ -135,14 +135,14 @@ private struct TaskCutter {
         self.edge = edge
         self.order = order
         cells = fields?.cells(edge: edge)
-        places = Dictionary(grouping: scenes.indices) { scenes[$0].0 }
+        indicesByScene = Dictionary(grouping: scenes.indices) { scenes[$0].0 }
     }
 
     /// Returns the squares that the wanted scenes touch, in task order, each with the scenes that touch it.
     func squares(of wanted: Set<Int>) -> [(window: PixelWindow, scenes: [Int])] {
         let (columns, rows) = ((grid.columns + edge - 1) / edge, (grid.rows + edge - 1) / edge)
         var touching: [Int: [Int]] = [:]
-        for (number, extent) in wanted.flatMap({ places[$0] ?? [] }).sorted().map({ scenes[$0] }) {
+        for (number, extent) in wanted.flatMap({ indicesByScene[$0] ?? [] }).sorted().map({ scenes[$0] }) {
             let covered = grid.windowCovering(extent).padded(by: margin).intersection(grid.window)
             guard !covered.isEmpty else { continue }
             let (across, down) = (
@@ -154,7 +154,7 @@ private struct TaskCutter {
             for (column, row) in coveredCells { touching[row * columns + column, default: []].append(number) }
         }
         let ordered = touching.keys.map { cell in
-            (cell, order.place(column: cell % columns, row: cell / columns, columns: columns, rows: rows))
+            (cell, order.rank(column: cell % columns, row: cell / columns, columns: columns, rows: rows))
         }
         return ordered.sorted { $0.1 < $1.1 }.map { cell, _ in
             let square = PixelWindow(

@@ -77,10 +77,10 @@ public struct PlanGraph: Sendable {
         let all = Set(stepsOfScopes.joined()).union(scenesByStep.keys.compactMap(\.self)).sorted {
             $0.start < $1.start
         }
-        let steps = all.enumerated().map { place, step in
+        let steps = all.enumerated().map { index, step in
             let stepScenes = scenesByStep[step] ?? []
             let row = SeriesRow(
-                time: step.middle, place: place + 1, isInPeriod: step.period == task.period,
+                time: step.middle, position: index + 1, isInPeriod: step.period == task.period,
                 scopes: scopes.indices.filter {
                     stepsOfScopes[$0].contains(step) || stepScenes.first?.row.scopes.contains($0) == true
                 }, step: step)
@@ -119,10 +119,10 @@ public struct PlanGraph: Sendable {
     }
 
     private func scenes(of task: MosaicTask, _ steps: [Set<TimeStep>]) -> [TaskScene] {
-        passOrder(of: task).compactMap { place in
-            let number = task.scenes[place]
+        passOrder(of: task).compactMap { index in
+            let number = task.scenes[index]
             let row = SeriesRow(
-                time: passTimes[number].time, place: place + 1,
+                time: passTimes[number].time, position: index + 1,
                 cloudCover: plan.scenes[number].cloudCover ?? 100,
                 isInPeriod: task.period == nil || passTimes[number].period == task.period,
                 scopes: scopes.indices.filter { scopeUses($0, number, in: task.period, steps[$0]) })

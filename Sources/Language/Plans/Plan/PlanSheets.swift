@@ -40,9 +40,9 @@ extension MosaicPlan {
         }
         return (0..<rows).flatMap { row in
             (0..<columns).compactMap { column in
-                let place = SheetPosition(column: column, row: row, in: grid.window, side: side)
-                let bounds = grid.bounds(of: place.window)
-                return extents.contains { $0.intersects(bounds) } ? place : nil
+                let position = SheetPosition(column: column, row: row, in: grid.window, side: side)
+                let bounds = grid.bounds(of: position.window)
+                return extents.contains { $0.intersects(bounds) } ? position : nil
             }
         }
     }

@@ -55,12 +55,12 @@ extension MosaicPlan {
     /// Appends which of a task's scenes share a satellite pass, and so count once where they overlap.
     private func describe(_ passes: Overpasses, of scenes: [Int], _ bytes: inout CanonicalBytes) {
         var first: [Int: Int] = [:]
-        for (place, number) in scenes.enumerated() {
+        for (index, number) in scenes.enumerated() {
             guard let earlier = first[passes.numbers[number]] else {
-                first[passes.numbers[number]] = place
+                first[passes.numbers[number]] = index
                 continue
             }
-            for value in [place, earlier] { bytes.append(value) }
+            for value in [index, earlier] { bytes.append(value) }
             bytes.append("are one pass")
         }
     }
@@ -120,8 +120,8 @@ extension MosaicPlan {
             bytes.append("model \(name) \(model.digest)")
         }
         if let areas = rules.areas {
-            let place = layers.firstIndex { $0.name == areas.by } ?? -1
-            bytes.append("areas by \(areas.by ?? "") \(place), mode \(areas.columns.contains(.mode))")
+            let index = layers.firstIndex { $0.name == areas.by } ?? -1
+            bytes.append("areas by \(areas.by ?? "") \(index), mode \(areas.columns.contains(.mode))")
         }
         if let condition = rules.condition { bytes.append("where \(condition.text)") }
         if let time = rules.time, hasTimeFormulas {

@@ -34,7 +34,7 @@ enum TaskOrder: Equatable {
     private static func isWhole(_ value: Double) -> Bool { abs(value - value.rounded()) < 1e-6 }
 
     /// Returns the position of a cell in a grid of `columns` × `rows` tasks.
-    func place(column: Int, row: Int, columns: Int, rows: Int) -> Int {
+    func rank(column: Int, row: Int, columns: Int, rows: Int) -> Int {
         switch self {
         case .rows: return row * columns + column
         case .columns: return column * rows + row

@@ -114,22 +114,22 @@ struct ExpressionParser {
     }
 
     private func checkOutput() throws {
-        if let place = operandTypes[0].bracketPosition {
+        if let position = operandTypes[0].bracketPosition {
             throw scanner.failure(
                 "a period in brackets is only valid inside a statistic, such as median(ndvi[2024])",
-                at: place)
+                at: position)
         }
-        if let place = operandTypes[0].windowPosition {
+        if let position = operandTypes[0].windowPosition {
             throw scanner.failure(
                 "lag() and moving() return a time series; wrap the call in a statistic, such as "
                     + "max(moving(ndvi, 3))",
-                at: place)
+                at: position)
         }
-        if let place = operandTypes[0].seriesPosition, parsed.terms.hasStatistic {
+        if let position = operandTypes[0].seriesPosition, parsed.terms.hasStatistic {
             throw scanner.failure(
                 "this term has one value per date, but is combined with a statistic over all dates; wrap it "
                     + "in a statistic too, such as latest(ndvi) - mean(ndvi)",
-                at: place)
+                at: position)
         }
         let hasInput = parsed.terms.contains { term in
             if case .operation(.constant) = term { false } else { term.operands == 0 }
@@ -177,9 +177,9 @@ struct ExpressionParser {
         guard let step = Self.comparisons.first(where: { scanner.take($0.marks) })?.step else { return }
         try sum()
         try emit(step)
-        let place = scanner.position
+        let position = scanner.position
         guard !Self.comparisons.contains(where: { scanner.take($0.marks) }) else {
-            throw scanner.failure("comparisons cannot be chained; write a < b and b < c", at: place)
+            throw scanner.failure("comparisons cannot be chained; write a < b and b < c", at: position)
         }
     }
 
@@ -214,15 +214,15 @@ struct ExpressionParser {
     private mutating func power() throws {
         try primary()
         while scanner.take("[") {
-            let place = scanner.position - 1
+            let position = scanner.position - 1
             guard operandTypes.last?.seriesPosition != nil else {
                 throw scanner.failure(
                     "a period in brackets must follow a time series; write the period inside the "
                         + "statistic, such as "
                         + "median(ndvi[2024])",
-                    at: place)
+                    at: position)
             }
-            try emit(.during(scanner.period()), at: place)
+            try emit(.during(scanner.period()), at: position)
         }
         if scanner.take([FormulaSymbol.squared]) {
             try emit(.constant(2))
@@ -277,11 +277,11 @@ struct ExpressionParser {
         let rule = function != nil && scanner.hasSeveralArguments ? nil : statistic
         let count = rule?.statistic.arguments ?? function?.operands ?? 1
         statisticDepth += rule == nil ? 0 : 1
-        for place in 0..<count {
-            if place == 1, name == "where", scanner.peek() == UInt8(ascii: ")") {
+        for index in 0..<count {
+            if index == 1, name == "where", scanner.peek() == UInt8(ascii: ")") {
                 throw scanner.failure("write where(condition, a, b), or X where CONDITION", at: start)
             }
-            if place > 0 { try scanner.expect(",") }
+            if index > 0 { try scanner.expect(",") }
             try nested { try $0.expression() }
         }
         try scanner.expect(")")
@@ -298,7 +298,7 @@ struct ExpressionParser {
         try nested { try $0.expression() }
         try requireSeries(1, for: name, at: start)
         let allowed = (name == "lag" ? -SeriesWindow.maxEntries : 1)...SeriesWindow.maxEntries
-        guard scanner.take(","), let places = scanner.integer(), allowed.contains(places) else {
+        guard scanner.take(","), let dateCount = scanner.integer(), allowed.contains(dateCount) else {
             throw scanner.failure(
                 "\(name) needs a number of dates, written as an integer from \(allowed.lowerBound) to "
                     + "\(allowed.upperBound), such as \(name)(ndvi, 3)",
@@ -307,7 +307,8 @@ struct ExpressionParser {
         try scanner.expect(")")
         try emit(
             .along(
-                name == "lag" ? SeriesWindow(lag: places, length: 1) : SeriesWindow(lag: 0, length: places)),
+                name == "lag"
+                    ? SeriesWindow(lag: dateCount, length: 1) : SeriesWindow(lag: 0, length: dateCount)),
             at: start)
     }
 
@@ -433,18 +434,19 @@ struct ExpressionParser {
         operandTypes.removeLast()
     }
 
-    mutating func emit(_ term: ExpressionTerm, at place: Int) throws {
+    mutating func emit(_ term: ExpressionTerm, at position: Int) throws {
         let operands = Array(operandTypes.suffix(term.operands))
         var resultType = OperandType(
             seriesPosition: operands.compactMap(\.seriesPosition).first,
             bracketPosition: operands.compactMap(\.bracketPosition).first,
             windowPosition: operands.compactMap(\.windowPosition).first)
         switch term {
-        case .input: resultType.seriesPosition = place
-        case .along: resultType.windowPosition = place
-        case .during: resultType.bracketPosition = place
+        case .input: resultType.seriesPosition = position
+        case .along: resultType.windowPosition = position
+        case .during: resultType.bracketPosition = position
         case .statistic, .output: resultType = OperandType()
-        case .operation(let step): resultType.seriesPosition = step.isDate ? place : resultType.seriesPosition
+        case .operation(let step):
+            resultType.seriesPosition = step.isDate ? position : resultType.seriesPosition
         }
         operandTypes.removeLast(term.operands)
         operandTypes.append(resultType)

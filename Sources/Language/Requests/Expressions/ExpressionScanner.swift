@@ -153,8 +153,8 @@ struct ExpressionScanner {
                 + "simplify it")
     }
 
-    func failure(_ reason: String, at place: Int) -> RequestError {
+    func failure(_ reason: String, at offset: Int) -> RequestError {
         RequestError(
-            "cannot read expression \(RequestError.quoted(text)) at character \(place + 1): \(reason)")
+            "cannot read expression \(RequestError.quoted(text)) at character \(offset + 1): \(reason)")
     }
 }

@@ -108,17 +108,17 @@ extension [ExpressionTerm] {
         }
         let usedBands = Set(inputs.flatMap(\.bands)).sorted()
         let bands = usedBands.isEmpty ? presence ?? [] : usedBands
-        func place(_ name: String) -> Int { bands.firstIndex(of: name) ?? 0 }
+        func bandIndex(_ name: String) -> Int { bands.firstIndex(of: name) ?? 0 }
         let operations = flatMap { term -> [IndexOperation] in
             switch term {
             case .operation(let operation): return [operation]
-            case .input(.reflectance(let names)): return [.band(place(names[0]))]
-            case .input(.normalisedDifference(let a, let b)): return [.difference(place(a), place(b))]
+            case .input(.reflectance(let names)): return [.band(bandIndex(names[0]))]
+            case .input(.normalisedDifference(let a, let b)): return [.difference(bandIndex(a), bandIndex(b))]
             case .input(.program(let program)):
                 return program.operations.map { step in
-                    if case .band(let number) = step { return .band(place(program.bands[number])) }
+                    if case .band(let number) = step { return .band(bandIndex(program.bands[number])) }
                     guard case .difference(let a, let b) = step else { return step }
-                    return .difference(place(program.bands[a]), place(program.bands[b]))
+                    return .difference(bandIndex(program.bands[a]), bandIndex(program.bands[b]))
                 }
             case .input(.overTime), .statistic, .during, .along, .output:
                 preconditionFailure("\(term) in one scene")

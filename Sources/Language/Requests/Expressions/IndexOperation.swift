@@ -95,8 +95,8 @@ public enum IndexOperation: Codable, Hashable, Sendable {
         case .log10: return Float(Power.log(Double(a)) / 2.302_585_092_994_046)
         case .exp: return Float(Power.exp(Double(a)))
         case .bit:
-            guard let number = Int64(exactly: a), let place = UInt8(exactly: b) else { return .nan }
-            return Float(number >> place & 1)
+            guard let number = Int64(exactly: a), let shift = UInt8(exactly: b) else { return .nan }
+            return Float(number >> shift & 1)
         default: preconditionFailure("\(self) has no operands")
         }
     }

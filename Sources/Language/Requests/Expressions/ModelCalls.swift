@@ -9,9 +9,9 @@ extension ExpressionParser {
         var written: [String] = []
         while !scanner.take(")") {
             if !written.isEmpty, !scanner.take(",") { throw scanner.unexpected(", or )") }
-            let place = scanner.position
+            let position = scanner.position
             try nested { try $0.expression() }
-            written.append(scanner.text(from: place).lowercased().filter { $0 != " " })
+            written.append(scanner.text(from: position).lowercased().filter { $0 != " " })
         }
         // The last argument of a regression model with several results is the number of the wanted one.
         var result = 0
@@ -90,7 +90,7 @@ extension ExpressionParser {
             throw scanner.failure(
                 "probability takes a model and one of its classes, such as probability(crop(), 3)", at: start)
         }
-        let place = scanner.position
+        let position = scanner.position
         let text = try scanner.quotedName()
         let number = text == nil ? scanner.integer() : nil
         guard text != nil || number != nil else {
@@ -107,7 +107,7 @@ extension ExpressionParser {
             throw scanner.failure(
                 "model \(name) has no such class; its classes are "
                     + "\(ModelSignature.abbreviatedList(classes.map(\.title)))",
-                at: place)
+                at: position)
         }
         parsed.terms[parsed.terms.count - 1] = .operation(.model(name, arguments: count, result: found + 1))
     }

@@ -177,7 +177,7 @@ struct TimeCompiler {
 
     private mutating func value(of terms: [ExpressionTerm], from source: Source) throws -> Value {
         var stack: [Value] = []
-        for (place, term) in terms.enumerated() {
+        for (index, term) in terms.enumerated() {
             var operands = Array(stack.suffix(term.operands))
             stack.removeLast(term.operands)
             switch term {
@@ -190,7 +190,7 @@ struct TimeCompiler {
                 stack.append(Value(node: try output(of: outputTerms, as: column)))
             case .along(let window):
                 stack.append(
-                    try along(operands[0], window, within: Self.brackets(ahead: terms[(place + 1)...])))
+                    try along(operands[0], window, within: Self.brackets(ahead: terms[(index + 1)...])))
             case .statistic(let rule, let text):
                 let alignedNodes = aligned(operands)
                 operands[0].node = alignedNodes[0]

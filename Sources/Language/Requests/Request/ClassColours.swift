@@ -11,13 +11,13 @@ extension OutputLayer {
     public var legend: [(member: OutputClass, entry: Int, colour: RGB)] {
         let values = classes?.map(\.value) ?? []
         guard let classes, let low = values.min(), let high = values.max() else { return [] }
-        return classes.enumerated().map { place, member in
-            let round = place / Self.baseColours.count
-            let base = Self.baseColours[place % Self.baseColours.count]
+        return classes.enumerated().map { index, member in
+            let round = index / Self.baseColours.count
+            let base = Self.baseColours[index % Self.baseColours.count]
             // When the base colours repeat, each round shifts the channels by different odd amounts.
             func shifted(_ level: UInt8, _ step: Int) -> UInt8 { level &+ UInt8(round * step % 256) }
             let colour = RGB(shifted(base.red, 97), shifted(base.green, 59), shifted(base.blue, 151))
-            return (member, 1 + (high - low < 255 ? member.value - low : place), colour)
+            return (member, 1 + (high - low < 255 ? member.value - low : index), colour)
         }
     }
 

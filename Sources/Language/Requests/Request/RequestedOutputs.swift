@@ -58,8 +58,8 @@ package struct RequestedOutputs {
         }
         var pendingLets = request.lets ?? []
         try checkLets()
-        for (place, expression) in request.expressions.enumerated() {
-            try define(&pendingLets, before: request.expressions[place...])
+        for (index, expression) in request.expressions.enumerated() {
+            try define(&pendingLets, before: request.expressions[index...])
             try Self.check(name: expression.name)
             try define(expression, isWritten: true)
         }

@@ -105,9 +105,9 @@ public struct Timeline: Sendable {
         var wanted: [Int] = []
         // Each selected step also needs the steps in its windows, and those from which gaps in these are
         // filled.
-        for place in Set(selected).sorted() {
-            let low = max(0, place - back)
-            let high = min(steps.count - 1, place + ahead)
+        for index in Set(selected).sorted() {
+            let low = max(0, index - back)
+            let high = min(steps.count - 1, index + ahead)
             let lastAdded = wanted.last ?? -1
             var (first, last) = (max(low, lastAdded + 1), max(high, lastAdded))
             while first > lastAdded + 1, steps[low].middle - steps[first - 1].middle <= rules.reach {

@@ -49,11 +49,11 @@ private struct Visit {
     /// If a visit has fewer such predecessors, the time reaches to the start of the list.
     static func longestSpan(of count: Int, in visits: [Visit]) -> Double {
         guard count > 0 else { return 0 }
-        let previous = visits.indices.map { place in
-            visits[..<place].lastIndex { $0.covers(visits[place]) } ?? 0
+        let previous = visits.indices.map { index in
+            visits[..<index].lastIndex { $0.covers(visits[index]) } ?? 0
         }
-        return visits.indices.map { place in
-            abs(visits[place].time - visits[(0..<count).reduce(place) { found, _ in previous[found] }].time)
+        return visits.indices.map { index in
+            abs(visits[index].time - visits[(0..<count).reduce(index) { found, _ in previous[found] }].time)
         }.max() ?? 0
     }
 }

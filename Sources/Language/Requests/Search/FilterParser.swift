@@ -185,9 +185,9 @@ struct FilterParser {
     }
 
     private func failure(_ reason: String) -> RequestError {
-        let place = text.count - rest.drop(while: \.isWhitespace).count + 1
+        let position = text.count - rest.drop(while: \.isWhitespace).count + 1
         return RequestError(
-            "cannot read `filter` \(RequestError.quoted(text)) at character \(place): "
+            "cannot read `filter` \(RequestError.quoted(text)) at character \(position): "
                 + "\(reason); `filter` takes CQL2 text, such as platform = 'terra'")
     }
 }

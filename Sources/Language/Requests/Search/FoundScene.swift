@@ -66,7 +66,7 @@ public struct FoundScene: Codable, Hashable, Sendable {
     @inline(never) public var acquired: Double? { datetime?.seconds }
 
     /// A key that scenes of one location share: the tile, the Landsat path and row, or the bounding box.
-    public var place: String {
+    public var locationKey: String {
         if let tile { return tile }
         if let match = id.firstMatch(
             of: compiled(/(?:^|[_.])(T[0-9]{2}[A-Z]{3}|[0-9]{6}(?=_[0-9]{8}))(?:[_.]|$)/))
@@ -183,12 +183,12 @@ public enum ServerAddress {
         guard bytes.starts(with: "://".utf8), bytes.count > 3, isHostStart(bytes[3]) else { return false }
         var slash = 0
         var end = bytes.count
-        for place in 3..<bytes.count {
-            switch bytes[place] {
+        for index in 3..<bytes.count {
+            switch bytes[index] {
             case 32 where allowsSpaces && slash > 0: break
             case 0...32, 127: return false
-            case UInt8(ascii: "?"), UInt8(ascii: "#"): end = min(end, place)
-            case UInt8(ascii: "/") where slash == 0 && end == bytes.count: slash = place
+            case UInt8(ascii: "?"), UInt8(ascii: "#"): end = min(end, index)
+            case UInt8(ascii: "/") where slash == 0 && end == bytes.count: slash = index
             case UInt8(ascii: "@"), UInt8(ascii: "\\"): if slash == 0 { return false }
             default: break
             }

@@ -65,7 +65,7 @@ public struct SceneFilter: Hashable, Sendable {
     public func choose(_ scenes: [FoundScene]) -> [FoundScene] {
         let passing = scenes.filter(admits)
         var kept: [Acquisition] = []
-        for (_, scenes) in Dictionary(grouping: passing, by: \.place).sorted(by: { $0.key < $1.key }) {
+        for (_, scenes) in Dictionary(grouping: passing, by: \.locationKey).sorted(by: { $0.key < $1.key }) {
             let acquisitions = visits(scenes).map { Acquisition(best($0)) }.sorted(by: precedes)
             kept += acquisitions.prefix(limit ?? .max)
         }
@@ -75,12 +75,12 @@ public struct SceneFilter: Hashable, Sendable {
     /// Returns the scenes that do not duplicate a known acquisition.
     public static func newScenes(_ scenes: [FoundScene], besides known: [FoundScene]) -> [FoundScene] {
         let (known, offered) = (
-            Dictionary(grouping: known, by: \.place), Dictionary(grouping: scenes, by: \.place)
+            Dictionary(grouping: known, by: \.locationKey), Dictionary(grouping: scenes, by: \.locationKey)
         )
         return scenes.filter { scene in
             guard let visit = Visit(scene) else { return known.isEmpty }
-            func pieces(in places: [String: [FoundScene]]) -> [FoundScene] {
-                places[scene.place, default: []].filter {
+            func pieces(in scenesByLocation: [String: [FoundScene]]) -> [FoundScene] {
+                scenesByLocation[scene.locationKey, default: []].filter {
                     abs(($0.acquired ?? 0) - visit.time) <= Overpass.maxDuration
                         && Visit($0).map(visit.isSame) == true
                 }
@@ -92,7 +92,9 @@ public struct SceneFilter: Hashable, Sendable {
 
     /// Counts the distinct acquisitions.
     public static func acquisitions(in scenes: [FoundScene]) -> Int {
-        Dictionary(grouping: scenes, by: \.place).values.reduce(0) { $0 + SceneFilter().visits($1).count }
+        Dictionary(grouping: scenes, by: \.locationKey).values.reduce(0) {
+            $0 + SceneFilter().visits($1).count
+        }
     }
 
     private struct Acquisition {
@@ -121,11 +123,11 @@ public struct SceneFilter: Hashable, Sendable {
         for scene in scenes.sorted(by: { ($0.acquired ?? 0, $0.id) < ($1.acquired ?? 0, $1.id) }) {
             let visit = Visit(scene)
             // Other satellites may have passed in between.
-            if let place = last.indices.suffix(4).last(where: {
+            if let index = last.indices.suffix(4).last(where: {
                 last[$0].flatMap { visit?.isSame($0) } == true
             }) {
-                visits[place].append(scene)
-                last[place] = visit
+                visits[index].append(scene)
+                last[index] = visit
             } else {
                 visits.append([scene])
                 last.append(visit)

@@ -121,8 +121,8 @@ extension Statistic {
                 var best = Float.nan
                 var length = 0
                 // If a value equals the one `length` positions earlier, its run is the longest so far.
-                for place in 0..<count where values[place] == values[place - length] {
-                    best = values[place]
+                for index in 0..<count where values[index] == values[index - length] {
+                    best = values[index]
                     length += 1
                 }
                 call.results[0]?[pixel] = best

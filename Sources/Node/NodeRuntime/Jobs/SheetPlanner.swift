@@ -52,7 +52,7 @@ struct SheetPlanner: Sendable {
             guard let cut = whole.cut, cut.sheets.contains(where: { $0.number == sheet.number }) else {
                 throw RuntimeError("its plan has no such sheet")
             }
-            let place = cut.place(of: sheet.number)
+            let place = cut.position(of: sheet.number)
             var request = whole.request
             (request.sheets, request.found) = (nil, request.found.map { _ in [] })
             request.sheet = SheetPart(plan: "\(plan.hash)", window: place.window, side: cut.side)

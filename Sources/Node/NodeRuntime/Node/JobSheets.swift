@@ -46,7 +46,7 @@ public struct JobSheets: Sendable {
         }
         let sheets = cut.sheets.compactMap { sheet -> SheetView? in
             let key = Digest(hexadecimal: sheet.key)
-            let place = cut.place(of: sheet.number)
+            let place = cut.position(of: sheet.number)
             return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == .sheet(key) })
                 .map { SheetView(job: $0, column: place.column, row: place.row) }
         }

@@ -59,7 +59,7 @@ extension MosaicImages {
         _ longitude: Double, _ latitude: Double, _ grid: Grid
     ) throws -> (PixelWindow, place: (x: Double, y: Double)) {
         let transform = try CoordinateTransform(from: .wgs84, to: grid.crs)
-        guard let place = transform.place(x: longitude, y: latitude, on: grid),
+        guard let place = transform.point(x: longitude, y: latitude, on: grid),
             let pixel = grid.pixel(at: place)
         else { throw PointOutside(longitude: longitude, latitude: latitude) }
         return (pixel, place)

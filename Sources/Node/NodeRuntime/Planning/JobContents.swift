@@ -26,7 +26,7 @@ final class JobContents: Sendable {
         init(_ content: JobContent, _ digest: Digest, size: Int = 0, _ scenes: SceneLocator? = nil) {
             self.content = content
             renderPlan = content.job
-            var places = content.inputLocality.places
+            var places = content.inputLocality.groups
             var lacksFiles = false
             for (number, place) in places.enumerated() {
                 guard let scenes, !(place.readers + [place.provider]).contains(scenes.localID.short) else {

@@ -127,7 +127,7 @@ final class NodeFunctions: Sendable {
     {
         var values = [Float](repeating: .nan, count: window.count)
         for sheet in cut.sheets {
-            let place = cut.place(of: sheet.number).window
+            let place = cut.position(of: sheet.number).window
             let scaledSheet = PixelWindow(
                 x: place.x / scale, y: place.y / scale, width: (place.width + scale - 1) / scale,
                 height: (place.height + scale - 1) / scale)

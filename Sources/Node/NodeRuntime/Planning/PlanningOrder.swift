@@ -21,10 +21,10 @@ struct PlanningOrder: Codable {
 
     func content(signer: any FileSigner, work: PlanningWork) throws -> JobContent {
         let (plan, sources) = try JobPlanner(request, providers: disks, signer: signer).planned(work: work)
-        let providers = try plan.providers(planningNode: node, sources.places)
+        let providers = try plan.providers(planningNode: node, sources.locations)
         let ids = Dictionary(uniqueKeysWithValues: Set(providers.values).map { ($0, NodeID($0)?.short) })
         return JobContent(
             request: request, plan: plan, fingerprint: fingerprint,
-            owners: providers.compactMapValues { ids[$0] ?? nil }, signed: sources.places.signed)
+            owners: providers.compactMapValues { ids[$0] ?? nil }, signed: sources.locations.signed)
     }
 }

@@ -201,7 +201,7 @@ struct SceneLocator: Sendable {
     /// Logs a warning if other nodes can read some local scenes neither from this node nor from their disks.
     func warnOfUnshared(_ inputs: InputLocality, logger: Logger) {
         let others = members().count
-        let ours = inputs.places.filter { $0.provider == localID.short && $0.readers.count < others }
+        let ours = inputs.groups.filter { $0.provider == localID.short && $0.readers.count < others }
         let paths = ours.flatMap(\.samples).compactMap { Location(fileOf: $0.address).localFile }
         guard let first = paths.first(where: { (try? roots.status($0)) == nil }) else { return }
         logger.warning(

@@ -53,7 +53,7 @@ extension JobPlan {
         let groups = places.enumerated().map { number, place in
             InputGroup(
                 provider: NodeID(short: place.provider), readers: place.readers.map(NodeID.init(short:)),
-                bytes: estimates.map { $0.bytesByPlace[number] ?? 0 })
+                bytes: estimates.map { $0.bytesByGroup[number] ?? 0 })
         }
         let tasks = zip(job.keys, estimates).map { key, estimate in
             PlannedTask(
@@ -66,7 +66,7 @@ extension JobPlan {
             allowsHoles: content.request.allowsGaps,
             sheets: (content.cut?.sheets ?? []).compactMap { sheet in
                 let readers =
-                    sheet.place.flatMap { groups.indices.contains($0) ? groups[$0].readers : nil } ?? []
+                    sheet.group.flatMap { groups.indices.contains($0) ? groups[$0].readers : nil } ?? []
                 return Digest(hexadecimal: sheet.key).map {
                     PlannedSheet(number: sheet.number, key: $0, readers: readers)
                 }

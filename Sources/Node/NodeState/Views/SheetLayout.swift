@@ -85,7 +85,7 @@ package struct SheetLayout: Sendable {
     private func pixels(at points: [(Double, Double)]) throws -> [(x: Double, y: Double)?] {
         let transform = try CoordinateTransform(from: .wgs84, to: grid.crs)
         return points.map { point in
-            transform.place(x: point.0, y: point.1, on: grid).map {
+            transform.point(x: point.0, y: point.1, on: grid).map {
                 (($0.x - grid.originX) / grid.pixelWidth, (grid.originY - $0.y) / grid.pixelHeight)
             }
         }

@@ -19,14 +19,14 @@ struct CogPlan {
     }()
 
     /// The source of each block, by level and in row-major order. Sparse blocks are nil.
-    let places: [[BlockLocation?]]
+    let locations: [[BlockLocation?]]
     let big: Bool  // Whether the file is a BigTIFF.
     private let layout: CogLayout
     /// Tags of the first directory that do not depend on offsets.
     private let descriptiveTags: [TiffTag]
     private let isTrueColour: Bool
 
-    init(_ image: CogImage, place: (Int, Int, Int) throws -> BlockLocation?) throws {
+    init(_ image: CogImage, locate: (Int, Int, Int) throws -> BlockLocation?) throws {
         let (columns, rows) = (image.grid.columns, image.grid.rows)
         guard min(columns, rows) >= 1, max(columns, rows) <= Int(Int32.max) else {
             throw RasterError(
@@ -37,17 +37,17 @@ struct CogPlan {
         self.layout = layout
         isTrueColour = image.isTrueColour
         descriptiveTags = try Self.descriptiveTags(of: image)
-        places = try layout.levels.enumerated().map { number, level in
+        locations = try layout.levels.enumerated().map { number, level in
             var blocks: [BlockLocation?] = []
             blocks.reserveCapacity(level.blockCount)
             for row in 0..<level.blocksDown {
-                for column in 0..<level.blocksAcross { blocks.append(try place(number, row, column)) }
+                for column in 0..<level.blocksAcross { blocks.append(try locate(number, row, column)) }
             }
             return blocks
         }
-        let data = places.joined().reduce(0) { $0 + ($1?.length ?? 0) }
+        let data = locations.joined().reduce(0) { $0 + ($1?.length ?? 0) }
         let classic = Self.directories(
-            layout, places, descriptiveTags, isTrueColour, big: false, dataStart: nil)
+            layout, locations, descriptiveTags, isTrueColour, big: false, dataStart: nil)
         let head = Self.firstDirectory(big: false) + classic.reduce(0) { $0 + $1.byteCount }
         big = head + data > Int(UInt32.max)
     }
@@ -60,7 +60,7 @@ struct CogPlan {
     /// Header, ghost area and all directories with their values.
     func header() -> [UInt8] {
         let draft = Self.directories(
-            layout, places, descriptiveTags, isTrueColour, big: big, dataStart: nil)
+            layout, locations, descriptiveTags, isTrueColour, big: big, dataStart: nil)
         var bytes: [UInt8] = big ? [0x49, 0x49, 43, 0, 8, 0, 0, 0] : [0x49, 0x49, 42, 0]
         let first = Self.firstDirectory(big: big)
         bytes += big ? TiffTag.packed([UInt64(first)]) : TiffTag.packed([UInt32(first)])
@@ -68,7 +68,7 @@ struct CogPlan {
         bytes += [UInt8](repeating: 0, count: first - bytes.count)
         let dataStart = first + draft.reduce(0) { $0 + $1.byteCount }
         let final = Self.directories(
-            layout, places, descriptiveTags, isTrueColour, big: big, dataStart: dataStart)
+            layout, locations, descriptiveTags, isTrueColour, big: big, dataStart: dataStart)
         for (number, directory) in final.enumerated() {
             let next = number + 1 < final.count ? bytes.count + directory.byteCount : 0
             bytes += directory.bytes(at: bytes.count, next: next)
@@ -79,22 +79,23 @@ struct CogPlan {
     /// The directories of all levels, full resolution first; without `dataStart` the offsets are zeros and
     /// only the sizes are right.
     private static func directories(
-        _ layout: CogLayout, _ places: [[BlockLocation?]], _ descriptiveTags: [TiffTag], _ isTrueColour: Bool,
+        _ layout: CogLayout, _ locations: [[BlockLocation?]], _ descriptiveTags: [TiffTag],
+        _ isTrueColour: Bool,
         big: Bool, dataStart: Int?
     ) -> [TiffDirectory] {
         var next = dataStart
         let reversed = layout.levels.indices.reversed().map { number in
             var offsets: [Int] = []
-            offsets.reserveCapacity(places[number].count)
-            for place in places[number] {
-                guard let place, let start = next else {
+            offsets.reserveCapacity(locations[number].count)
+            for location in locations[number] {
+                guard let location, let start = next else {
                     offsets.append(0)
                     continue
                 }
                 offsets.append(start + FloatBlockCoder.leader)
-                next = start + place.length
+                next = start + location.length
             }
-            let counts = places[number].map { UInt32($0.map { $0.length - FloatBlockCoder.frame } ?? 0) }
+            let counts = locations[number].map { UInt32($0.map { $0.length - FloatBlockCoder.frame } ?? 0) }
             var tags = imageTags(layout.levels[number], isOverview: number > 0, isTrueColour)
             tags.append(.offsets(324, offsets, big: big))  // TileOffsets
             tags.append(.long(325, counts))  // TileByteCounts

@@ -43,11 +43,11 @@ public enum ColourImage {
     /// Unpacks colours to interleaved RGB bytes. Nodata becomes black.
     package static func unpacked(_ colours: [Float]) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: 3 * colours.count)
-        for (place, colour) in colours.enumerated() where !colour.isNaN {
+        for (index, colour) in colours.enumerated() where !colour.isNaN {
             let number = Int(colour)
-            bytes[3 * place] = UInt8(truncatingIfNeeded: number >> 16)
-            bytes[3 * place + 1] = UInt8(truncatingIfNeeded: number >> 8)
-            bytes[3 * place + 2] = UInt8(truncatingIfNeeded: number)
+            bytes[3 * index] = UInt8(truncatingIfNeeded: number >> 16)
+            bytes[3 * index + 1] = UInt8(truncatingIfNeeded: number >> 8)
+            bytes[3 * index + 2] = UInt8(truncatingIfNeeded: number)
         }
         return bytes
     }

@@ -45,9 +45,9 @@ public final class ProvenanceWriter {
             GDALSetMetadataItem(handle, "REASON_\(Self.number(of: reason.rawValue))", "\(reason)", nil)
         }
         for (number, name) in layerNames.enumerated() {
-            for (place, what) in ["scene", "date", "reason"].enumerated() {
+            for (offset, what) in ["scene", "date", "reason"].enumerated() {
                 GDALSetDescription(
-                    GDALGetRasterBand(handle, Int32(number * 3 + place + 1)), "\(name) \(what)")
+                    GDALGetRasterBand(handle, Int32(number * 3 + offset + 1)), "\(name) \(what)")
             }
         }
     }

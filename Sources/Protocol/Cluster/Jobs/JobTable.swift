@@ -250,8 +250,8 @@ public struct JobTable: Sendable {
         var ageRequests: [Action] = []
         if let first = verdict.toConfirm.first, let others = view?.others, !others.isEmpty {
             // The peers vary with the job, to spread the load.
-            ageRequests = (0..<min(JobLifetime.maxAsked, others.count)).map { place in
-                let peer = others[(Int(first.low % UInt64(others.count)) + place) % others.count]
+            ageRequests = (0..<min(JobLifetime.maxAsked, others.count)).map { offset in
+                let peer = others[(Int(first.low % UInt64(others.count)) + offset) % others.count]
                 return .send(.want(verdict.toConfirm), to: peer.id)
             }
         }
@@ -295,8 +295,8 @@ public struct JobTable: Sendable {
 
     /// Adds a header to the job table, its digests and its lists of children.
     private mutating func list(_ header: JobHeader) {
-        if let place = indexByID[header.id] {
-            headers[place] = header
+        if let index = indexByID[header.id] {
+            headers[index] = header
         } else {
             indexByID[header.id] = headers.count
             headers.append(header)

@@ -60,6 +60,6 @@ extension KeyTable {
 
     mutating func revoke(_ name: String) throws(KeyRefusal) {
         guard tokens.contains(where: { $0.name == name }) else { throw .unknownToken(name) }
-        for place in tokens.indices where tokens[place].name == name { tokens[place].isRevoked = true }
+        for index in tokens.indices where tokens[index].name == name { tokens[index].isRevoked = true }
     }
 }

@@ -79,7 +79,7 @@ public struct MemberTable: Sendable {
     }
 
     /// Changes fields of a row that affect neither the counts nor the digests.
-    mutating func updateUnhashed(_ slot: Int, _ change: (inout Member) -> Void) { change(&rows[slot]) }
+    mutating func updateLocalFields(_ slot: Int, _ change: (inout Member) -> Void) { change(&rows[slot]) }
 
     /// Removes rows; the slots of the others move, so nobody may hold one across this call.
     mutating func removeAll(where gone: (Member) -> Bool) {

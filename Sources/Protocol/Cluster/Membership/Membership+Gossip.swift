@@ -18,7 +18,7 @@ extension Membership {
     /// ends a storm of joins four times sooner. Suspicions and deaths keep all their rounds.
     mutating func heardAgain(_ slot: Int) {
         if table.rows[slot].rounds > 0, table.rows[slot].status == .alive {
-            table.updateUnhashed(slot) { $0.rounds -= 1 }
+            table.updateLocalFields(slot) { $0.rounds -= 1 }
         }
     }
 
@@ -26,7 +26,7 @@ extension Membership {
     mutating func queueRumour(_ slot: Int) {
         let number = queue.add(table.rows[slot].id, table.rows[slot].status)
         let rounds = gossipRounds
-        table.updateUnhashed(slot) {
+        table.updateLocalFields(slot) {
             $0.rumour = number
             $0.rounds = rounds
         }
@@ -89,7 +89,7 @@ extension Membership {
             }
             batches[batches.count - 1].append(rumour)
             size += more
-            table.updateUnhashed(slot) { $0.rounds -= 1 }
+            table.updateLocalFields(slot) { $0.rounds -= 1 }
             if table.rows[slot].rounds > 0 { sent.append((entry, line)) }
         }
         for (entry, line) in sent { queue.putBack(entry, line: line, wasSent: true) }
@@ -133,7 +133,7 @@ extension Membership {
     mutating func send(_ message: Datagram.Message, _ rumours: [Rumour], overLinkTo slot: Int) {
         let row = table.rows[slot]
         let now = now
-        table.updateUnhashed(slot) { $0.linkUsed = now }
+        table.updateLocalFields(slot) { $0.linkUsed = now }
         let packed = packed(
             rumours, for: slot, firstOfAll: row.status == .alive ? nil : rumour(about: slot))
         outbox.append(.sendFrame(.packet(message, packed), to: row.id))

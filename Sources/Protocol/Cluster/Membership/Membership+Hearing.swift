@@ -82,7 +82,7 @@ extension Membership {
     /// Records that a dead member had announced its shutdown, when that news arrives late or indirectly.
     private mutating func noteShutdown(_ slot: Int) {
         guard table.rows[slot].status == .dead, !table.rows[slot].hasShutDown else { return }
-        table.updateUnhashed(slot) { $0.hasShutDown = true }
+        table.updateLocalFields(slot) { $0.hasShutDown = true }
         queueRumour(slot)
     }
 

@@ -35,7 +35,7 @@ extension Membership {
             return false
         }
         let now = now
-        table.updateUnhashed(slot) { $0.linkUsed = now }
+        table.updateLocalFields(slot) { $0.linkUsed = now }
         outbox.append(.sendFrame(frame, to: peer))
         return true
     }

@@ -13,12 +13,12 @@ extension Membership {
 
     mutating func dial(_ slot: Int) {
         guard table.rows[slot].link == .none, phase == .running else { return }
-        table.updateUnhashed(slot) { $0.link = .dialling }
+        table.updateLocalFields(slot) { $0.link = .dialling }
         outbox.append(.dial(.member(table.rows[slot].id, table.rows[slot].record.address)))
     }
 
     mutating func close(_ slot: Int) {
-        table.updateUnhashed(slot) { $0.link = .none }
+        table.updateLocalFields(slot) { $0.link = .none }
         outbox.append(.closeLink(table.rows[slot].id))
     }
 
@@ -50,7 +50,7 @@ extension Membership {
         }
         if let slot = table.slot(of: peer) {
             let now = now
-            table.updateUnhashed(slot) {
+            table.updateLocalFields(slot) {
                 $0.link = target == nil ? .accepted : .dialled
                 $0.linkUsed = now
             }
@@ -77,7 +77,7 @@ extension Membership {
         let row = table.rows[slot]
         // Links that we closed are reported too, possibly after we have begun to redial.
         guard row.link.isUp else { return }
-        table.updateUnhashed(slot) { $0.link = .none }
+        table.updateLocalFields(slot) { $0.link = .none }
         guard end == .broken, row.status.isPresent, phase == .running else { return }
         run(fastPath.linkBroke(peer))
     }
@@ -97,7 +97,7 @@ extension Membership {
             dialled(target.address, of: id, isAnswered: false)
         }
         if let slot = table.slot(of: id) {
-            table.updateUnhashed(slot) {
+            table.updateLocalFields(slot) {
                 if $0.link == .dialling { $0.link = .none }
                 $0.dialFailure = failure
             }
@@ -170,7 +170,7 @@ extension Membership {
         }
         guard !noteIfOutdated(peer, peerStart), let slot = table.slot(of: peer) else { return }
         let now = now
-        table.updateUnhashed(slot) { $0.linkUsed = now }
+        table.updateLocalFields(slot) { $0.linkUsed = now }
         // The frame is handled first, so that an ack is recognised as having come over the link.
         defer { heardFrame(peer, peerStart) }
         switch frame {
@@ -189,7 +189,7 @@ extension Membership {
     private mutating func tellOfOtherStart(_ slot: Int) {
         guard now - table.rows[slot].answeredAt >= configuration.gossipInterval else { return }
         let now = now
-        table.updateUnhashed(slot) { $0.answeredAt = now }
+        table.updateLocalFields(slot) { $0.answeredAt = now }
         outbox.append(.sendFrame(.packet(.gossip, [rumour(about: slot)]), to: table.rows[slot].id))
     }
 
@@ -218,7 +218,7 @@ extension Membership {
         if table.rows[slot].link == .none {
             let ours = peersAwaitingHello.contains(peer)
             peersAwaitingHello.removeAll { $0 == peer }
-            table.updateUnhashed(slot) { $0.link = ours ? .dialled : .accepted }
+            table.updateLocalFields(slot) { $0.link = ours ? .dialled : .accepted }
         }
         notes.append(.linkUp(peer))
         adoptAddress(seen)

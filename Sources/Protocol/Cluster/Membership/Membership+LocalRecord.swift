@@ -89,7 +89,7 @@ extension Membership {
         guard let record, let slot = table.slot(of: sender) else { return }
         let now = now
         guard now - table.rows[slot].answeredAt >= configuration.gossipInterval else { return }
-        table.updateUnhashed(slot) { $0.answeredAt = now }
+        table.updateLocalFields(slot) { $0.answeredAt = now }
         send(.gossip, [.alive(record)], to: slot)
     }
 }

@@ -74,7 +74,7 @@ extension Membership {
     private mutating func lookUp(_ slot: Int) {
         let now = now
         guard now - table.rows[slot].lookedUpAt >= .seconds(5) else { return }
-        table.updateUnhashed(slot) { $0.lookedUpAt = now }
+        table.updateLocalFields(slot) { $0.lookedUpAt = now }
         outbox.append(.lookUp(table.rows[slot].record.address))
     }
 
@@ -139,7 +139,7 @@ extension Membership {
             }
             return
         }
-        if table.rows[slot].prefersLink { table.updateUnhashed(slot) { $0.prefersLink = false } }
+        if table.rows[slot].prefersLink { table.updateLocalFields(slot) { $0.prefersLink = false } }
         if configuration.fault.isInjected.recordMadeForAnother, table.rows[slot].status == .suspect {
             let old = table.rows[slot].record.claim
             let raised = Version(epoch: old.version.epoch, incarnation: old.version.incarnation + 1)
@@ -152,7 +152,7 @@ extension Membership {
             return
         }
         let now = now
-        table.updateUnhashed(slot) { $0.shownAt = now }
+        table.updateLocalFields(slot) { $0.shownAt = now }
         reply(.gossip, to: datagram, at: address)
     }
 
@@ -161,7 +161,7 @@ extension Membership {
         run(actions)
         run(probeRelay.acked(nonce))
         if overLink, let slot = table.slot(of: sender), case .answered(sender)? = actions.first {
-            table.updateUnhashed(slot) { $0.prefersLink = true }
+            table.updateLocalFields(slot) { $0.prefersLink = true }
         }
     }
 

@@ -289,7 +289,7 @@ public struct Membership: Sendable {
         health.stalled()
         guard phase == .running, lateness >= configuration.suspendThreshold else { return }
         for slot in 0..<table.count where !table.rows[slot].status.isPresent {
-            table.updateUnhashed(slot) {
+            table.updateLocalFields(slot) {
                 $0.since = $0.since + lateness
                 $0.silentSince = $0.silentSince + lateness
             }

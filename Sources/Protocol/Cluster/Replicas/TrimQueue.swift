@@ -26,7 +26,7 @@ struct TrimQueue: Sendable {
     private var queue: ArraySlice<JobID> = []
     private var round: UInt64
     private var nextRound: Instant?
-    /// When a place for a waiting job became free.
+    /// When a slot for a waiting job became free.
     private var nextStart: Instant?
 
     init(start: UInt64) { round = scrambled(start) }

@@ -34,7 +34,7 @@ struct EntryCollector {
         if layer.isTable { chooseName(among: layer.features.lazy.map(\.attributes)) }
         for feature in layer.features {
             switch feature.geometry {
-            case .shape(let shape): try add(shape, feature.attributes, at: feature.place)
+            case .shape(let shape): try add(shape, feature.attributes, at: feature.position)
             case .missing(let reason), .broken(let reason): skip(reason)
             }
         }

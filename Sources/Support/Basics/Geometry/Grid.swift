@@ -114,7 +114,7 @@ public struct Grid: Codable, Hashable, Sendable {
     /// there, even after reprojection.
     ///
     /// - Parameter isGeographic: shifts the longitude by a multiple of 360° to be closest to the grid.
-    public func place(x: Double, y: Double, isGeographic: Bool) -> (column: Double, row: Double) {
+    public func pixelCoordinates(x: Double, y: Double, isGeographic: Bool) -> (column: Double, row: Double) {
         let turns = isGeographic ? ((x + 1e-6 * pixelWidth - bounds.centre.x) / 360 + 0.5).rounded(.down) : 0
         return ((x - 360 * turns - originX) / pixelWidth + 1e-6, (originY - y) / pixelHeight + 1e-6)
     }
@@ -126,7 +126,7 @@ public struct Grid: Codable, Hashable, Sendable {
     public func windowCovering(_ area: Bounds) -> PixelWindow {
         let slack = 1e-3
         // Files may have any coordinates, so clamp them to avoid an overflow.
-        func whole(_ place: Double) -> Int { Int(max(-0x1p60, min(0x1p60, place))) }
+        func whole(_ position: Double) -> Int { Int(max(-0x1p60, min(0x1p60, position))) }
         let left = whole((((area.left - originX) / pixelWidth) + slack).rounded(.down))
         let right = whole((((area.right - originX) / pixelWidth) - slack).rounded(.up))
         let top = whole((((originY - area.top) / pixelHeight) + slack).rounded(.down))

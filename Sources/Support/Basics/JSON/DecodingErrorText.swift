@@ -5,11 +5,11 @@ public enum DecodingErrorText {
         guard let decoding = error as? DecodingError else { return "\(error)" }
         return switch decoding {
         case .typeMismatch(let type, let context), .valueNotFound(let type, let context):
-            "\(place(context.codingPath)) must be \(noun(type))"
+            "\(keyPath(context.codingPath)) must be \(noun(type))"
         case .keyNotFound(let key, let context):
-            "\(place(context.codingPath + [key])) is missing"
+            "\(keyPath(context.codingPath + [key])) is missing"
         case .dataCorrupted(let context) where context.codingPath.isEmpty: "it is not valid JSON"
-        case .dataCorrupted(let context): "\(place(context.codingPath)) is not a valid value"
+        case .dataCorrupted(let context): "\(keyPath(context.codingPath)) is not a valid value"
         @unknown default: "it cannot be read"
         }
     }
@@ -25,7 +25,7 @@ public enum DecodingErrorText {
         }
     }
 
-    private static func place(_ keys: [any CodingKey]) -> String {
+    private static func keyPath(_ keys: [any CodingKey]) -> String {
         keys.isEmpty ? "the document" : "`\(path(keys))`"
     }
 

@@ -16,13 +16,13 @@ public struct Json: Sendable {
         self.index = index
     }
 
-    private var place: JsonDocument.Place { document.places[index] }
-    private var firstByte: UInt8 { document.text[Int(place.start)] }
+    private var span: JsonDocument.Span { document.spans[index] }
+    private var firstByte: UInt8 { document.text[Int(span.start)] }
     /// The value as it is written.
-    public var text: ArraySlice<UInt8> { document.text[Int(place.start)..<Int(place.end)] }
+    public var text: ArraySlice<UInt8> { document.text[Int(span.start)..<Int(span.end)] }
 
     /// The value's byte offset in the UTF-8 document, not counting a byte order mark.
-    public var start: Int { Int(place.start) }
+    public var start: Int { Int(span.start) }
     /// Whether the value is `null`.
     public var isNull: Bool { firstByte == UInt8(ascii: "n") }
 
@@ -31,9 +31,9 @@ public struct Json: Sendable {
         guard firstByte == UInt8(ascii: "{") else { return nil }
         var found: Json?
         var keyIndex = index + 1
-        while keyIndex < place.next {
+        while keyIndex < span.next {
             if Json(document, keyIndex).isName(key) { found = Json(document, keyIndex + 1) }
-            keyIndex = Int(document.places[keyIndex + 1].next)
+            keyIndex = Int(document.spans[keyIndex + 1].next)
         }
         return found
     }
@@ -112,7 +112,7 @@ public struct Json: Sendable {
 
     /// The first two elements of a list, if they are numbers. Unlike `array`, it allocates no list.
     package var firstTwoNumbers: SIMD2<Double>? {
-        guard firstByte == UInt8(ascii: "["), index + 2 < place.next,
+        guard firstByte == UInt8(ascii: "["), index + 2 < span.next,
             let first = Json(document, index + 1).number,
             let second = Json(document, index + 2).number
         else { return nil }
@@ -132,9 +132,9 @@ public struct Json: Sendable {
     public var array: [Json]? {
         guard firstByte == UInt8(ascii: "[") else { return nil }
         var (values, value): ([Json], Int) = ([], index + 1)
-        while value < place.next {
+        while value < span.next {
             values.append(Json(document, value))
-            value = Int(document.places[value].next)
+            value = Int(document.spans[value].next)
         }
         return values
     }
@@ -143,11 +143,11 @@ public struct Json: Sendable {
     public var fields: [(key: String, value: Json)]? {
         guard firstByte == UInt8(ascii: "{") else { return nil }
         var (fields, keyIndex): ([(String, Json)], Int) = ([], index + 1)
-        while keyIndex < place.next {
+        while keyIndex < span.next {
             if let key = Json(document, keyIndex).string {
                 fields.append((key, Json(document, keyIndex + 1)))
             }
-            keyIndex = Int(document.places[keyIndex + 1].next)
+            keyIndex = Int(document.spans[keyIndex + 1].next)
         }
         return fields
     }

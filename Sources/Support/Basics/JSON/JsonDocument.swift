@@ -17,7 +17,7 @@ public struct JsonSyntaxError: Error, CustomStringConvertible, Sendable {
 /// Values are decoded on demand: a page of search results has a hundred thousand, of which a job needs a few.
 final class JsonDocument: Sendable {
     /// The byte range of a value.
-    struct Place {
+    struct Span {
         var start: Int32
         var end: Int32
         /// The index of the first value after this one and its children.
@@ -26,16 +26,16 @@ final class JsonDocument: Sendable {
 
     let text: [UInt8]
     /// All values and object keys, in document order.
-    let places: [Place]
+    let spans: [Span]
 
     /// - Parameter bytes: UTF-8, or UTF-16 with a byte order mark.
     /// - Throws: `JsonSyntaxError` if the text is not valid JSON, or is nested more than 512 deep.
     init(_ bytes: [UInt8]) throws {
         text = try Self.plain(bytes)
-        places = try text.withUnsafeBufferPointer { text in
+        spans = try text.withUnsafeBufferPointer { text in
             var scanner = JsonScanner(text)
             try scanner.scan()
-            return scanner.places
+            return scanner.spans
         }
     }
 
@@ -52,7 +52,7 @@ final class JsonDocument: Sendable {
 
 /// Reads a JSON text once from its first byte to its last (RFC 8259).
 private struct JsonScanner {
-    private(set) var places: [JsonDocument.Place] = []
+    private(set) var spans: [JsonDocument.Span] = []
     private let text: UnsafeBufferPointer<UInt8>
     private var at = 0
     /// The indices of the arrays and objects that enclose the current byte.
@@ -60,7 +60,7 @@ private struct JsonScanner {
 
     init(_ text: UnsafeBufferPointer<UInt8>) {
         self.text = text
-        places.reserveCapacity(text.count / 24)
+        spans.reserveCapacity(text.count / 24)
     }
 
     /// The current byte, or at the end 0, which is invalid anywhere in JSON.
@@ -77,7 +77,7 @@ private struct JsonScanner {
         switch byte {
         case UInt8(ascii: "{"), UInt8(ascii: "["):
             guard openContainers.count < 512 else { throw syntaxError("nested too deeply") }
-            openContainers.append(places.count)
+            openContainers.append(spans.count)
             recordValue(start)
             at += 1
         case UInt8(ascii: "\""): try string()
@@ -94,8 +94,8 @@ private struct JsonScanner {
     private mutating func advance() throws -> Bool {
         while let container = openContainers.last {
             skipSpace()
-            let isObject = text[Int(places[container].start)] == UInt8(ascii: "{")
-            let hasComma = byte == UInt8(ascii: ",") && places.count > container + 1
+            let isObject = text[Int(spans[container].start)] == UInt8(ascii: "{")
+            let hasComma = byte == UInt8(ascii: ",") && spans.count > container + 1
             if hasComma {
                 at += 1
                 skipSpace()
@@ -103,12 +103,12 @@ private struct JsonScanner {
             // Trailing commas are invalid JSON, but are accepted because hand-edited files often have them.
             if byte == (isObject ? UInt8(ascii: "}") : UInt8(ascii: "]")) {
                 at += 1
-                places[container].end = Int32(at)
-                places[container].next = Int32(places.count)
+                spans[container].end = Int32(at)
+                spans[container].next = Int32(spans.count)
                 openContainers.removeLast()
                 continue
             }
-            guard hasComma || places.count == container + 1 else { throw syntaxError("a comma is missing") }
+            guard hasComma || spans.count == container + 1 else { throw syntaxError("a comma is missing") }
             if isObject { try name() }
             return true
         }
@@ -183,8 +183,8 @@ private struct JsonScanner {
 
     /// Adds the value from `start` to the current byte to the index.
     private mutating func recordValue(_ start: Int) {
-        places.append(
-            JsonDocument.Place(start: Int32(start), end: Int32(at), next: Int32(places.count + 1)))
+        spans.append(
+            JsonDocument.Span(start: Int32(start), end: Int32(at), next: Int32(spans.count + 1)))
     }
 
     private func syntaxError(_ reason: String) -> JsonSyntaxError {

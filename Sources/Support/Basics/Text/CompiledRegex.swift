@@ -8,25 +8,25 @@ public func compiled<Output>(
     _ literal: @autoclosure () -> Regex<Output>, file: String = #fileID, line: Int = #line,
     column: Int = #column
 ) -> Regex<Output> {
-    let place = CompiledRegex.Place(file: file, line: line, column: column)
-    if let known = CompiledRegex.all.withLock({ $0[place] })?.regex as? Regex<Output> { return known }
+    let callSite = CompiledRegex.CallSite(file: file, line: line, column: column)
+    if let known = CompiledRegex.all.withLock({ $0[callSite] })?.regex as? Regex<Output> { return known }
     let regex = literal()
     // The first match compiles the expression.
     _ = "".wholeMatch(of: regex)
     let made = CompiledRegex(regex: regex)
-    CompiledRegex.all.withLock { $0[place] = made }
+    CompiledRegex.all.withLock { $0[callSite] = made }
     return regex
 }
 
 /// A cache entry. `@unchecked` is safe because `compiled` runs the first match, and later matches only read.
 private struct CompiledRegex: @unchecked Sendable {
-    struct Place: Hashable {
+    struct CallSite: Hashable {
         let file: String
         let line: Int
         let column: Int
     }
 
-    static let all = Mutex<[Place: CompiledRegex]>([:])
+    static let all = Mutex<[CallSite: CompiledRegex]>([:])
 
     let regex: Any
 }

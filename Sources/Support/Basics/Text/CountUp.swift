@@ -4,9 +4,9 @@
 /// The demo and the tests use that build, so loops over pixels in Swift count with this function.
 @inlinable @inline(__always)
 public func countUp(to count: Int, _ body: (Int) -> Void) {
-    var place = 0
-    while place < count {
-        body(place)
-        place += 1
+    var index = 0
+    while index < count {
+        body(index)
+        index += 1
     }
 }

@@ -11,8 +11,8 @@ extension String {
         }
         guard bytes.count.isMultiple(of: 2) else { return nil }
         let octets = Array(bytes.dropFirst(2))
-        let units = stride(from: 0, to: octets.count, by: 2).map { place in
-            let (first, second) = (UInt16(octets[place]), UInt16(octets[place + 1]))
+        let units = stride(from: 0, to: octets.count, by: 2).map { offset in
+            let (first, second) = (UInt16(octets[offset]), UInt16(octets[offset + 1]))
             return isBigEndian ? first << 8 | second : second << 8 | first
         }
         self.init(validating: units, as: UTF16.self)

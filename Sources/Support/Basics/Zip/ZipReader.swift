@@ -43,22 +43,22 @@ public struct ZipReader {
     /// Visits the members in order, and then throws if they disagree with the end record.
     public func forEachMember(_ body: (Member) throws -> Void) throws {
         let (bytes, expectedCount, shift) = try directory()
-        var place = 0
+        var position = 0
         var count = 0
-        while place + 46 <= bytes.count, bytes.number(at: place, bytes: 4) == Self.entrySignature {
-            let field = { [place] in bytes.number(at: place + $0, bytes: $1) }
-            let nameEnd = place + 46 + field(28, 2)
+        while position + 46 <= bytes.count, bytes.number(at: position, bytes: 4) == Self.entrySignature {
+            let field = { [position] in bytes.number(at: position + $0, bytes: $1) }
+            let nameEnd = position + 46 + field(28, 2)
             let next = nameEnd + field(30, 2) + field(32, 2)
             guard next <= bytes.count else { break }
             try body(
                 Member(
-                    name: Array(bytes[place + 46..<nameEnd]), method: field(10, 2), checksum: field(16, 4),
+                    name: Array(bytes[position + 46..<nameEnd]), method: field(10, 2), checksum: field(16, 4),
                     storedSize: field(20, 4), size: field(24, 4),
-                    headerOffset: shift &+ bytes.headerOffset(ofEntry: place)))
-            place = next
+                    headerOffset: shift &+ bytes.headerOffset(ofEntry: position)))
+            position = next
             count += 1
         }
-        guard place == bytes.count, count == expectedCount else { throw Failure.damaged }
+        guard position == bytes.count, count == expectedCount else { throw Failure.damaged }
     }
 
     /// Throws unless the member's local header has the same name as its directory entry.
@@ -82,23 +82,26 @@ public struct ZipReader {
         // The record has 22 bytes and a comment of up to 64 KiB.
         let tailStart = max(0, size - 22 - 0xFFFF)
         let tail = try bytes(at: tailStart, count: size - tailStart)
-        let places = stride(from: tail.count - 22, through: 0, by: -1)
-        guard var place = places.first(where: { tail.number(at: $0, bytes: 4) == Self.endSignature }) else {
+        let candidates = stride(from: tail.count - 22, through: 0, by: -1)
+        guard var position = candidates.first(where: { tail.number(at: $0, bytes: 4) == Self.endSignature })
+        else {
             throw Failure.incomplete
         }
-        func field(_ offset: Int, _ width: Int) -> Int { tail.number(at: place + offset, bytes: width) }
+        func field(_ offset: Int, _ width: Int) -> Int { tail.number(at: position + offset, bytes: width) }
         // Archives that span several files are not supported.
         guard field(4, 4) == 0, field(8, 2) == field(10, 2) else { throw Failure.damaged }
         var count = field(10, 2)
         var length = field(12, 4)
         var statedStart = field(16, 4)
         // A ZIP64 end record (56 bytes) and its locator (20) may come first, even in a small archive.
-        if place >= 76, field(-76, 4) == Self.zip64EndSignature, field(-20, 4) == Self.zip64LocatorSignature {
-            place -= 76
+        if position >= 76, field(-76, 4) == Self.zip64EndSignature,
+            field(-20, 4) == Self.zip64LocatorSignature
+        {
+            position -= 76
             (count, length, statedStart) = (field(32, 8), field(40, 8), field(48, 8))
         }
         guard length <= Self.maxDirectoryBytes else { throw Failure.damaged }
-        let start = tailStart + place - length
+        let start = tailStart + position - length
         return (try bytes(at: start, count: length), count, start &- statedStart)
     }
 
@@ -112,22 +115,22 @@ public struct ZipReader {
 
 extension [UInt8] {
     /// Reads an unsigned little-endian integer and drops the bits that do not fit.
-    fileprivate func number(at place: Int, bytes: Int) -> Int {
-        self[place..<place + bytes].reversed().reduce(0) { $0 << 8 & Int.max | Int($1) }
+    fileprivate func number(at position: Int, bytes: Int) -> Int {
+        self[position..<position + bytes].reversed().reduce(0) { $0 << 8 & Int.max | Int($1) }
     }
 
     /// Reads the offset of a member's local header. Large archives have it in the ZIP64 extra field (id 1).
-    fileprivate func headerOffset(ofEntry place: Int) -> Int {
-        let short = number(at: place + 42, bytes: 4)
+    fileprivate func headerOffset(ofEntry position: Int) -> Int {
+        let short = number(at: position + 42, bytes: 4)
         guard short == 0xFFFF_FFFF else { return short }
-        var field = place + 46 + number(at: place + 28, bytes: 2)
-        let end = field + number(at: place + 30, bytes: 2)
+        var field = position + 46 + number(at: position + 28, bytes: 2)
+        let end = field + number(at: position + 30, bytes: 2)
         while field + 4 <= end {
             let length = number(at: field + 2, bytes: 2)
             guard field + 4 + length <= end else { break }
             if number(at: field, bytes: 2) == 1, length >= 8 {
                 // The offset follows those sizes that overflow their short fields.
-                let sizes = [20, 24].count { number(at: place + $0, bytes: 4) == 0xFFFF_FFFF }
+                let sizes = [20, 24].count { number(at: position + $0, bytes: 4) == 0xFFFF_FFFF }
                 return length >= 8 * sizes + 8 ? number(at: field + 4 + 8 * sizes, bytes: 8) : short
             }
             field += 4 + length
