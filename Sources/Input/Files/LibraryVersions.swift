@@ -44,7 +44,11 @@ public struct LibraryVersions: Codable, Hashable, Sendable {
 
     /// Returns the name of the loaded ISA-L library, or nil if it is linked statically.
     private static func fileOfISAL() -> String? {
-        ProcFile.text("/proc/self/maps").split(separator: "\n")
-            .compactMap { $0.split(separator: "/").last }.first { $0.hasPrefix("libisal") }.map(String.init)
+        // The file has thousands of lines, and bytes are split much faster than characters.
+        for line in Array(ProcFile.text("/proc/self/maps").utf8).split(separator: UInt8(ascii: "\n")) {
+            guard let name = line.split(separator: UInt8(ascii: "/")).last else { continue }
+            if name.starts(with: "libisal".utf8) { return String(decoding: name, as: UTF8.self) }
+        }
+        return nil
     }
 }

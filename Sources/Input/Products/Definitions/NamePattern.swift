@@ -100,8 +100,11 @@ package struct NamePattern: Hashable, Sendable {
 
     /// Returns nil unless the whole name matches.
     func match(_ name: String) -> Match? {
-        if case .oneOf(let bytes) = pieces.first, !bytes.contains(Self.folded(name.utf8.first ?? 0)) {
-            return nil
+        // Most names differ from a pattern's fixed beginning, which is tested without allocating memory.
+        var rest = name.utf8.makeIterator()
+        for piece in pieces {
+            guard case .oneOf(let bytes) = piece else { break }
+            guard let byte = rest.next(), bytes.contains(Self.folded(byte)) else { return nil }
         }
         guard name.utf8.count <= Self.maxName else { return nil }
         var found = Match(name: Array(name.utf8))

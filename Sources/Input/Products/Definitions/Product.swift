@@ -176,11 +176,7 @@ extension Product {
     private static func isOfMasks(_ text: String) -> Bool { text.hasPrefix("name: masks\n") }
 
     private static func embedded(_ text: String) -> Product {
-        do {
-            var product = try Product(yaml: text)
-            product.isBuiltIn = true
-            return product
-        } catch { preconditionFailure("a built-in profile: \(error)") }
+        do { return try Product(builtIn: text) } catch { preconditionFailure("a built-in profile: \(error)") }
     }
 
     package static let sentinel2 = known("sentinel-2")

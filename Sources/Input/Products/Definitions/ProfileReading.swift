@@ -7,8 +7,16 @@ import Yams
 
 extension Product {
     /// - Throws: `RequestError` that names the key which cannot be used.
-    public init(yaml text: String) throws {
-        let root = try ProfileValue(parsing: text).keys(
+    public init(yaml text: String) throws { try self.init(ProfileValue(parsing: text), text: text) }
+
+    /// Parses a profile that is compiled into the program.
+    init(builtIn text: String) throws {
+        try self.init(ProfileValue(builtIn: text), text: text)
+        isBuiltIn = true
+    }
+
+    private init(_ profile: ProfileValue, text: String) throws {
+        let root = try profile.keys(
             "name", "title", "source", "sensor", "files", "stack", "sample", "collections", "platforms",
             "words",
             "hints", "marks", "years", "pixels", "finest", "scale", "offset", "nodata", "unit", "range",
@@ -201,6 +209,10 @@ private struct ProfileValue {
                 "it is not valid YAML (\(String(line.prefix(200)).onOneLine)); put patterns in quotes")
         }
     }
+
+    /// Every process parses the built-in profiles, so this skips the guards, and the regular expressions with
+    /// which Yams infers the types of scalars. A profile reads all scalars as text.
+    init(builtIn text: String) throws { node = try Yams.compose(yaml: text, .basic) ?? Node("") }
 
     var isMapping: Bool { node.mapping != nil }
 

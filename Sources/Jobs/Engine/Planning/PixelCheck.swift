@@ -113,8 +113,9 @@ struct PixelCheck {
         guard request.nodata == nil, band.nodata.gaps?.valid == nil, band.isClasses != true else {
             return nil
         }
+        let usualFills: [Float] = [-99, -99.9, -999, -999.9, -3000, 9999, -9999, -9999.9, -99_999, -999_999]
         func isFillValue(_ number: Double) -> Bool {
-            [-99, -99.9, -999, -999.9, -3000, 9999, -9999, -9999.9, -99_999, -999_999].contains(Float(number))
+            usualFills.contains(Float(number))
                 || abs(number) > 1e19
                 || (32_760...32_768).contains(abs(number)) || (65_528...65_535).contains(number)
                 || band.sample == .uint8 && number >= 248

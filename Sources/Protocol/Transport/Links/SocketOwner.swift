@@ -7,8 +7,9 @@ public enum SocketOwner {
     /// The user who has the socket at `remote` that is connected to `local`; nil when there is none on this
     /// machine, or its program has closed it.
     public static func ofConnection(from remote: SocketAddress, to local: SocketAddress) -> UInt32? {
-        guard let from = procNetForms(remote), let to = procNetForms(local) else { return nil }
-        return owner(in: "tcp") { from.contains($0) && to.contains($1) }
+        guard let from = procNetForms(remote), let to = procNetForms(local), let port = from.first?.suffix(5)
+        else { return nil }
+        return owner(in: "tcp", port: String(port)) { from.contains($0) && to.contains($1) }
     }
 
     /// The user whose UDP socket a datagram came from.
@@ -19,7 +20,7 @@ public enum SocketOwner {
 
     private static func ofUnconnected(_ address: SocketAddress, in table: String) -> UInt32? {
         guard let forms = procNetForms(address), let port = forms.first?.suffix(5) else { return nil }
-        return owner(in: table) { localAddress, remoteAddress in
+        return owner(in: table, port: String(port)) { localAddress, remoteAddress in
             let isWildcard = localAddress.hasSuffix(port) && localAddress.dropLast(5).allSatisfy { $0 == "0" }
             return remoteAddress.hasSuffix(":0000") && (isWildcard || forms.contains(localAddress))
         }
@@ -44,13 +45,18 @@ public enum SocketOwner {
         }
     }
 
-    private static func owner(in table: String, where fits: (Substring, Substring) -> Bool) -> UInt32? {
+    /// - Parameter port: the end of the socket's local address, such as `:2120`. Only rows with it are
+    ///   parsed.
+    private static func owner(in table: String, port: String, where fits: (Substring, Substring) -> Bool)
+        -> UInt32?
+    {
         // The IPv4 and IPv6 tables are read twice, because a table that changes meanwhile may skip a row.
         for name in [table, table + "6", table, table + "6"] {
             guard let file = fopen("/proc/net/" + name, "re") else { continue }
             defer { fclose(file) }
             var line = [CChar](repeating: 0, count: 512)
             while fgets(&line, Int32(line.count), file) != nil {
+                guard strstr(line, port) != nil else { continue }
                 let bytes = line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
                 // The columns are number, local and remote address, four others, user, timeout and inode.
                 let row = bytes.split(separator: UInt8(ascii: " "), maxSplits: 10)

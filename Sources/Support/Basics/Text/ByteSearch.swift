@@ -6,7 +6,14 @@ extension String {
         let wanted = UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount)
         var copy = self
         return copy.withUTF8 { bytes in
-            bytes.indices.contains { bytes[$0] == wanted[0] && bytes[$0...].starts(with: wanted) }
+            var start = 0
+            while start + wanted.count <= bytes.count {
+                var matched = 0
+                while matched < wanted.count, bytes[start + matched] == wanted[matched] { matched += 1 }
+                if matched == wanted.count { return true }
+                start += 1
+            }
+            return false
         }
     }
 }
