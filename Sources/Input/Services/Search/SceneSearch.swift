@@ -54,7 +54,7 @@ public struct SceneSearch: Sendable {
             try request.checkIdentifiers(among: ItemReader.usualNames)
         }
         let reader = try reader(for: request, bands, of: service)
-        var filter = Self.filter(for: query, in: area)
+        var filter = SceneFilter(query, in: area)
         if request.select == .leastCloud { filter.order = .leastCloud }
         var notes: [String] = []
         if filter.dates == nil, let span = try request.timeline().span {
@@ -110,15 +110,6 @@ public struct SceneSearch: Sendable {
         // Attaching the warning to a scene carries it into plans and outputs.
         if let gapNote { outcome.request.found?[0].warnings = [gapNote] }
         return outcome
-    }
-
-    private static func filter(for query: SceneQuery, in area: Area) -> SceneFilter {
-        var filter = SceneFilter()
-        filter.area = area
-        filter.dates = query.datetime
-        filter.maxCloud = query.maxCloud
-        filter.limit = query.limit
-        return filter
     }
 
     func reader(for request: MosaicRequest, _ bands: Set<String>?, of service: SceneService) throws
