@@ -47,8 +47,8 @@ struct ProvenanceRaster {
                     let (scenes, dates) = numbers(local, task, index: index)
                     try writer.write(scenes, band: index * 3 + 1, window: window)
                     try writer.write(dates, band: index * 3 + 2, window: window)
-                    try writer.write(
-                        reasons.map(ProvenanceWriter.number(of:)), band: index * 3 + 3, window: window)
+                    let codes = plane(reasons.count) { ProvenanceWriter.number(of: reasons[$0]) }
+                    try writer.write(codes, band: index * 3 + 3, window: window)
                 }
             }
         }
@@ -85,6 +85,15 @@ struct ProvenanceRaster {
                 job.plan.scenes[number].acquired.map { UInt16(clamping: Int(($0 / 86_400).rounded(.down))) }
                     ?? 0
             }
-        return (local.map { scenes[Int($0)] }, local.map { dates[Int($0)] })
+        return (plane(local.count) { scenes[Int(local[$0])] }, plane(local.count) { dates[Int(local[$0])] })
+    }
+
+    /// Returns the values of `count` pixels. In a debug build, `map` would take several times as long.
+    private func plane(_ count: Int, _ value: (Int) -> UInt16) -> [UInt16] {
+        [UInt16](unsafeUninitializedCapacity: count) { buffer, filled in
+            guard let first = buffer.baseAddress else { return }
+            countUp(to: count) { first[$0] = value($0) }
+            filled = count
+        }
     }
 }
