@@ -20,9 +20,9 @@ import Testing
         trial.request.scenes = [try convention.write("\(trial.folder)/in")]
         trial.request.indices = ["ndvi", "evi"]
         trial.request.mask = .none
-        let plan = try trial.job().plan
+        trial.request.provenance = false
         if let missing = convention.warning {
-            #expect(plan.scenes[0].warnings.contains { $0.contains(missing) })
+            #expect(try trial.job().plan.scenes[0].warnings.contains { $0.contains(missing) })
             return
         }
         let outcome = try trial.run()

@@ -80,7 +80,7 @@ import Testing
         let trial = try TrialJob()
         for number in 1...3 {
             let band = { (seed: Int) in
-                TinyBand(columns: 900, rows: 600) { x, y in
+                TinyBand(columns: 540, rows: 530) { x, y in
                     (x / 50 + y / 30) % 7 == number
                         ? 0 : Double(300 + (x * 131 * number + y * 57 * seed) % 5000)
                 }

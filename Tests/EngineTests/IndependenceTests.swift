@@ -3,6 +3,7 @@ import Foundation
 import Fuzzing
 import Plans
 import Requests
+import Scenes
 import TestSupport
 import Testing
 
@@ -35,16 +36,18 @@ import Testing
     private func tiles() throws -> TrialJob {
         let trial = try TrialJob()
         trial.request.offset = 0
+        trial.descriptions = DescriptionCache(bytes: 1 << 20)
         for date in 0..<12 {
             for (place, tile) in ["33TWM", "33TWL"].enumerated() where date / 4 != 1 || place == 0 {
                 var bands: [String: TinyBand] = [:]
                 for (band, name) in ["B03", "B04", "B08", "SCL"].enumerated() {
+                    let isMask = name == "SCL"
                     bands[name] = TinyBand(columns: 6, rows: 430) { x, y in
                         let noise = TrialJob.noise(
-                            x, name == "SCL" ? y / 9 : y, date: 2 * date + place, band: band)
-                        return Double(name == "SCL" ? [4, 9, 9][noise % 3] : noise < 99 ? 0 : noise)
+                            x, isMask ? y / 9 : y, date: 2 * date + place, band: band)
+                        return Double(isMask ? (noise % 3 == 0 ? 4 : 9) : noise < 99 ? 0 : noise)
                     }.moved(x: 30 * Double(place), y: 0).with {
-                        $0.type = name == "SCL" ? GDALByte : GDT_UInt16
+                        $0.type = isMask ? GDALByte : GDT_UInt16
                     }
                 }
                 try trial.scene("S2A_\(tile)_20210\(1 + date / 4)\(10 + date % 4 * 6)_0_L2A", bands)

@@ -55,7 +55,7 @@ import Testing
         trial.request.select = rule
         let outcome = try trial.run()
         let expected = [Reason.nodata] + [Reason](repeating: .masked, count: 511)
-        #expect(try outcome.reasons()[..<1024] == (expected + [Reason](repeating: .valid, count: 512))[...])
+        #expect(try outcome.reasons(count: 1024) == expected + [Reason](repeating: .valid, count: 512))
         #expect(outcome.summary.blocksDecoded == 3)
     }
 

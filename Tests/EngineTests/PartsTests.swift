@@ -15,14 +15,15 @@ import Testing
 @Suite struct PartsTests {
     private func trial(_ indices: [String]) throws -> TrialJob {
         let trial = try TrialJob()
+        let options = ["TILED=YES", "BLOCKXSIZE=512", "BLOCKYSIZE=512", "COMPRESS=DEFLATE", "ZLEVEL=1"]
         let noise = { (seed: Int) in
             TinyBand(columns: 1500, rows: 700) { x, y in
                 Double(500 + (x * 131 + y * 57 * seed + x * y) % 6000)
             }
-            .with { $0.options = ["TILED=YES", "BLOCKXSIZE=512", "BLOCKYSIZE=512", "COMPRESS=DEFLATE"] }
+            .with { $0.options = options }
         }
         let coarse = TinyBand(columns: 750, rows: 350) { x, y in Double((x / 9 + y / 7) % 12) }.with {
-            ($0.pixel, $0.type, $0.options) = (20, GDALByte, noise(0).options)
+            ($0.pixel, $0.type, $0.options) = (20, GDALByte, options)
         }
         try trial.scene(
             "a", ["B03": noise(1), "B04": noise(3), "B08": noise(7), "B11": noise(9), "SCL": coarse])

@@ -1,6 +1,7 @@
 import Foundation
 import RealData
 import Requests
+import Scenes
 import Testing
 
 @testable import Engine
@@ -15,9 +16,12 @@ import Testing
         var pixels: [String: Double?]
     }
 
+    private static let descriptions = DescriptionCache(bytes: 1 << 22)
+
     /// Uses the settings of the reference values: no offset and no clamping.
     private func trial(_ scenes: [String], isMasked: Bool = false) throws -> TrialJob {
         let trial = try isMasked ? TrialJob() : TrialJob().unmasked
+        trial.descriptions = Self.descriptions
         trial.request.scenes = scenes
         trial.request.offset = 0
         trial.request.clamp = .keep

@@ -54,8 +54,10 @@ import Testing
         return (runner.progress.filesOpened, try #require(summary.blocksDecoded))
     }
 
+    /// With 77 dates, there are more files than two threads keep open. With 170 dates, there are also more
+    /// outputs than are assembled at once.
     @Test(arguments: Job.allCases) func eachFileIsOpenedOnceAndEachBlockDecodedOnce(job: Job) throws {
-        for dates in [17, 170] {
+        for dates in [17, job == .eachDate ? 170 : 77] {
             let (opened, decoded) = try run(try trial(job, dates: dates))
             #expect(decoded == dates * job.bands)
             // A task with few scenes may reuse the files that the other thread opened.

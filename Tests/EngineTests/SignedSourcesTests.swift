@@ -59,7 +59,7 @@ import Testing
         #expect(try equal(second.values(), first.values()))
         for name in try trial.names() {
             let text = String(decoding: try second.bytes(name), as: UTF8.self)
-            #expect(!text.contains("sig=") && !text.contains("se=2026"), "\(name)")
+            #expect(!text.containsBytes(of: "sig=") && !text.containsBytes(of: "se=2026"), "\(name)")
         }
         // Unfinished tasks use the new signature.
         trial.setFormula("nir * 0.5")

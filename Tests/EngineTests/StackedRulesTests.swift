@@ -95,8 +95,10 @@ import Testing
     }
 
     @Test func theMemoryOfTheStackIsCounted() throws {
+        let trial = try trial(.first)
         func need(_ rule: SelectionRule) throws -> Int {
-            MemoryNeed(try trial(rule).job().plan, png: false).worker
+            trial.request.select = rule
+            return MemoryNeed(try trial.job().plan, png: false).worker
         }
         let plane = 512 * 512 * 4
         let none = try need(.first)

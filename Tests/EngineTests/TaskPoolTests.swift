@@ -177,7 +177,7 @@ import Testing
         try refuses { $0.tasks[0].window.width = 1 << 30 }
         try refuses { $0.extents.removeLast() }
         try refuses { $0.extents[0].left = 1e300 }
-        try refuses { $0.indices = [] }
+        try refuses { $0.layers = [] }
         try refuses { $0.rules.maskBuffer = 1e9 }
         try refuses { $0.scenes[0].bands["nir"]?.number = 0 }
     }

@@ -7,9 +7,8 @@ import TestSupport
 extension TrialJob {
     /// Noise, which does not compress and differs from date to date.
     static func noise(_ x: Int, _ y: Int, date: Int, band: Int) -> Int {
-        let mixed = UInt32(
-            truncatingIfNeeded: x &* 0x9E37_79B1 ^ y &* 0x85EB_CA77 ^ (date * 8 + band) &* 0x27D4_EB2F)
-        return Int(((mixed ^ (mixed >> 15)) &* 0x2C1B_3C6D) >> 20)
+        let mixed = (x &* 0x9E37_79B1 ^ y &* 0x85EB_CA77 ^ (date * 8 + band) &* 0x27D4_EB2F) & 0xFFFF_FFFF
+        return (((mixed ^ (mixed &>> 15)) &* 0x2C1B_3C6D) & 0xFFFF_FFFF) &>> 20
     }
 
     /// Writes daily scenes of one place, starting on 2020-01-01. A fifth of their pixels are clouds.
@@ -28,13 +27,15 @@ extension TrialJob {
         for date in 0..<dates {
             var bands: [String: TinyBand] = [:]
             for (number, name) in assets.values.sorted().enumerated() where date < images {
+                let isMask = name == "SCL"
                 bands[name] = TinyBand(columns: columns, rows: rows) { x, y in
                     let noise = noise(x, y, date: date, band: number)
-                    return Double(name != "SCL" ? 1100 + noise : noise % 5 == 0 ? 9 : 4)
+                    return Double(!isMask ? 1100 + noise : noise % 5 == 0 ? 9 : 4)
                 }.with {
-                    $0.type = name == "SCL" ? GDALByte : GDT_UInt16
+                    $0.type = isMask ? GDALByte : GDT_UInt16
                     $0.options = [
                         "TILED=YES", "BLOCKXSIZE=\(tile.0)", "BLOCKYSIZE=\(tile.1)", "COMPRESS=DEFLATE",
+                        "ZLEVEL=1",
                     ]
                 }
             }

@@ -3,6 +3,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import Scenes
 
 @testable import Basics
 @testable import Engine
@@ -39,7 +40,10 @@ struct TinyBand {
         samples = [Double](repeating: 0, count: columns * rows)
         samples.withUnsafeMutableBufferPointer { all in
             guard let first = all.baseAddress else { return }
-            countUp(to: all.count) { first[$0] = value($0 % columns, $0 / columns) }
+            countUp(to: rows) { y in
+                let line = first + y * columns
+                countUp(to: columns) { line[$0] = value($0, y) }
+            }
         }
     }
 
@@ -47,7 +51,7 @@ struct TinyBand {
     func filled(_ lines: [[Double]]) -> TinyBand {
         with {
             ($0.columns, $0.rows) = (lines[0].count, lines.count)
-            $0.samples = Array(lines.joined())
+            $0.samples = lines.reduce(into: []) { $0.append(contentsOf: $1) }
         }
     }
 
@@ -97,6 +101,8 @@ final class TrialJob {
     var request = MosaicRequest()
     /// The folder name of the blob store. Change it to start with an empty cache.
     var storeName = "store"
+    /// Set this to read each file's header only once, if a test plans many jobs over the same scenes.
+    var descriptions: DescriptionCache?
 
     init() throws {
         folder = NSTemporaryDirectory() + "arbutus-trial-" + UUID().uuidString
@@ -134,7 +140,9 @@ final class TrialJob {
 
     /// - Parameter edge: the side of a task in pixels, or nil for the planner's choice.
     func job(edge: Int? = nil) throws -> RenderPlan {
-        let planned = try JobPlanner(request).planned()
+        var work = PlanningWork(threads: MachineSize.cores)
+        work.cache = descriptions
+        let planned = try JobPlanner(request).planned(work: work)
         var plan = planned.plan
         if let edge {
             plan = MosaicPlan(
@@ -182,11 +190,12 @@ struct TrialResult {
         try read(name, band: band, GDT_Float32, Float(0))
     }
 
-    /// Rows × columns of reasons of an index; needs `--provenance`.
-    func reasons(of index: Int = 0) throws -> [Reason] {
+    /// Reads an index's reasons in row order, for the first `count` pixels. It needs `--provenance`.
+    func reasons(of index: Int = 0, count: Int = .max) throws -> [Reason] {
         let byNumber = Dictionary(
             uniqueKeysWithValues: Reason.allCases.map { (ProvenanceWriter.number(of: $0.rawValue), $0) })
-        return try read("provenance.tif", band: index * 3 + 3, GDT_UInt16, UInt16(0)).map { byNumber[$0]! }
+        let numbers = try read("provenance.tif", band: index * 3 + 3, GDT_UInt16, UInt16(0))
+        return numbers.prefix(count).map { byNumber[$0]! }
     }
 
     /// Rows × columns of scene numbers from 1, or of how many scenes there are; 0 without a value.
@@ -219,7 +228,13 @@ struct TrialResult {
 
 /// Whether two rows of pixels are equal within `tolerance`, NaN equal to NaN.
 func equal(_ a: [Float], _ b: [Float], tolerance: Float = 1e-7) -> Bool {
-    a.count == b.count && zip(a, b).allSatisfy { $0.isNaN ? $1.isNaN : abs($0 - $1) <= tolerance }
+    guard a.count == b.count else { return false }
+    var isEqual = true
+    countUp(to: a.count) { pixel in
+        let (one, other) = (a[pixel], b[pixel])
+        if !(one.isNaN ? other.isNaN : (one - other).magnitude <= tolerance) { isEqual = false }
+    }
+    return isEqual
 }
 
 /// Returns the message of the error that `body` throws, or an empty string.

@@ -104,14 +104,15 @@ import Testing
         #expect(thrownMessage { try trial.run() } == "index red is given twice; remove one")
     }
 
-    /// Noise over several blocks, from two scenes half a pixel apart.
+    /// Writes two overlapping scenes of noise, whose pixels are half a pixel apart. Together they reach into
+    /// 3 × 2 blocks, so the mosaic has two overviews.
     private func noise() throws -> TrialJob {
         let trial = try TrialJob()
-        for (number, shift) in [0.0, 2005].enumerated() {
+        for number in 0...1 {
             let band = { (seed: Int) in
-                TinyBand(columns: 900, rows: 700) { x, y in
+                TinyBand(columns: 620, rows: 330) { x, y in
                     (x / 40 + y / 30) % 11 == number ? 0 : Double(300 + (x * 131 + y * 57 * seed) % 5000)
-                }.with { $0.left += shift }
+                }.moved(x: 4205 * Double(number), y: -2000 * Double(number))
             }
             try trial.scene("s\(number)", ["B02": band(3), "B03": band(5), "B04": band(7), "B08": band(11)])
         }
@@ -166,7 +167,7 @@ import Testing
         let outcome = try noise().run(edge: 512)
         let (whole, half) = (try colours(outcome)[0], try outcome.values("truecolor", overview: 0))
         let columns = outcome.summary.columns
-        for (x, y) in [(0, 0), (7, 3), (300, 200), (449, 349), (columns / 2 - 1, 100)] {
+        for (x, y) in [(0, 0), (7, 3), (256, 130), (300, 200), (449, 264), (columns / 2 - 1, 200)] {
             let four = [0, 1, columns, columns + 1].map { whole[2 * y * columns + 2 * x + $0] }.filter {
                 $0 > 0
             }

@@ -25,8 +25,8 @@ public final class MockServer: Sendable {
 
         /// The first and last byte of a range request.
         public var range: ClosedRange<Int>? {
-            guard let match = fields["range"]?.firstMatch(of: /bytes=([0-9]+)-([0-9]+)/),
-                let first = Int(match.1), let last = Int(match.2)
+            let parts = fields["range"]?.split { "=-,".contains($0) } ?? []
+            guard parts.count >= 3, parts[0] == "bytes", let first = Int(parts[1]), let last = Int(parts[2])
             else { return nil }
             return first...max(first, last)
         }
