@@ -102,7 +102,14 @@ struct TinyRaster {
                 GDALSetRasterScale(band, scale.0)
                 GDALSetRasterOffset(band, scale.1)
             }
-            var samples = (0..<columns * rows).map { values(number, $0 % columns, $0 / columns) }
+            var samples = [Double](repeating: 0, count: columns * rows)
+            samples.withUnsafeMutableBufferPointer { all in
+                guard let first = all.baseAddress else { return }
+                countUp(to: rows) { y in
+                    let line = first + y * columns
+                    countUp(to: columns) { line[$0] = values(number, $0, y) }
+                }
+            }
             guard
                 GDALRasterIO(
                     band, GF_Write, 0, 0, Int32(columns), Int32(rows), &samples, Int32(columns), Int32(rows),

@@ -119,8 +119,14 @@ struct TestBits: Equatable, CustomStringConvertible {
     init(_ values: [Float]) { self.values = values }
 
     static func == (a: TestBits, b: TestBits) -> Bool {
-        a.values.count == b.values.count
-            && zip(a.values, b.values).allSatisfy { $0.bitPattern == $1.bitPattern || ($0.isNaN && $1.isNaN) }
+        guard a.values.count == b.values.count else { return false }
+        if haveSameBytes(a.values, b.values) { return true }
+        var isEqual = true
+        countUp(to: a.values.count) { pixel in
+            let (one, other) = (a.values[pixel], b.values[pixel])
+            if one.bitPattern != other.bitPattern, !(one.isNaN && other.isNaN) { isEqual = false }
+        }
+        return isEqual
     }
 
     var description: String { "\(values.count) pixels \(values.prefix(8))…" }

@@ -21,12 +21,12 @@ import Testing
     {
         var numbers = TestRandom(state: UInt64(count))
         for spread in [UInt64(1), 7, 255] {
-            let data = (0..<count).map { _ in UInt8(truncatingIfNeeded: numbers.next() % (spread + 1)) }
+            let data = tabulated(count) { _ in UInt8(truncatingIfNeeded: numbers.next() % (spread + 1)) }
             let ours = compressed(data)
             #expect(ours.count <= Deflater.bound(count))
-            #expect(try zlibInflated(ours, count: count) == data)
-            #expect(try inflated(ours, count: count) == data)
-            #expect(try inflated(zlibDeflated(data), count: count) == data)
+            #expect(haveSameBytes(try zlibInflated(ours, count: count), data))
+            #expect(haveSameBytes(try inflated(ours, count: count), data))
+            #expect(haveSameBytes(try inflated(zlibDeflated(data), count: count), data))
         }
     }
 
@@ -54,11 +54,11 @@ import Testing
     @Test(arguments: [1, 1000, 65_535, 65_536, 1 << 20, 1 << 20 + 1]) func noiseDoesNotGrow(count: Int) throws
     {
         var numbers = TestRandom(state: UInt64(count))
-        let noise = (0..<count).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
+        let noise = tabulated(count) { _ in UInt8(truncatingIfNeeded: numbers.next()) }
         let ours = compressed(noise)
         #expect(ours.count <= count + 5 * (count / 65_535 + 2) + 6)
-        #expect(try zlibInflated(ours, count: count) == noise)
-        #expect(try inflated(ours, count: count) == noise)
+        #expect(haveSameBytes(try zlibInflated(ours, count: count), noise))
+        #expect(haveSameBytes(try inflated(ours, count: count), noise))
     }
 
     /// The literals that are counted (eight of each 32, in a large block) look nothing like the others.
@@ -88,7 +88,7 @@ import Testing
         sink.append([0x78, 0x01])
         var all: [UInt8] = []
         for count in [1, 0, 100, 70_000, 3] {
-            let part = (0..<count).map { _ in UInt8(truncatingIfNeeded: numbers.next() % 5) }
+            let part = tabulated(count) { _ in UInt8(truncatingIfNeeded: numbers.next() % 5) }
             _ = part.withUnsafeBytes { deflater.compress($0, into: sink) }
             all += part
         }
@@ -173,10 +173,10 @@ import Testing
             return sink.array
         }
         for image in [first, other, first] {
-            #expect(block(used, image) == block(FloatBlockCoder(), image))
+            #expect(haveSameBytes(block(used, image), block(FloatBlockCoder(), image)))
         }
         for row in [0, 200, 0] {
-            #expect(try strip(usedStrips, from: row) == strip(PngStripEncoder(), from: row))
+            #expect(try haveSameBytes(strip(usedStrips, from: row), strip(PngStripEncoder(), from: row)))
         }
     }
 

@@ -9,12 +9,12 @@ import Testing
     private func block(_ seed: UInt64) -> [Float] {
         var state = seed &* 0x9E37_79B9_7F4A_7C15 | 1
         func next() -> Float {
-            state ^= state << 13
-            state ^= state >> 7
-            state ^= state << 17
-            return Float(500 + (state >> 20) % 3000)
+            state ^= state &<< 13
+            state ^= state &>> 7
+            state ^= state &<< 17
+            return Float(500 + (state &>> 20) % 3000)
         }
-        return (0..<512 * 512).map { _ in
+        return tabulated(512 * 512) { _ in
             let (red, near) = (next(), next())
             return (near - red) / (near + red)
         }
@@ -32,7 +32,7 @@ import Testing
         let used = FloatBlockCoder()
         for _ in 0..<2 {
             for (pixels, wanted) in zip(blocks, fresh).reversed() {
-                #expect(encoded(pixels, by: used) == wanted)
+                #expect(haveSameBytes(encoded(pixels, by: used), wanted))
             }
         }
     }

@@ -7,6 +7,20 @@ import Foundation
 @testable import Platform
 @testable import Writers
 
+/// Returns an element for each number below `count`. In a debug build, mapping a range is far slower.
+func tabulated<Element>(_ count: Int, _ element: (Int) -> Element) -> [Element] {
+    [Element](unsafeUninitializedCapacity: count) { buffer, filled in
+        guard let first = buffer.baseAddress else { return }
+        countUp(to: count) { (first + $0).initialize(to: element($0)) }
+        filled = count
+    }
+}
+
+/// Compares the memory of two arrays. In a debug build, `==` is far slower.
+func haveSameBytes(_ a: [some BitwiseCopyable], _ b: [some BitwiseCopyable]) -> Bool {
+    a.withUnsafeBytes { Data($0) } == b.withUnsafeBytes { Data($0) }
+}
+
 /// A seeded random number generator for reproducible tests (SplitMix64, S. Vigna, public domain).
 struct TestRandom: RandomNumberGenerator {
     var state: UInt64
@@ -14,15 +28,15 @@ struct TestRandom: RandomNumberGenerator {
     mutating func next() -> UInt64 {
         state &+= 0x9E37_79B9_7F4A_7C15
         var z = state
-        z = (z ^ (z >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        z = (z ^ (z >> 27)) &* 0x94D0_49BB_1331_11EB
-        return z ^ (z >> 31)
+        z = (z ^ (z &>> 30)) &* 0xBF58_476D_1CE4_E5B9
+        z = (z ^ (z &>> 27)) &* 0x94D0_49BB_1331_11EB
+        return z ^ (z &>> 31)
     }
 
     /// Returns random values in the range of an index, mixed with NaN, infinities, ±0 and random bit
     /// patterns.
     mutating func randomPixels(_ count: Int) -> [Float] {
-        (0..<count).map { _ in
+        tabulated(count) { _ in
             switch UInt8.random(in: 0...40, using: &self) {
             case 0...9: .nan
             case 10: .infinity
@@ -85,9 +99,9 @@ struct TestImage {
         self.columns = columns
         self.rows = rows
         var numbers = TestRandom(state: seed)
-        pixels = (0..<columns * rows).map { index in
+        pixels = tabulated(columns * rows) { index in
             let (x, y) = (index % columns, index / columns)
-            let noise = Float(numbers.next() >> 44) / Float(1 << 20)
+            let noise = Float(numbers.next() &>> 44) / 0x10_0000
             return valid(x, y) ? Float(x % 977) / 1000 - Float(y % 613) / 900 + noise / 50 : .nan
         }
     }
@@ -103,25 +117,19 @@ struct TestImage {
         var half = self
         half.columns = (columns + 1) / 2
         half.rows = (rows + 1) / 2
-        half.pixels = [Float](repeating: .nan, count: half.columns * half.rows)
-        pixels.withUnsafeBufferPointer { pixels in
-            for y in 0..<half.rows {
-                for x in 0..<half.columns {
-                    var (sums, count): ((Float, Float), Float) = ((0, 0), 0)
-                    for row in 2 * y..<min(2 * y + 2, rows) {
-                        for column in 2 * x..<min(2 * x + 2, columns)
-                        where !pixels[row * columns + column].isNaN {
-                            if row == 2 * y {
-                                sums.0 += pixels[row * columns + column]
-                            } else {
-                                sums.1 += pixels[row * columns + column]
-                            }
-                            count += 1
-                        }
-                    }
-                    if count > 0 { half.pixels[y * half.columns + x] = (sums.0 + sums.1) / count }
-                }
+        let width = half.columns
+        half.pixels = tabulated(width * half.rows) { index in
+            let (x, y) = (index % width * 2, index / width * 2)
+            var count: Float = 0
+            func pixel(_ column: Int, _ row: Int) -> Float {
+                let value = column < columns && row < rows ? pixels[row * columns + column] : .nan
+                if value.isNaN { return 0 }
+                count += 1
+                return value
             }
+            let upper = pixel(x, y) + pixel(x + 1, y)
+            let lower = pixel(x, y + 1) + pixel(x + 1, y + 1)
+            return count > 0 ? (upper + lower) / count : .nan
         }
         return half
     }

@@ -14,10 +14,10 @@ import Testing
         let indices = PngWriterTests.indices(columns, rows)
         try PngWriterTests.write(indices, columns, rows, to: folder, name: "p.png")
         let pixels = try decode(Array(Data(contentsOf: URL(filePath: folder.path + "/p.png"))))
-        let colours = Colormap.rdylgn.palette.entries.enumerated().map { index, colour -> [UInt8] in
-            [colour.red, colour.green, colour.blue, index == 0 ? 0 : 255]
+        let colours = Colormap.rdylgn.palette.entries.enumerated().map { index, colour in
+            SIMD4<UInt8>(colour.red, colour.green, colour.blue, index == 0 ? 0 : 255)
         }
-        let isEqual = pixels == indices.flatMap { colours[Int($0)] }
+        let isEqual = haveSameBytes(pixels, tabulated(indices.count) { colours[Int(indices[$0])] })
         #expect(isEqual)
     }
 

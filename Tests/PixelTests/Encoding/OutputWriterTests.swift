@@ -13,7 +13,7 @@ import Testing
     private func content(_ count: Int) -> [UInt8] {
         var numbers = TestRandom(state: UInt64(count))
         // The bytes repeat with a prime period, which keeps debug builds fast.
-        var bytes = (0..<min(count, 65_521)).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
+        var bytes = tabulated(min(count, 65_521)) { _ in UInt8(truncatingIfNeeded: numbers.next()) }
         while bytes.count < count { bytes += bytes }
         return Array(bytes[..<count])
     }

@@ -28,7 +28,7 @@ import Testing
                 GDALByte, 0, 0)
         }
         #expect(outcome.value == CE_None && outcome.message == nil)
-        #expect(back == indices)
+        #expect(haveSameBytes(back, indices))
         let table = try #require(GDALGetRasterColorTable(band))
         #expect(GDALGetColorEntryCount(table) == 256)
         let first = try #require(GDALGetColorEntry(table, 0)).pointee
@@ -46,7 +46,7 @@ import Testing
         #expect(joined.value == 0x11E6_0398)
         var numbers = TestRandom(state: 1)
         for _ in 0..<50 {
-            let bytes = (0..<Int.random(in: 0...90_000, using: &numbers)).map { _ in
+            let bytes = tabulated(Int.random(in: 0...90_000, using: &numbers)) { _ in
                 UInt8(truncatingIfNeeded: numbers.next() | 0xF0)
             }
             let cut = Int.random(in: 0...bytes.count, using: &numbers)
@@ -87,7 +87,7 @@ import Testing
     /// Bands of one colour, ramps and noise, as images have them.
     static func indices(_ columns: Int, _ rows: Int) -> [UInt8] {
         var numbers = TestRandom(state: UInt64(columns))
-        return (0..<columns * rows).map { index in
+        return tabulated(columns * rows) { index in
             let (x, y) = (index % columns, index / columns)
             if (x / 97 + y / 31) % 3 == 0 { return 0 }
             return UInt8(truncatingIfNeeded: 1 + (x / 9 + y / 5) % 230 + Int(numbers.next() % 20))
@@ -119,8 +119,8 @@ import Testing
     /// The definition of RFC 1950, one byte at a time.
     private static func adler(_ bytes: [UInt8]) -> UInt32 {
         var (a, b): (UInt32, UInt32) = (1, 0)
-        for byte in bytes {
-            a = (a + UInt32(byte)) % 65_521
+        countUp(to: bytes.count) {
+            a = (a + UInt32(bytes[$0])) % 65_521
             b = (b + a) % 65_521
         }
         return b << 16 | a

@@ -12,7 +12,7 @@ struct BandInflaterTests {
     /// Returns delta-coded noisy 16-bit samples with runs of nodata.
     private func band(_ count: Int, noise: UInt64) -> [UInt8] {
         var numbers = TestRandom(state: noise)
-        let samples = (0..<(count + 1) / 2).map { place -> UInt16 in
+        let samples = tabulated((count + 1) / 2) { place -> UInt16 in
             let difference = numbers.next() % noise &- numbers.next() % noise
             return place % 512 < place / 512 % 300 ? 0 : UInt16(truncatingIfNeeded: difference)
         }

@@ -22,12 +22,12 @@ import Testing
         defer { GDALClose(memory) }
         var numbers = TestRandom(state: 7)
         let maxValue: Double = type == GDALByte ? 250 : 9000
-        var samples = [Float](repeating: 0, count: columns * rows)
-        for place in samples.indices where place % columns + place / columns > 150 {
+        var samples = tabulated(columns * rows) { place -> Float in
+            guard place % columns + place / columns > 150 else { return 0 }
             let (x, y) = (Double(place % columns), Double(place / columns))
             let hill = max(0.1, sin(x / 40) * cos(y / 55))
             let noise = Double(numbers.next() % 1000) / 10_000
-            samples[place] = Float((maxValue * hill * (0.9 + noise)).rounded())
+            return Float((maxValue * hill * (0.9 + noise)).rounded())
         }
         for band in 1...bands {
             let code = GDALRasterIO(
@@ -91,7 +91,8 @@ import Testing
                 let length = min(width, columns - column * width) * sample.bytes
                 let isSame = (0..<min(height, rows - row * height)).allSatisfy { line in
                     let start = line * width * sample.bytes
-                    return decoded[start..<start + length] == other[start..<start + length]
+                    return haveSameBytes(
+                        Array(decoded[start..<start + length]), Array(other[start..<start + length]))
                 }
                 #expect(isSame, "block \(column), \(row)")
             }
@@ -143,14 +144,15 @@ import Testing
         var numbers = TestRandom(state: 11)
         var memory = arb_jp2_memory()
         defer { arb_jp2_release(&memory) }
+        let blank = [UInt16](repeating: 0, count: columns * rows)
         for _ in 0..<20 {
             let tile = Array(bytes[start...])
-            var plain = [UInt16](repeating: 0, count: columns * rows)
+            var plain = blank
             var fast = plain
             let one = arb_jp2_decode_tile_base(&header, 0, tile, tile.count, &plain, columns, &memory)
             let other = arb_jp2_decode_tile_avx2(&header, 0, tile, tile.count, &fast, columns, &memory)
             #expect(one == other)
-            #expect(plain == fast)
+            #expect(haveSameBytes(plain, fast))
             bytes[start + 200 + Int(numbers.next() % UInt64(bytes.count - start - 200))] ^= 0x55
         }
     }
