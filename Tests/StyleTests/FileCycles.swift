@@ -11,6 +11,7 @@ struct FileCycles {
     init(_ files: [String: SourceText]) {
         var declaringFiles: [String: Set<String>] = [:]
         var outerTypes: [String: Set<Substring>] = [:]
+        let declaration = /(?:struct|class|enum|actor|protocol|extension) (\w+)/
         for (path, source) in files {
             for type in source.types() {
                 let name = "\(Self.module(path)) \(type.name)"
@@ -18,7 +19,7 @@ struct FileCycles {
                 let outermost = source.code[..<type.line].last {
                     $0.first?.isLetter == true || $0.first == "@"
                 }
-                let outer = outermost?.firstMatch(of: /(?:struct|class|enum|actor|protocol|extension) (\w+)/)?
+                let outer = outermost?.firstMatch(of: declaration)?
                     .1
                 if let outer { outerTypes[name, default: []].insert(outer) }
             }

@@ -1,5 +1,11 @@
 import Foundation
 
+extension String {
+    /// Searches for the bytes of a text, which is much faster than the comparison of characters by
+    /// `contains`.
+    func includes(_ text: String) -> Bool { withCString { strstr($0, text) != nil } }
+}
+
 /// A Swift file as the style rules see it: its lines, and the same lines with comments and the contents of
 /// string literals blanked, so that braces and words in them count for nothing.
 struct SourceText {
@@ -47,10 +53,14 @@ struct SourceText {
 
     /// Lines of `catch { }` with nothing but blanks (or a comment) between the braces.
     func emptyCatches() -> [Int] {
-        let whole = code.joined(separator: "\n")
-        return whole.matches(of: /\bcatch\b[^{}]*\{\s*\}/).map { match in
-            whole[..<match.range.lowerBound].count { $0 == "\n" } + 1
-        }
+        code.indices.filter { first in
+            guard code[first].includes("catch") else { return false }
+            // A match ends at the latest with the first later line that closes a brace.
+            let last = code[(first + 1)...].firstIndex { $0.includes("}") } ?? code.count - 1
+            let text = code[first...last].joined(separator: "\n")
+            guard let match = text.firstMatch(of: /\bcatch\b[^{}]*\{\s*\}/) else { return false }
+            return !text[..<match.range.lowerBound].contains("\n")
+        }.map { $0 + 1 }
     }
 
     /// Returns the lines of `default` or `case _` in switches over enums, whose patterns begin with a dot.
@@ -58,7 +68,9 @@ struct SourceText {
     /// A switch's labels are recognised by having the same indentation as the `switch` keyword.
     func openSwitches() -> [Int] {
         code.indices.flatMap { first -> [Int] in
-            guard let word = code[first].firstRange(of: /\bswitch\b/), code[first].hasSuffix("{") else {
+            guard code[first].includes("switch"), let word = code[first].firstRange(of: /\bswitch\b/),
+                code[first].hasSuffix("{")
+            else {
                 return []
             }
             let column = code[first].prefix { $0 == " " }.count
@@ -80,6 +92,7 @@ struct SourceText {
     /// protocol of the standard library prescribes needs none.
     func undocumentedPublicDeclarations() -> [Declaration] {
         code.indices.compactMap { index in
+            guard code[index].includes("public") else { return nil }
             let words = Self.words(code[index])
             guard words.first == "public" || words.dropFirst().first == "public",
                 let (keyword, name) = Self.keywordAndName(words), !isDocumented(index)
@@ -188,6 +201,7 @@ private struct Blanking {
     private var state = State.code
 
     mutating func line(_ line: String) -> String {
+        if case .code = state, !line.includes("/"), !line.includes("\"") { return line }
         var result: [Character] = []
         let text = Array(line)
         var at = 0
@@ -201,7 +215,7 @@ private struct Blanking {
 
     /// Consumes characters at `at`, and returns the ones to keep (nil for blanks) and how many were consumed.
     private mutating func step(_ text: [Character], _ at: Int) -> (kept: [Character]?, width: Int) {
-        func begins(_ word: String) -> Bool { text[at...].starts(with: word) }
+        func begins(_ word: String) -> Bool { text[at] == word.first && text[at...].starts(with: word) }
         switch state {
         case .blockComment(let depth):
             if begins("*/") {

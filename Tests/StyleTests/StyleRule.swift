@@ -22,8 +22,7 @@ enum StyleRule {
     static let cycleLimit = 4
 
     /// Returns all violations in one file, sorted by line.
-    static func violations(in text: String, path: String) -> [Violation] {
-        let source = SourceText(text)
+    static func violations(in source: SourceText, path: String) -> [Violation] {
         let isSource = path.hasPrefix("Sources/")
         let found =
             lengths(source, path: path)
@@ -47,7 +46,8 @@ enum StyleRule {
                     message: "the file has \(source.lines.count) lines, more than \(limit); split it by idea")
             )
         }
-        for (index, line) in source.lines.enumerated() where line.count > lineLimit {
+        for (index, line) in source.lines.enumerated()
+        where line.utf8.count > lineLimit && line.count > lineLimit {
             found.append(
                 Violation(
                     path: path, line: index + 1,
@@ -79,13 +79,13 @@ enum StyleRule {
             for (word, why) in inCode where holds(source.code[index], word) {
                 found.append(Violation(path: path, line: index + 1, message: "\(word) is banned: \(why)"))
             }
-            if path.hasPrefix("Sources/"), source.code[index].contains("(self."),
+            if path.hasPrefix("Sources/"), source.code[index].includes("(self."),
                 source.code[index].contains(") = (")
             {
                 found.append(
                     Violation(path: path, line: index + 1, message: "assign one property in each statement"))
             }
-            for (word, why) in anywhere where source.lines[index].contains(word) {
+            for (word, why) in anywhere where source.lines[index].includes(word) {
                 found.append(Violation(path: path, line: index + 1, message: "\(word) is banned: \(why)"))
             }
         }
@@ -109,7 +109,7 @@ enum StyleRule {
     private static func options(_ source: SourceText, path: String) -> [Violation] {
         guard libraryModules.contains(where: { path.hasPrefix("Sources/\($0)/") }) else { return [] }
         return source.lines.enumerated().compactMap { index, line in
-            guard line.contains("--"), let match = line.firstMatch(of: /(?:^|[\s"(`])(--[a-z][a-z-]*)/) else {
+            guard line.includes("--"), let match = line.firstMatch(of: /(?:^|[\s"(`])(--[a-z][a-z-]*)/) else {
                 return nil
             }
             return Violation(
@@ -143,9 +143,10 @@ enum StyleRule {
 
     /// Whether `code` holds `word` and not just as the end of a longer one.
     private static func holds(_ code: String, _ word: String) -> Bool {
-        code.ranges(of: word).contains { range in
-            range.lowerBound == code.startIndex || !code[code.index(before: range.lowerBound)].isLetter
-        }
+        code.includes(word)
+            && code.ranges(of: word).contains { range in
+                range.lowerBound == code.startIndex || !code[code.index(before: range.lowerBound)].isLetter
+            }
     }
 
     /// Unusual phrases that are banned in comments, each with its plain replacement.
@@ -158,10 +159,11 @@ enum StyleRule {
 
     private static func oddWords(_ source: SourceText, path: String) -> [Violation] {
         source.lines.indices.flatMap { index -> [Violation] in
-            guard let start = source.lines[index].firstRange(of: "//") else { return [] }
+            guard source.lines[index].includes("//"), let start = source.lines[index].firstRange(of: "//")
+            else { return [] }
             let comment = " " + source.lines[index][start.upperBound...].lowercased() + " "
             return plainWords.compactMap { word, plain in
-                guard comment.contains(" \(word) ") || comment.contains(" \(word),") else { return nil }
+                guard comment.includes(" \(word) ") || comment.includes(" \(word),") else { return nil }
                 return Violation(path: path, line: index + 1, message: "\"\(word)\": write \(plain)")
             }
         }

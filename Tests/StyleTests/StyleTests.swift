@@ -21,23 +21,25 @@ import Testing
         return found.sorted()
     }
 
-    @Test func theSourcesKeepTheStyle() throws {
-        let files = try Self.files()
-        #expect(files.count > 10, "the sources are not where this test looks: \(Self.root.path)")
-        let violations = try files.flatMap { path in
-            let text = try String(contentsOf: Self.root.appending(path: path), encoding: .utf8)
-            return StyleRule.violations(in: text, path: path)
+    /// The files by their paths. They are parsed once for all tests.
+    private static let parsed = Result {
+        var texts: [String: SourceText] = [:]
+        for path in try files() {
+            texts[path] = SourceText(try String(contentsOf: root.appending(path: path), encoding: .utf8))
         }
+        return texts
+    }
+
+    @Test func theSourcesKeepTheStyle() throws {
+        let files = try Self.parsed.get().sorted { $0.key < $1.key }
+        #expect(files.count > 10, "the sources are not where this test looks: \(Self.root.path)")
+        let violations = files.flatMap { StyleRule.violations(in: $1, path: $0) }
         let list = violations.map(\.description).joined(separator: "\n")
         if !violations.isEmpty { Issue.record("\(violations.count) places break the style:\n\(list)") }
     }
 
     private static func sources() throws -> [String: SourceText] {
-        var files: [String: SourceText] = [:]
-        for path in try Self.files() where path.hasPrefix("Sources/") {
-            files[path] = SourceText(try String(contentsOf: Self.root.appending(path: path), encoding: .utf8))
-        }
-        return files
+        try parsed.get().filter { $0.key.hasPrefix("Sources/") }
     }
 
     @Test func modulesAreSmallAndTheirFoldersDependOneWay() throws {
@@ -100,7 +102,7 @@ import Testing
     }
 
     private func lines(_ text: String, path: String = "Sources/Bad/Bad.swift") -> [String] {
-        StyleRule.violations(in: text, path: path).map { "\($0.line): \($0.message)" }
+        StyleRule.violations(in: SourceText(text), path: path).map { "\($0.line): \($0.message)" }
     }
 
     @Test func aCleanFilePasses() {
@@ -161,7 +163,7 @@ import Testing
     @Test func switchesOverMessagesNameEveryCase() {
         func found(_ last: String, path: String = "Sources/Protocol/Cluster/A.swift") -> [Int] {
             let text = "func f() {\n    switch a {\n    case .b: c()\n    \(last)\n    }\n}\n"
-            return StyleRule.violations(in: text, path: path).map(\.line)
+            return StyleRule.violations(in: SourceText(text), path: path).map(\.line)
         }
         #expect(found("default: break") == [4])
         #expect(found("case _: break") == [4])
