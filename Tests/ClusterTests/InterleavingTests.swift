@@ -39,18 +39,43 @@ import Testing
 }
 
 extension InterleavingTests {
+    /// The size of a cluster and the faults that it suffers.
+    private struct Conditions {
+        let nodes: Int
+        let loss: Double
+        let duplication: Double
+        let longestDelay: Double
+        let kills: Int
+        /// Draws the victims and times of the kills.
+        let generator: TestGenerator
+
+        init(seed: UInt64) {
+            var generator = TestGenerator(seed &* 31)
+            nodes = 2 + Int(generator.next() % 4)
+            loss = [0, 0.05, 0.15, 0.3][Int(generator.next() % 4)]
+            duplication = [0, 0.1, 0.5][Int(generator.next() % 3)]
+            longestDelay = [0.005, 0.1, 1.5][Int(generator.next() % 3)]
+            kills = Int(generator.next() % 4)
+            self.generator = generator
+        }
+    }
+
+    /// The number of seeds that run for every change.
+    private static let quickSeeds: UInt64 = 24
+
     /// Runs one seed: 2 to 5 nodes, loss up to 30 %, doubling, long delays, kills and restarts in the first
     /// 20 s.
     static func run(seed: UInt64) -> TestWorld {
-        var generator = TestGenerator(seed &* 31)
-        let nodes = 2 + Int(generator.next() % 4)
+        let conditions = Conditions(seed: seed)
+        let nodes = conditions.nodes
+        var generator = conditions.generator
         var world = TestWorld(
             seed: seed, nodes: nodes, plan: testPlan(24, cost: { 0.2 + Double($0 * 7 % 11) / 5 }))
-        world.loss = [0, 0.05, 0.15, 0.3][Int(generator.next() % 4)]
-        world.duplication = [0, 0.1, 0.5][Int(generator.next() % 3)]
-        world.longestDelay = [0.005, 0.1, 1.5][Int(generator.next() % 3)]
+        world.loss = conditions.loss
+        world.duplication = conditions.duplication
+        world.longestDelay = conditions.longestDelay
         submit(&world, at: node(1))
-        for _ in 0..<Int(generator.next() % 4) {
+        for _ in 0..<conditions.kills {
             let victim = node(1 + generator.next() % UInt64(nodes))
             let moment = 1 + Double(generator.next() % 1500) / 100
             let back = 0.3 + Double(generator.next() % 800) / 100
@@ -69,12 +94,20 @@ extension InterleavingTests {
         return world
     }
 
-    @Test(.tags(.nightly), arguments: 2..<8)
-    func theJobEndsWithMoreSeeds(part: UInt64) { whateverHappensTheJobEndsAndNothingIsLost(part: part) }
+    @Test(.tags(.nightly)) func theJobEndsWithMoreSeeds() { expectAnEnd(seeds: Self.quickSeeds..<240) }
 
-    @Test(arguments: 0..<2)
-    func whateverHappensTheJobEndsAndNothingIsLost(part: UInt64) {
-        for seed in part * 30..<part * 30 + 30 {
+    @Test func whateverHappensTheJobEndsAndNothingIsLost() {
+        let all = (0..<Self.quickSeeds).map(Conditions.init)
+        #expect(Set(all.map(\.nodes)).count == 4)
+        #expect(Set(all.map(\.loss)).count == 4)
+        #expect(Set(all.map(\.duplication)).count == 3)
+        #expect(Set(all.map(\.longestDelay)).count == 3)
+        #expect(Set(all.map(\.kills)).count == 4)
+        expectAnEnd(seeds: 0..<Self.quickSeeds)
+    }
+
+    private func expectAnEnd(seeds: Range<UInt64>) {
+        for seed in seeds {
             let world = Self.run(seed: seed)
             let isFine = world.violations.isEmpty && Self.isOver(world)
             #expect(isFine, "seed \(seed): \(world.violations)\n\(world.summary)")

@@ -4,13 +4,16 @@ import Testing
 
 @testable import Entries
 
-/// Fuzzes the importers: a damaged file must give entries or an error, and never a crash.
+/// Fuzzes the importers: a damaged file must give entries or an error, and never a crash. `.ci/nightly`
+/// runs many more rounds.
 @Suite struct DamagedFilesTests {
     @Test(arguments: EntryFile.Format.allCases)
     func files(_ format: EntryFile.Format) {
         let good = EntryFile.write(Samples.entries, as: format)
         var (readable, errors) = (0, 0)
-        Fuzzer.rounds(400) { fuzzer in
+        var mutations: Set<Fuzzer.Mutation> = []
+        Fuzzer.rounds(100) { fuzzer in
+            defer { mutations.formUnion(fuzzer.mutations) }
             do {
                 let read = try EntryFile.read(fuzzer.damaged(good), name: "x")
                 // What is read can be written and read again.
@@ -23,6 +26,7 @@ import Testing
             }
         }
         #expect(readable > 0 && errors > 0)
+        #expect(mutations == Set(Fuzzer.Mutation.allCases))
     }
 
     @Test func shapesAsWellKnownText() {

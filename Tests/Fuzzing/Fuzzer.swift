@@ -3,8 +3,18 @@ import Foundation
 /// Generates reproducible random inputs for property tests. ARBUTUS_FUZZ_SEED selects other inputs, and
 /// ARBUTUS_FUZZ_SECONDS sets how long each test runs.
 public struct Fuzzer: RandomNumberGenerator {
+    /// The ways in which `damaged` changes its input.
+    public enum Mutation: CaseIterable, Sendable {
+        case changeByte, removePiece, repeatPiece, truncate, insertWord, replaceByWord
+    }
+
+    /// Replacing by a word is twice as likely as each other mutation.
+    private static let weightedMutations = Mutation.allCases + [.replaceByWord]
+
     /// The seed of this round. Set ARBUTUS_FUZZ_SEED to it to replay the round first.
     public let seed: UInt64
+    /// The kinds of mutations that this fuzzer has made.
+    public private(set) var mutations: Set<Mutation> = []
     private var state: UInt64
 
     public init(seed: UInt64) { (self.seed, state) = (seed, seed) }
@@ -49,13 +59,15 @@ public struct Fuzzer: RandomNumberGenerator {
         for _ in 0...below(4) where !bytes.isEmpty {
             let place = below(bytes.count)
             let piece = place..<min(bytes.count, place + 1 + below(20))
-            switch below(7) {
-            case 0: bytes[place] = UInt8(below(256))
-            case 1: bytes.removeSubrange(piece)
-            case 2: bytes.insert(contentsOf: bytes[piece], at: place)
-            case 3: bytes.removeSubrange(place...)
-            case 4: bytes.insert(contentsOf: pick(words).utf8, at: place)
-            default: bytes.replaceSubrange(place...place, with: pick(words).utf8)
+            let mutation = pick(Self.weightedMutations)
+            mutations.insert(mutation)
+            switch mutation {
+            case .changeByte: bytes[place] = UInt8(below(256))
+            case .removePiece: bytes.removeSubrange(piece)
+            case .repeatPiece: bytes.insert(contentsOf: bytes[piece], at: place)
+            case .truncate: bytes.removeSubrange(place...)
+            case .insertWord: bytes.insert(contentsOf: pick(words).utf8, at: place)
+            case .replaceByWord: bytes.replaceSubrange(place...place, with: pick(words).utf8)
             }
         }
         return bytes
