@@ -18,15 +18,18 @@ public struct EngineFingerprint: Sendable {
     /// plans unchanged. It is not part of task keys, so cached results stay valid.
     private static let plansVersion = 10
     private static let plansMark = ", plans "
+    /// The libraries and the processor do not change while a process runs, so it needs only one self-test.
+    private static let current = Result { try compute() }
 
-    /// Renders the self-test, which takes some milliseconds.
+    /// Returns the fingerprint of this process. The first call renders the self-test.
     ///
     /// - Throws: `RasterError` when the engine cannot render it.
-    public init() throws {
+    public init() throws { text = try Self.current.get() }
+
+    private static func compute() throws -> String {
         let libraries = LibraryVersions.loaded()
         let digest = ContentHash(of: try SelfTest.blob()).description.prefix(16)
-        text =
-            "arbutus \(ArbutusVersion.string), rules \(Self.rulesVersion), GDAL \(libraries.gdal), "
+        return "arbutus \(ArbutusVersion.string), rules \(Self.rulesVersion), GDAL \(libraries.gdal), "
             + "PROJ \(libraries.proj), TIFF \(libraries.tiff ?? "unknown"), ISA-L \(libraries.isal), "
             + "self-test \(digest)\(Self.plansMark)\(Self.plansVersion)"
     }
