@@ -76,20 +76,14 @@ final class WebFiles: Sendable {
         return File(
             type: type(of: path), bytes: ByteBuffer(bytes: bytes),
             compressed: compressed.map { ByteBuffer(bytes: $0) },
-            tag: "\"\(String(hash(bytes), radix: 16))\"", isThirdParty: isThirdParty)
+            tag: tag(of: bytes), isThirdParty: isThirdParty)
     }
 
-    /// FNV-1a, 64 bits: tells one version of a file from another. `reduce` would be slow in a debug build.
-    private static func hash(_ bytes: Data) -> UInt64 {
-        bytes.withUnsafeBytes { (buffer: UnsafeRawBufferPointer) -> UInt64 in
-            var sum: UInt64 = 0xcbf2_9ce4_8422_2325
-            var index = 0
-            while index < buffer.count {
-                sum = (sum ^ UInt64(buffer[index])) &* 0x100_0000_01b3
-                index += 1
-            }
-            return sum
-        }
+    /// Returns an entity tag, which tells one version of a file from another.
+    private static func tag(of bytes: Data) -> String {
+        var sum = CRC32()
+        bytes.withUnsafeBytes { sum.add($0) }
+        return "\"\(bytes.count)-\(String(sum.value, radix: 16))\""
     }
 
     private static func type(of path: String) -> String {
