@@ -28,7 +28,7 @@ import Testing
         #expect(sentence.contains("take the login ann without the server's name"))
     }
 
-    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func saysWhatIsWrong() throws {
         let database = try PostgresServer.shared.get().database()
         func errorMessage(_ text: String) -> String {
@@ -53,7 +53,7 @@ import Testing
         #expect(errorMessage("\(secretive) passfile=/dev/null").contains(".pgpass"))
     }
 
-    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func valuesNeverBecomeStatements() throws {
         let session = try PostgresServer.shared.get().database().session()
         let odd = "'; DROP TABLE x; -- \\ \" $1 ü"
@@ -62,7 +62,7 @@ import Testing
         #expect(row.flag("empty"))
     }
 
-    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func aRefusedStatementLeavesTheConnection() throws {
         let session = try PostgresServer.shared.get().database().session()
         let error = #expect(throws: DatabaseError.self) {
@@ -72,7 +72,7 @@ import Testing
         #expect(try session.run("SELECT 1 AS one")[0]["one"] == "1")
     }
 
-    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func aStatementThatTakesTooLongEndsTheConnection() throws {
         let session = try PostgresServer.shared.get().database().session()
         let error = #expect(throws: DatabaseError.self) {

@@ -5,7 +5,7 @@ import Testing
 @testable import DataShare
 
 /// Tests that the database links to a mosaic's copy in object storage once that exists.
-@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+@Suite(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
 struct CopyURLUpdaterTests {
     private let queue = RequestQueue(node: "1", name: "vm1")
 

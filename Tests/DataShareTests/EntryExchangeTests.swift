@@ -85,7 +85,7 @@ private final class Cluster: EntryStore {
     }
 }
 
-@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+@Suite(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
 struct EntryExchangeTests {
     private struct Share {
         let session: PostgresSession

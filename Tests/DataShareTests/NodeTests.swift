@@ -8,7 +8,7 @@ import Testing
 /// Tests the data share end to end, from an inserted row to a downloadable image, with a real node, a real
 /// database and a catalogue of sample scenes.
 @Suite(
-    .tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason),
+    .tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason),
     .enabled(if: Command.isBuilt, "the arbutus executable does not lie beside the tests"),
     .timeLimit(.minutes(5)))
 struct NodeTests {

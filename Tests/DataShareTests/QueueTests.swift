@@ -7,8 +7,8 @@ import Testing
 @testable import DataShare
 
 /// Tests how nodes claim, take over and finish the requests in the database's queue.
-@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct QueueTests
-{
+@Suite(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+struct QueueTests {
     private let one = RequestQueue(node: "1", name: "vm1")
     private let two = RequestQueue(node: "2", name: "vm2")
 

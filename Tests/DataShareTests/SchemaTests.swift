@@ -5,8 +5,8 @@ import Testing
 @testable import DataShare
 
 /// Tests the migration of the data share's schema, and the privileges of its database roles.
-@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct SchemaTests
-{
+@Suite(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+struct SchemaTests {
     @Test func manyNodesMakeTheTablesOnce() async throws {
         let database = try PostgresServer.shared.get().database()
         try await withThrowingTaskGroup(of: Void.self) { group in

@@ -72,7 +72,7 @@ private final class FakeJobService: JobService {
         """#.utf8)
 }
 
-@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+@Suite(.tags(.system, .sharedFixture), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
 struct ServiceTests {
     private func service(_ address: PostgresAddress, _ desk: FakeJobService, node: String = "1") -> Task<
         Void, Never

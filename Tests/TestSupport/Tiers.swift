@@ -9,4 +9,7 @@ extension Tag {
     @Tag public static var system: Self
     /// The test is too slow to run for every change, and a shorter one covers its feature.
     @Tag public static var nightly: Self
+    /// The test uses a costly fixture that lives as long as its process or suite. The tests of one module and
+    /// tier that have this tag run in one process.
+    @Tag public static var sharedFixture: Self
 }

@@ -11,8 +11,8 @@ from typing import Any
 from . import processes
 from .results import Exit, Result, Test
 
-# The most tests that one process gets, for each tier.
-BATCH_SIZES = {"system": 1, "sockets": 6, "pure": 40}
+# The most tests that one process gets, for each tier. Starting a process costs about a second of CPU time.
+BATCH_SIZES = {"system": 1, "sockets": 12, "pure": 40}
 
 
 @dataclass(frozen=True)
@@ -45,9 +45,14 @@ class SwiftTesting:
         return sorted(tests, key=lambda test: test.id)
 
     def batches(self, tests: list[Test]) -> list[list[Test]]:
-        """Slow tests are often neighbours, so neighbours go to different batches."""
-        count = math.ceil(len(tests) / BATCH_SIZES[tests[0].tier])
-        return [tests[first::count] for first in range(count)]
+        """Puts the tests that share fixtures into the first batch, and deals out the others.
+
+        Slow tests are often neighbours, so neighbours go to different batches.
+        """
+        sharing = [test for test in tests if "sharedFixture" in test.tags]
+        others = [test for test in tests if "sharedFixture" not in test.tags]
+        count = math.ceil(len(others) / BATCH_SIZES[tests[0].tier])
+        return ([sharing] if sharing else []) + [others[first::count] for first in range(count)]
 
     def run(self, tests: list[Test]) -> tuple[Exit, list[Result]]:
         pattern = "^(?:" + "|".join(re.escape(test.id) for test in tests) + ")$"
