@@ -46,7 +46,7 @@ import Testing
     @Test(.timeLimit(.minutes(1)), arguments: [("/stac/search", 413), ("/entries", 401)])
     func anEarlyErrorReachesAClientThatIsStillSending(path: String, status: Int) async throws {
         let testNode = try await WebTestNode(AccessRules(token: "secret word"))
-        let body = String(repeating: " ", count: 30 << 20)
+        let body = " ".repeated(30 << 20)
         let answer = try await testNode.answer(
             toLines: ["POST \(path) HTTP/1.1", "Host: localhost", "Content-Length: \(body.utf8.count)"],
             body: body)

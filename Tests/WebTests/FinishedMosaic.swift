@@ -8,6 +8,7 @@ import Platform
 import Requests
 import Sample
 import ShareWeb
+import Synchronization
 import TestSupport
 import Testing
 
@@ -22,12 +23,13 @@ final class FinishedMosaic: Sendable {
     private let folder: String
 
     init(
-        sheets: Int? = nil, origins: [String] = [], granules: Int = 1, store: StoreSettings? = nil,
+        size: Int = 64, sheets: Int? = nil, origins: [String] = [], granules: Int = 1,
+        store: StoreSettings? = nil,
         change: @Sendable (inout MosaicRequest) -> Void = { _ in }
     ) async throws {
         folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
         let scenes = try SampleWriter(
-            SampleOptions(outputFolder: folder + "/scenes", size: 512, granules: granules)
+            SampleOptions(outputFolder: folder + "/scenes", size: size, granules: granules)
         ).write { _ in }
         var logger = Logger(label: "web test")
         logger.logLevel = .critical
@@ -54,15 +56,47 @@ final class FinishedMosaic: Sendable {
     static let sheetSizes: [Int?] = [nil, 512]
 
     /// Hands `body` a client of the API; then the node ends.
+    ///
+    /// - Parameter size: the side of a granule in pixels. Two neighbours of 300 pixels need two sheets.
     static func withClient(
-        sheets: Int? = nil, origins: [String] = [], granules: Int = 1, store: StoreSettings? = nil,
+        size: Int = 64, sheets: Int? = nil, origins: [String] = [], granules: Int = 1,
+        store: StoreSettings? = nil,
         change: @Sendable (inout MosaicRequest) -> Void = { _ in },
         _ body: @escaping @Sendable (RouterClient, FinishedMosaic) async throws -> Void
     ) async throws {
         let mosaic = try await FinishedMosaic(
-            sheets: sheets, origins: origins, granules: granules, store: store, change: change)
+            size: size, sheets: sheets, origins: origins, granules: granules, store: store, change: change)
         try await body(RouterClient(mosaic.server), mosaic)
-        await mosaic.node.shutDown()
-        try FileManager.default.removeItem(atPath: mosaic.folder)
+        try await mosaic.end()
+    }
+
+    fileprivate func end() async throws {
+        await node.shutDown()
+        try FileManager.default.removeItem(atPath: folder)
+    }
+}
+
+/// Lets the tests of one serialized suite read the same mosaics, and ends their nodes after the last test.
+struct SharedMosaics: SuiteTrait, TestScoping {
+    /// The mosaics that tests have asked for, by the size of their sheets.
+    private static let mosaics = Mutex<[Int?: FinishedMosaic]>([:])
+
+    /// Hands `body` a client for a mosaic of one granule of 512 pixels. It must not change the node's state.
+    static func withClient(
+        sheets: Int? = nil, _ body: (RouterClient, FinishedMosaic) async throws -> Void
+    ) async throws {
+        let mosaic =
+            if let known = mosaics.withLock({ $0[sheets] }) { known } else {
+                try await FinishedMosaic(size: 512, sheets: sheets)
+            }
+        mosaics.withLock { $0[sheets] = mosaic }
+        try await body(RouterClient(mosaic.server), mosaic)
+    }
+
+    func provideScope(
+        for test: Test, testCase: Test.Case?, performing runTests: @Sendable () async throws -> Void
+    ) async throws {
+        try await runTests()
+        for mosaic in Self.mosaics.withLock({ exchange(&$0, with: [:]) }).values { try await mosaic.end() }
     }
 }

@@ -14,7 +14,7 @@ import Testing
 @Suite(.tags(.sockets), .serialized) struct HistoryRoutesTests {
     @Test(.timeLimit(.minutes(3))) func aFinishedJobHasAHistory() async throws {
         let name: @Sendable (inout MosaicRequest) -> Void = { $0.title = "a <b> & \"c\"" }
-        try await FinishedMosaic.withClient(change: name) { client, mosaic in
+        try await FinishedMosaic.withClient(size: 512, change: name) { client, mosaic in
             let answer = try await client.get("/jobs/\(mosaic.job)/history")
             let story = try JSONDecoder().decode(JobHistoryReport.self, from: Data(buffer: answer.body))
             #expect(story.state == .complete)

@@ -23,7 +23,7 @@ import Testing
     @Test(arguments: FinishedMosaic.sheetSizes) func theScenesOfAJobHaveDatesAndPlaces(sheets: Int?)
         async throws
     {
-        try await FinishedMosaic.withClient(sheets: sheets, granules: 2) { client, mosaic in
+        try await FinishedMosaic.withClient(size: 300, sheets: sheets, granules: 2) { client, mosaic in
             let scenes = try #require(
                 try await client.json("/jobs/\(mosaic.job)/scenes")["scenes"]?.list)
             #expect(scenes.count == 2)

@@ -37,7 +37,7 @@ import Testing
     /// Sends an input of the given size, and returns the error message.
     private typealias Probe = (Int) async throws -> String
 
-    private func text(_ count: Int, _ part: String = "x") -> String { String(repeating: part, count: count) }
+    private func text(_ count: Int, _ part: String = "x") -> String { part.repeated(count) }
 
     private func refusal(_ work: () throws -> Any) -> String {
         do { return "taken as \(type(of: try work()))" } catch { return "\(error)" }

@@ -9,13 +9,14 @@ import Testing
 @testable import Web
 
 /// Tests the routes that serve a finished mosaic: tiles, pixel values, files and STAC items.
-@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct MosaicRoutesTests {
+@Suite(.tags(.sockets, .sharedFixture), .serialized, .timeLimit(.minutes(2)), SharedMosaics())
+struct MosaicRoutesTests {
     private func place(_ client: RouterClient, _ job: String) async throws -> [Double] {
         try #require(try await client.json("/jobs/\(job)/tilejson.json")["center"]?.numbers)
     }
 
     @Test func tilesAreCacheableImages() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+        try await SharedMosaics.withClient { client, mosaic in
             let jobs = "/jobs/\(mosaic.job)"
             let tile = try await client.get("\(jobs)/tiles/0/0/0.png")
             #expect(tile.status == .ok)
@@ -34,7 +35,7 @@ import Testing
     }
 
     @Test(arguments: FinishedMosaic.sheetSizes) func tilesTakeARangeAndAColourMap(sheets: Int?) async throws {
-        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
+        try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let center = try await place(client, mosaic.job)
             let latitude = center[1] * .pi / 180
             let (column, row) = (center[0] / 360 + 0.5, 0.5 - asinh(tan(latitude)) / (2 * .pi))
@@ -54,7 +55,7 @@ import Testing
     }
 
     @Test(arguments: FinishedMosaic.sheetSizes) func aHistogramCountsWhatIsSeen(sheets: Int?) async throws {
-        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
+        try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)/histogram"
             let whole = try await client.json(path)
             let seen = try #require(whole["counts"]?.numbers).reduce(0, +)
@@ -71,7 +72,7 @@ import Testing
 
     @Test(arguments: FinishedMosaic.sheetSizes) func aPointHasAValueADateAndAReason(sheets: Int?) async throws
     {
-        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
+        try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let center = try await place(client, mosaic.job)
             let path = "/jobs/\(mosaic.job)/point/"
             let answer = try await client.json("\(path)\(center[0]),\(center[1])")
@@ -97,7 +98,7 @@ import Testing
     @Test(arguments: FinishedMosaic.sheetSizes) func filesComeWholeAndByRangeAndNoOtherOnes(sheets: Int?)
         async throws
     {
-        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
+        try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let folder = "/artifacts/\(mosaic.job)"
             let size = try #require(
                 try await client.json("/jobs/\(mosaic.job)/results")["ndvi.tif"]?["file:size"]?.number)
@@ -123,7 +124,7 @@ import Testing
     }
 
     @Test func aKnownVersionIsNotSentAgain() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+        try await SharedMosaics.withClient { client, mosaic in
             let path = "/artifacts/\(mosaic.job)/ndvi.tif"
             let tag = try #require(try await client.get(path).headers[.eTag])
             for condition in [tag, "\"other\", W/\(tag)"] {
@@ -140,7 +141,7 @@ import Testing
     }
 
     @Test func severalRangesComeAsOneAnswer() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+        try await SharedMosaics.withClient { client, mosaic in
             let path = "/artifacts/\(mosaic.job)/ndvi.tif"
             let whole = Array(try await client.get(path).body.readableBytesView)
             let answer = try await client.get(path, [.range: "bytes=0-3,-5"])
@@ -161,7 +162,7 @@ import Testing
 
     @Test(arguments: FinishedMosaic.sheetSizes) func theMosaicIsAnItemOfTheStacAPI(sheets: Int?) async throws
     {
-        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
+        try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let landing = try await client.json("/stac")
             let relations = landing["links"]?.list?.compactMap { $0["rel"]?.text } ?? []
             for needed in ["self", "root", "data", "search", "conformance", "service-desc"] {
@@ -199,7 +200,8 @@ import Testing
         let change: @Sendable (inout MosaicRequest) -> Void = { request in
             (request.each, request.indices) = (.date, ["ndvi", "ndwi"])
         }
-        try await FinishedMosaic.withClient(sheets: sheets, granules: 3, change: change) { client, mosaic in
+        try await FinishedMosaic.withClient(size: 300, sheets: sheets, granules: 3, change: change) {
+            client, mosaic in
             #expect(try await client.json("/stac/search")["numberMatched"]?.number == 1)
             let series = try await client.json("/stac/collections/\(mosaic.job)/items?sortby=datetime")
             let items = try #require(series["features"]?.list)
@@ -226,7 +228,7 @@ import Testing
     }
 
     @Test func imagesAreServedAsThumbnails() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+        try await SharedMosaics.withClient { client, mosaic in
             let item = try await client.json("/stac/collections/mosaics/items/\(mosaic.job)")
             #expect(
                 item["assets"]?["ndvi-png"]?["roles"]?.list?.compactMap(\.text) == ["visual", "overview"])
@@ -245,7 +247,7 @@ import Testing
     @Test(arguments: FinishedMosaic.sheetSizes) func theGridTilesTheMosaicAndAllOfItIsDone(sheets: Int?)
         async throws
     {
-        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
+        try await SharedMosaics.withClient(sheets: sheets) { client, mosaic in
             let grid = try await client.json("/jobs/\(mosaic.job)/tasks")
             let tasks = try #require(grid["tasks"]?.list)
             let pixels = tasks.compactMap { $0["window"]?.numbers }.reduce(0) { $0 + $1[2] * $1[3] }
@@ -256,7 +258,7 @@ import Testing
 
     @Test func otherSitesAskOnlyWhenTheyAreNamed() async throws {
         let origin: HTTPFields = [.origin: "https://maps.example"]
-        try await FinishedMosaic.withClient { client, _ in
+        try await SharedMosaics.withClient { client, _ in
             let answer = try await client.get("/jobs", origin)
             #expect(answer.status == .ok)
             #expect(answer.headers[.accessControlAllowOrigin] == nil)
@@ -277,7 +279,7 @@ import Testing
 
     /// The OpenAPI document must list exactly the routes that are served, apart from the web UI's files.
     @Test func theDescriptionNamesEveryRoute() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+        try await SharedMosaics.withClient { client, mosaic in
             let document = try await client.json("/api")
             guard case .object(let paths)? = document["paths"] else {
                 return #expect(Bool(false), "no paths")

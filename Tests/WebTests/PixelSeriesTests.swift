@@ -36,7 +36,8 @@ import Testing
     @Test(arguments: FinishedMosaic.sheetSizes) func eachSceneSaysWhatItHasAndWhichWasChosen(sheets: Int?)
         async throws
     {
-        try await FinishedMosaic.withClient(sheets: sheets, granules: Self.granules) { client, mosaic in
+        try await FinishedMosaic.withClient(size: 512, sheets: sheets, granules: Self.granules) {
+            client, mosaic in
             let places = try await self.values(client, mosaic, index: "ndvi")
             #expect(!places.isEmpty)
             for (query, value) in places {
@@ -60,7 +61,8 @@ import Testing
 
     @Test func eachDayHasItsValueItsTilesAndItsFiles() async throws {
         let change: @Sendable (inout MosaicRequest) -> Void = { $0.each = .date }
-        try await FinishedMosaic.withClient(granules: Self.granules, change: change) { client, mosaic in
+        try await FinishedMosaic.withClient(size: 512, granules: Self.granules, change: change) {
+            client, mosaic in
             let jobs = "/jobs/\(mosaic.job)"
             let grid = try await client.json("\(jobs)/tasks")
             let indices = try #require(grid["indices"]?.list)
