@@ -43,7 +43,7 @@ import Testing
     }
 
     @Test func aClipCropsTheMosaicUnlessAnAreaIsGiven() throws {
-        let (scene, clip) = (try scenes.write(), try field())
+        let (scene, clip) = (try scenes.write(edge: 512), try field())
         let whole = try plan(scene).grid
         let cropped = try plan(scene, "--clip", clip).grid
         #expect(abs(cropped.columns - 50) <= 1 && abs(cropped.rows - 20) <= 1)
@@ -55,7 +55,7 @@ import Testing
     }
 
     @Test func numbersInAnotherOrderAreRecognised() throws {
-        let scene = try scenes.write()
+        let scene = try scenes.write(edge: 512)
         let area = try Area(
             covering: Bounds(left: 601_000, bottom: 5_097_000, right: 602_000, top: 5_098_000),
             in: CRS("EPSG:32633"))
@@ -68,14 +68,16 @@ import Testing
     }
 
     @Test func scenesFarApartAreRejected() throws {
-        let one = try scenes.write(crs: 4326, transform: [10, 0.0001, 0, 50, 0, -0.0001])
-        let other = try scenes.write("far.tif", crs: 4326, transform: [30, 0.0001, 0, 40, 0, -0.0001])
+        let one = try scenes.write(edge: 512, crs: 4326, transform: [10, 0.0001, 0, 50, 0, -0.0001])
+        let other = try scenes.write(
+            "far.tif", edge: 512, crs: 4326, transform: [30, 0.0001, 0, 40, 0, -0.0001])
         #expect(errorMessage(one, other).contains("far apart"))
     }
 
     /// The pixel at the pole itself is as wide as a continent in degrees.
     @Test(arguments: [3031 as Int32, 3413]) func aRasterAroundAPoleKeepsItsPixels(crs: Int32) throws {
-        let scene = try scenes.write(crs: crs, transform: [-2_560_000, 10_000, 0, 2_560_000, 0, -10_000])
+        let scene = try scenes.write(
+            edge: 512, crs: crs, transform: [-2_560_000, 10_000, 0, 2_560_000, 0, -10_000])
         let grid = try plan(scene, "--crs", "EPSG:4326").grid
         // The circle in the square of 512 × 512 pixels has 206,000 of them.
         #expect((150_000...450_000).contains(grid.columns * grid.rows), "\(grid)")
@@ -94,7 +96,7 @@ import Testing
 
     /// The planner chooses the colour range if the user gives none.
     @Test func anExpressionTakesItsRangeFromTheScenes() throws {
-        let scene = try scenes.write()
+        let scene = try scenes.write(edge: 512)
         let words = ["--expression", "sum=nir+red", "--expression", "own=(nir-red)/(nir+red)"]
         let layers = try plan(scene, words[0], words[1], words[2], words[3]).layers
         // Samples of 2000 to 5000, each a ten-thousandth: sums of 0.4 to 1 that are rarely at the ends.
@@ -114,7 +116,7 @@ import Testing
     func noPixelIsLostWhereFourTilesMeet(words: [String]) throws {
         let tiles = try [(0, 0), (1, 0), (0, 1), (1, 1)].map { column, row in
             try scenes.write(
-                "t\(column)\(row).tif", edge: 64,
+                "t\(column)\(row).tif",
                 transform: [600_000 + Double(column) * 640, 10, 0, 5_100_000 - Double(row) * 640, 0, -10])
         }
         let ending = try Program.run(

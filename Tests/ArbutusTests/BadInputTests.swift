@@ -34,7 +34,7 @@ struct BadInputTests {
             scenes.arguments(folder + "/no.tif"), "no.tif", "no such file or folder", "check the path")
         #expect(mkfifo(folder + "/pipe", 0o600) == 0)
         try expectRefusal(scenes.arguments(folder + "/pipe"), "it is a pipe, a socket or a device")
-        let file = try scenes.write("cut.tif")
+        let file = try scenes.write("cut.tif", edge: 512)
         try scenes.cut(file, to: 0.0001)
         try expectRefusal(scenes.arguments(file), "cut.tif: ", "remove the file from the job")
     }
@@ -54,7 +54,7 @@ struct BadInputTests {
 
     @Test(arguments: [0.3, 0.6, 0.999])
     func aCutSceneLeavesMarkedHolesOrFailsAsAsked(share: Double) throws {
-        let file = try scenes.write()
+        let file = try scenes.write(edge: 512)
         try scenes.cut(file, to: share)
         try expectRefusal(
             scenes.arguments(file, "--on-error", "fail"), "scene.tif at pixel", "restore the file")
@@ -126,15 +126,17 @@ struct BadInputTests {
     }
 
     /// The next file opened would get a closed stream's descriptor, and messages would end up in it.
-    @Test(arguments: ["2>&-", "<&-", "2>&- <&-"])
-    func closedStreamsDoNotSpoilTheMosaic(shell: String) throws {
+    @Test func closedStreamsDoNotSpoilTheMosaic() throws {
         let scene = try scenes.write()
         _ = try Program.run(scenes.arguments(scene, "--out", scenes.path + "/plain"))
-        let result = try Program.run(scenes.arguments(scene, "--store", scenes.path + "/other"), shell: shell)
-        #expect(result.code == 0)
-        for name in ["ndvi.tif", "ndvi.png"] {
-            let found = try Data(contentsOf: URL(filePath: "\(scenes.out)/\(name)"))
-            #expect(try found == Data(contentsOf: URL(filePath: "\(scenes.path)/plain/\(name)")))
+        for (number, shell) in ["2>&-", "<&-", "2>&- <&-"].enumerated() {
+            let (out, store) = ("\(scenes.path)/out-\(number)", "\(scenes.path)/store-\(number)")
+            let words = scenes.arguments(scene, "--out", out, "--store", store)
+            #expect(try Program.run(words, shell: shell).code == 0, "\(shell)")
+            for name in ["ndvi.tif", "ndvi.png"] {
+                let expected = try Data(contentsOf: URL(filePath: "\(scenes.path)/plain/\(name)"))
+                #expect(try Data(contentsOf: URL(filePath: "\(out)/\(name)")) == expected, "\(shell)")
+            }
         }
     }
 
@@ -188,7 +190,7 @@ struct BadInputTests {
         #expect(result.code == 0)
         let json = try JSONSerialization.jsonObject(with: Data(result.output.utf8)) as? [String: Any]
         let counts = (json?["products"] as? [[String: Any]])?.first?["counts"] as? [String: Any]
-        #expect(counts?["valid"] as? Int == 512 * 512, "\(result.output)")
+        #expect(counts?["valid"] as? Int == 64 * 64, "\(result.output)")
     }
 
     @Test func twoNamesOfOneScene() throws {

@@ -22,16 +22,16 @@ struct ProcessTests {
     }
 
     @Test func completionsAreValidShell() throws {
-        for shell in ["bash", "zsh", "fish"] {
+        let scripts = try ["bash", "zsh", "fish"].map { shell in
             let script = try Program.run(["--generate-completion-script", shell])
             #expect(script.code == 0 && script.output.contains("print-request"), "\(shell)")
+            return script.output
         }
-        let script = try Program.run(["--generate-completion-script", "bash"]).output
         let bash = Process()
         bash.executableURL = URL(filePath: "/bin/bash")
         let press =
             "COMP_WORDS=(arbutus run --sel); COMP_CWORD=2; _arbutus arbutus --sel run; echo $COMPREPLY"
-        bash.arguments = ["-c", script + "\n" + press]
+        bash.arguments = ["-c", scripts[0] + "\n" + press]
         let pipe = Pipe()
         bash.standardOutput = pipe
         try bash.run()

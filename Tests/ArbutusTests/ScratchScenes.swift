@@ -1,3 +1,4 @@
+import Basics
 import CGDAL
 import Files
 import Foundation
@@ -33,7 +34,7 @@ final class ScratchScenes {
     ///
     /// - Parameter transform: GDAL's geotransform.
     func write(
-        _ name: String = "scene.tif", edge: Int = 512, bands: Int = 2, type: GDALDataType = GDT_UInt16,
+        _ name: String = "scene.tif", edge: Int = 64, bands: Int = 2, type: GDALDataType = GDT_UInt16,
         crs: Int32? = 32633, transform: [Double] = [600_000, 10, 0, 5_100_000, 0, -10]
     ) throws -> String {
         GDALRuntime.start()
@@ -55,9 +56,10 @@ final class ScratchScenes {
         for number in 1...bands {
             // Noise compresses badly, so truncating the file cuts into the pixel data.
             var state = UInt64(number)
-            var samples = (0..<edge * edge).map { _ -> UInt16 in
+            var samples = [UInt16](repeating: 0, count: edge * edge)
+            countUp(to: samples.count) { place in
                 state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
-                return UInt16(2000 + state >> 40 % 3000)
+                samples[place] = UInt16(2000 + state >> 40 % 3000)
             }
             let status = GDALRasterIO(
                 GDALGetRasterBand(dataset, Int32(number)), GF_Write, 0, 0, Int32(edge), Int32(edge), &samples,

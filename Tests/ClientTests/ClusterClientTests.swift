@@ -60,7 +60,7 @@ import Testing
         let (without, with) = (try await ServingCluster(), try await ServingCluster())
         let urls = [try without.all[0].url, try with.all[0].url]
         let request = try JSONSerialization.data(
-            withJSONObject: ["scenes": try with.scenes(), "indices": ["ndvi"]])
+            withJSONObject: ["scenes": try with.scenes(size: 64), "indices": ["ndvi"]])
         let id = ClusterClient.newJobID()
         _ = try await client([urls[1]]).submit(request, id: id)
         #expect(try await JobWatch(client([urls[1]]), job: id).run { _ in }.ending == .done)
@@ -132,7 +132,7 @@ import Testing
     /// Both replica nodes stop at once; the third node has some task results, and finds the scenes.
     @Test(.timeLimit(.minutes(3))) func aMosaicThatNoLiveNodeHasIsAssembledAgain() async throws {
         let cluster = try await ServingCluster(3)
-        let scenes = try cluster.scenes()
+        let scenes = try cluster.scenes(size: 64)
         let request = try JSONSerialization.data(withJSONObject: ["scenes": scenes, "indices": ["ndvi"]])
         let first = client([try cluster.all[0].url])
         let id = ClusterClient.newJobID()

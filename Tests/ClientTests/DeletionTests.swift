@@ -12,7 +12,7 @@ import Testing
     @Test(.timeLimit(.minutes(3))) func jobsAreDeletedInEachState() async throws {
         let cluster = try await ServingCluster()
         let api = client([try cluster.all[0].url])
-        let scenes = try cluster.scenes()
+        let scenes = try cluster.scenes(size: 64)
         let request = try JSONSerialization.data(withJSONObject: ["scenes": scenes, "indices": ["ndvi"]])
         let id = ClusterClient.newJobID()
         _ = try await api.submit(request, id: id)

@@ -86,7 +86,7 @@ import Testing
     }
 
     /// Whatever the first node answers, the others are asked.
-    @Test(arguments: [500, 502, 403, 404, 200]) func fetchPassesANodeInTrouble(status: Int) async throws {
+    @Test func fetchPassesANodeInTrouble() async throws {
         let cluster = try await ServingCluster()
         let url = try cluster.all[0].url
         let request = try JSONSerialization.data(withJSONObject: [
@@ -95,13 +95,15 @@ import Testing
         let id = ClusterClient.newJobID()
         _ = try await client([url]).submit(request, id: id)
         #expect(try await JobWatch(client([url]), job: id).run { _ in }.ending == .done)
-        let troubled = try MockServer { _ in .init(status: status) }
-        let nodes = ["--node", troubled.address, "--node", url.text]
-        #expect(
-            await arbutus(["fetch", String(id.prefix(8)), "--out", cluster.folder + "/out"] + nodes) == 0)
-        #expect(FileManager.default.fileExists(atPath: cluster.folder + "/out/sheets/0-0/ndvi.tif"))
-        let api = client([try NodeURL(troubled.address), url])
-        #expect(try await api.sheets(of: id).sheets.count == 1)
+        for status in [500, 502, 403, 404, 200] {
+            let troubled = try MockServer { _ in .init(status: status) }
+            let nodes = ["--node", troubled.address, "--node", url.text]
+            let out = cluster.folder + "/out-\(status)"
+            #expect(await arbutus(["fetch", String(id.prefix(8)), "--out", out] + nodes) == 0, "\(status)")
+            #expect(FileManager.default.fileExists(atPath: out + "/sheets/0-0/ndvi.tif"), "\(status)")
+            let api = client([try NodeURL(troubled.address), url])
+            #expect(try await api.sheets(of: id).sheets.count == 1, "\(status)")
+        }
         try await cluster.stop()
     }
 }

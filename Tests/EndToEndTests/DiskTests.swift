@@ -9,7 +9,7 @@ struct DiskTests {
     enum Damage: CaseIterable { case cutInHalf, zeroedPages, noise, empty }
 
     @Test(.timeLimit(.minutes(5))) func aNodeRecoversFromACorruptJournal() async throws {
-        let cluster = try LocalCluster(2)
+        let cluster = try LocalCluster(2, rows: 32)
         try await cluster.startAll()
         let job = try await cluster.submit(3, to: cluster.nodes[0])
         try await cluster.expectSuccess(3, job)

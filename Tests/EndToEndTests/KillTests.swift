@@ -9,7 +9,7 @@ struct KillTests {
     @Test(.timeLimit(.minutes(5))) func aJobSurvivesItsCoordinatorAndTheNodeKnowsItWhenItComesBack()
         async throws
     {
-        let cluster = try LocalCluster(3)
+        let cluster = try LocalCluster(3, rows: 32)
         try cluster.hold(after: 1)
         try await cluster.startAll()
         let job = try await cluster.submit(1, to: cluster.nodes[1])

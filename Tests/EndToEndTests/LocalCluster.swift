@@ -12,9 +12,11 @@ final class LocalCluster: Sendable {
 
     /// Creates nodes on loopback without starting them.
     ///
-    /// - Parameter folders: overrides the data folders of individual nodes, by index.
-    convenience init(_ count: Int, folders: [Int: String] = [:]) throws {
-        try self.init { folder in
+    /// - Parameters:
+    ///   - rows: the scene's height in pixels. Up to 512 rows give eight tasks.
+    ///   - folders: overrides the data folders of individual nodes, by index.
+    convenience init(_ count: Int, rows: Int = 3072, folders: [Int: String] = [:]) throws {
+        try self.init(columns: 4096, rows: rows) { folder in
             try (0..<count).map { try NodeProcess("n\($0)", folder: folders[$0] ?? folder) }
         }
     }
@@ -23,9 +25,12 @@ final class LocalCluster: Sendable {
     ///
     /// - Parameters:
     ///   - provider: the only node that has the scene and serves it to the others. If nil, all have it.
-    ///   - edge: the scene's side length in pixels, or nil for the default size.
-    convenience init(on network: TestNetwork, provider: Int? = nil, edge: Int? = nil) throws {
-        try self.init(columns: edge ?? 4096, rows: edge ?? 3072) { folder in
+    ///   - columns: the scene's width in pixels.
+    ///   - rows: the scene's height in pixels.
+    convenience init(
+        on network: TestNetwork, provider: Int? = nil, columns: Int = 4096, rows: Int = 3072
+    ) throws {
+        try self.init(columns: columns, rows: rows) { folder in
             let scenes = folder + "/scenes"
             // A mount under `ip netns exec` is private, so it hides the scenes from this node alone.
             let hiding = ["sh", "-c", #"mount -t tmpfs none "$0" && exec "$@""#, scenes]
@@ -39,9 +44,7 @@ final class LocalCluster: Sendable {
         }
     }
 
-    private init(
-        columns: Int = 4096, rows: Int = 3072, _ make: (_ folder: String) throws -> [NodeProcess]
-    ) throws {
+    private init(columns: Int, rows: Int, _ make: (_ folder: String) throws -> [NodeProcess]) throws {
         folder = NSTemporaryDirectory() + "arbutus-cluster-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         keyFile = folder + "/cluster.key"

@@ -10,7 +10,7 @@ struct NetworkTests {
     /// Drops 20 % of the gossip datagrams but only 5 % of TCP packets, because TCP crawls at higher loss.
     @Test(.timeLimit(.minutes(5))) func aJobEndsThoughPacketsAreLost() async throws {
         let network = try TestNetwork(3)
-        let cluster = try LocalCluster(on: network)
+        let cluster = try LocalCluster(on: network, rows: 128)
         for index in 0..<3 {
             try network.drop(
                 at: index,
@@ -24,7 +24,7 @@ struct NetworkTests {
     /// Drops 20 % of all packets. A transfer whose connection breaks resumes on the next one.
     @Test(.tags(.nightly), .timeLimit(.minutes(5))) func transfersResumeUnderHeavyPacketLoss() async throws {
         let network = try TestNetwork(3)
-        let cluster = try LocalCluster(on: network, provider: 0, edge: 600)
+        let cluster = try LocalCluster(on: network, provider: 0, columns: 600, rows: 600)
         try await cluster.startAll()
         for index in 0..<3 { try network.drop(at: index, ["iifname eth0 numgen random mod 100 < 20"]) }
         let job = try await cluster.submit(10, to: cluster.nodes[1])

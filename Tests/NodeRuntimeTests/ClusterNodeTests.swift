@@ -41,9 +41,7 @@ import Wire
         let group = try NodeGroup()
         for name in ["a", "b", "c"] { try await group.start(name) }
         try await group.waitForMembers()
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/scene", columns: 3000, rows: 2600)]
-        request.indices = ["ndvi"]
+        let request = try TestScene.request(group.folder + "/scene", columns: 3000, rows: 520)
         let (job, copies) = try await group.nodes[1].submit(request)
         #expect(copies >= 2)
         #expect(try await group.nodes[0].end(of: job).state == .complete)
@@ -81,9 +79,7 @@ import Wire
         for name in ["a", "b"] { try await group.start(name) }
         let other = try await group.start("c", engine: "different engine")
         try await group.waitForMembers()
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/scene", columns: 3000, rows: 2600)]
-        request.indices = ["ndvi"]
+        let request = try TestScene.request(group.folder + "/scene", columns: 18000, rows: 16)
         let (job, _) = try await other.submit(request)
         try await eventually("the job is complete on every node") {
             for node in group.nodes {
@@ -148,9 +144,7 @@ import Wire
         let reader = try await group.start("b", readsScenesLocally: false)
         try await group.start("c", readsScenesLocally: false)
         try await group.waitForMembers()
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(scenes + "/s", columns: 3000, rows: 2600)]
-        request.indices = ["ndvi"]
+        let request = try TestScene.request(scenes + "/s", columns: 18000, rows: 16)
         let (job, _) = try await reader.submit(request)
         try await eventually("the job is complete on every node") {
             for node in group.nodes {

@@ -18,12 +18,7 @@ import Testing
     }
 
     private func ndvi(_ group: NodeGroup, columns: Int = 1100) throws -> MosaicRequest {
-        var request = MosaicRequest()
-        request.scenes = [
-            try TestScene.write("\(group.folder)/scene-\(columns)", columns: columns, rows: 700)
-        ]
-        request.indices = ["ndvi"]
-        return request
+        try TestScene.request("\(group.folder)/scene-\(columns)", columns: columns, rows: 40)
     }
 
     private func waitForCompletion(_ job: JobID, _ group: NodeGroup) async throws {

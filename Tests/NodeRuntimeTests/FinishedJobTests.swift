@@ -17,9 +17,8 @@ import Wire
     func aJobWhoseSecondRunFailedGetsItsFilesBack(isSpoiledByFormerRelease: Bool, sheets: Int?) async throws {
         let group = try NodeGroup()
         let first = try await group.start("a")
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/s", columns: 700, rows: 200)]
-        (request.indices, request.sheets) = (["ndvi"], sheets)
+        var request = try TestScene.request(group.folder + "/s", columns: 700, rows: 40)
+        request.sheets = sheets
         let (job, _) = try await first.submit(request)
         let before = try await first.outputs(of: first.end(of: job)).map(\.digest).sorted()
         try await eventually("the header is beside the files") {

@@ -38,13 +38,11 @@ import Testing
             names[node.id] = name
         }
         try await waitForFullMembership(group)
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/scene", columns: 1100, rows: 1100)]
-        request.indices = ["ndvi"]
+        let request = try TestScene.request(group.folder + "/scene", columns: 4400, rows: 16)
         let receiver = group.nodes[1]
         // Round down, because histories only store milliseconds.
         let began = Date().timeIntervalSince1970.rounded(.down)
-        let (id, _) = try await CurrentClient.$client.withValue("10.0.0.7") { [request] in
+        let (id, _) = try await CurrentClient.$client.withValue("10.0.0.7") {
             try await receiver.submit(request)
         }
         let end = try await receiver.end(of: id)

@@ -30,8 +30,7 @@ import Wire
 
     /// Writes two neighbouring tiles, one per node, and a copy of the first tile on the second node.
     private func write(in folder: String) throws -> (first: String, second: String) {
-        let paths = try SampleWriter(SampleOptions(outputFolder: folder + "/disk-a", size: 512)).write { _ in
-        }
+        let paths = try SampleWriter(SampleOptions(outputFolder: folder + "/disk-a", size: 200)).write()
         let name = { (path: String) in (path as NSString).lastPathComponent }
         let files = FileManager.default
         try files.createDirectory(atPath: folder + "/disk-b/copies", withIntermediateDirectories: true)

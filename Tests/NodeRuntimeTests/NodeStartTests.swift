@@ -79,9 +79,7 @@ import Testing
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         let c = try await group.start("c")
         try await group.waitForMembers()
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/s", columns: 3000, rows: 2600)]
-        request.indices = ["ndvi"]
+        let request = try TestScene.request(group.folder + "/s", columns: 18000, rows: 16)
         let (job, _) = try await a.submit(request)
         try await eventually("c knows the job") { await c.job(job) != nil }
         await group.stop(c)

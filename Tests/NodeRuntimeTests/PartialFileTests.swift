@@ -1,3 +1,4 @@
+import Basics
 import Blobs
 import Foundation
 import Testing
@@ -6,13 +7,18 @@ import Testing
 
 /// Tests that a partly downloaded file can be reopened and completed.
 @Suite struct PartialFileTests {
+    private static let whole = [UInt8](unsafeUninitializedCapacity: 2_500_003) { bytes, count in
+        count = 2_500_003
+        countUp(to: count) { bytes[$0] = UInt8(truncatingIfNeeded: $0 ^ $0 >> 11) }
+    }
+
     /// Writes chunks of odd sizes, with and without the page cache, and resumes at an unaligned offset.
     @Test(arguments: [false, true], [0, 1_300_001]) func aReopenedFileKeepsItsBytes(
         bypassesCache: Bool, first: Int
     ) throws {
         let path = NSTemporaryDirectory() + "arbutus-partial-\(UUID().uuidString)"
         defer { unlink(path) }
-        let whole = (0..<2_500_003).map { UInt8(truncatingIfNeeded: $0 ^ $0 >> 11) }
+        let whole = Self.whole
         func opened(upTo end: Int, expecting length: Int) throws -> PartialFile {
             let file = try PartialFile(path, bypassingCache: bypassesCache)
             #expect(file.length == length)

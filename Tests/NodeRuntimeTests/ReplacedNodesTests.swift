@@ -13,9 +13,8 @@ import Wire
 /// Tests that a finished mosaic stays available while nodes are drained, removed and replaced.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct ReplacedNodesTests {
     private func request(_ group: NodeGroup, sheets: Int?) throws -> MosaicRequest {
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/s", columns: 600, rows: 40)]
-        (request.indices, request.sheets) = (["ndvi"], sheets)
+        var request = try TestScene.request(group.folder + "/s", columns: 600, rows: 40)
+        request.sheets = sheets
         return request
     }
 

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import Requests
 import Testing
 
 @testable import Files
@@ -32,6 +33,14 @@ enum TestScene {
             #expect(done == CE_None)
         }
         return path
+    }
+
+    /// Writes a scene and returns a request for its NDVI. A strip of a few rows gives many cheap tasks.
+    static func request(_ path: String, columns: Int, rows: Int) throws -> MosaicRequest {
+        var request = MosaicRequest()
+        request.scenes = [try write(path, columns: columns, rows: rows)]
+        request.indices = ["ndvi"]
+        return request
     }
 
     /// Packs a folder into a zip archive.

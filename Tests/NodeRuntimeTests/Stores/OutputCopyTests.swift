@@ -1,3 +1,4 @@
+import Basics
 import Blobs
 import CGDAL
 import Cluster
@@ -17,6 +18,16 @@ final class SampleOutputs {
     let disk: OutputStore
     let manifest: OutputManifest
 
+    /// Each file is a prefix of these bytes, in which no word repeats.
+    private static let content: Data = {
+        var data = Data(count: 21 << 20)
+        data.withUnsafeMutableBytes { (bytes: UnsafeMutableRawBufferPointer) in
+            let words = bytes.bindMemory(to: Int.self)
+            countUp(to: words.count) { words[$0] = $0 &* 0x1e37_79b9_7f4a_7c15 }
+        }
+        return data
+    }()
+
     init() throws {
         disk = try OutputStore(folder: folder, node: "1")
         let work = disk.workFolder()
@@ -25,10 +36,10 @@ final class SampleOutputs {
             "mosaic.json": 700, "ndvi.png": 5 << 20, "ndvi.tif": 20 << 20 + 5, "provenance.json": 900,
         ]
         let files = try sizes.map { name, size in
-            let words = (0...size / 8).map { UInt64($0) &* 0x9e37_79b9_7f4a_7c15 }
-            let bytes = words.withUnsafeBytes { Array($0.prefix(size)) }
-            try Data(bytes).write(to: URL(filePath: "\(work)/\(name)"))
-            return WrittenFile(name: name, bytes: size, digest: "\(ContentHash(of: bytes))")
+            let bytes = Self.content.prefix(size)
+            try bytes.write(to: URL(filePath: "\(work)/\(name)"))
+            let digest = bytes.withUnsafeBytes { ContentHash(of: $0) }
+            return WrittenFile(name: name, bytes: size, digest: "\(digest)")
         }
         manifest = try #require(
             disk.manifest(disk.publish(OutputManifest(files: files), of: JobID(high: 1, low: 1), from: work)))
@@ -57,7 +68,7 @@ final class SampleOutputs {
 }
 
 /// Tests copying outputs to a local folder.
-@Suite(.tags(.sockets)) struct FolderCopyTests {
+@Suite(.tags(.sockets, .sharedFixture)) struct FolderCopyTests {
     @Test func aCopyIsWholeAndLeavesNoParts() throws {
         let outputs = try SampleOutputs()
         let folder = outputs.folder + "/team"
@@ -90,7 +101,7 @@ final class SampleOutputs {
 }
 
 /// Tests copying outputs to mock S3 and Azure servers.
-@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct ServerCopyTests {
+@Suite(.tags(.sockets, .sharedFixture), .serialized, .timeLimit(.minutes(3))) struct ServerCopyTests {
     /// A part that fails leaves nothing under the file's name, and the next try sends only what is missing.
     private func resumes(
         _ server: ObjectStorage, _ address: StoreAddress, refusing part: String, small: String

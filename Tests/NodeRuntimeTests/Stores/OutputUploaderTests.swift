@@ -13,9 +13,7 @@ import Testing
 @Suite(.tags(.sockets), .timeLimit(.minutes(3))) struct OutputUploaderTests {
     /// Runs a job, and waits until its outputs have two replicas, or one on a single node.
     private func finishedJob(_ group: NodeGroup) async throws -> JobView {
-        var request = MosaicRequest()
-        request.scenes = [try TestScene.write(group.folder + "/scene", columns: 700, rows: 600)]
-        request.indices = ["ndvi"]
+        let request = try TestScene.request(group.folder + "/scene", columns: 700, rows: 40)
         let node = group.nodes[0]
         let job = try await node.submit(request).id
         try await eventually("the job is complete") {
