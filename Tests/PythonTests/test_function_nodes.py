@@ -4,8 +4,6 @@ import json
 import os
 import socket
 import subprocess
-import sys
-import sysconfig
 import urllib.error
 import urllib.request
 
@@ -14,7 +12,7 @@ import numpy as np
 import pytest
 import rasterio
 from cluster import until
-from function_jobs import PYTHON, attempt, write_scenes
+from function_jobs import PYTHON, attempt, install_python, write_scenes
 from harness import WORK
 from rain_jobs import Nodes, assert_same_files, call
 
@@ -26,18 +24,24 @@ pytestmark = pytest.mark.skipif(
 )
 
 
+@pytest.fixture(scope="module", autouse=True)
+def interpreter(work_folder):
+    install_python()
+
+
 @pytest.fixture(scope="module")
 def scenes():
-    return write_scenes(WORK / "rain", size=(1100, 640))
+    return write_scenes(WORK / "rain", size=(1000, 520))
 
 
 @pytest.fixture(scope="module")
 def expected(scenes):
     # The id in mosaic.json depends on the installed packages, and a sandbox has no PYTHONPATH.
     variables = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
-    assert (
-        attempt("run", scenes, *BLUR, "--out", "expected", "--store", "store", env=variables).returncode == 0
+    done = attempt(
+        "run", scenes, *BLUR, "--out", "expected", "--store", "store", "--threads", 1, env=variables
     )
+    assert done.returncode == 0, done.stderr
     return WORK / "expected"
 
 
@@ -113,20 +117,8 @@ def test_a_failure_ends_the_job_and_no_node(how, message, nodes, scenes):
     assert [process.poll() for process in nodes.processes] == [None] * 3
 
 
-def environment(folder, package):
-    """Returns an interpreter with the packages of this one, and one more."""
-    subprocess.run([sys.executable, "-m", "venv", "--without-pip", folder], check=True)
-    site = next(folder.glob("lib/*/site-packages"))
-    # Links are quick, but only possible within one file system.
-    copy = ["cp", "-aT", sysconfig.get_path("purelib"), site]
-    if subprocess.run([*copy, "--link"], capture_output=True).returncode != 0:
-        subprocess.run(copy, check=True)
-    (site / f"{package}.dist-info").mkdir()
-    return folder / "bin/python"
-
-
 def test_nodes_with_other_packages_do_not_help(scenes, expected, tmp_path):
-    other = environment(tmp_path / "other", "extra-1.0")
+    other = install_python(tmp_path / "other", "extra-1.0")
     options = {0: ("--python", other), 1: PYTHON, 2: PYTHON}
     with Nodes(tmp_path, 3, scenes, options=options) as nodes:
         job = nodes.submit(scenes, *BLUR)
@@ -182,7 +174,7 @@ def look(ds, paths, port, weights):
 
 def test_only_permitted_tokens_run_functions_and_these_see_nothing(scenes, tmp_path):
     # The token is inside the interpreter's folder, which the sandbox shows.
-    python = environment(tmp_path / "python", "extra-1.0")
+    python = install_python(tmp_path / "python", "extra-1.0")
     token, key = tmp_path / "python/token", tmp_path / "key"
     for path in token, key:
         path.touch(0o600)

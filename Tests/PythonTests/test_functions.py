@@ -18,11 +18,16 @@ import pytest
 import scipy.ndimage
 import shapely
 import xarray as xr
-from function_jobs import PYTHON, attempt, write_scenes
+from function_jobs import INTERPRETER, PYTHON, attempt, install_python, write_scenes
 from harness import PROGRAM, ROOT, WORK
 from rain_jobs import assert_same_files, call
 
 DAYS = "--index", "rain", "--each", "date"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def interpreter(work_folder):
+    install_python()
 
 
 @pytest.fixture(scope="module")
@@ -31,10 +36,13 @@ def scenes():
 
 
 @pytest.fixture
-def run(tmp_path):
+def run(tmp_path, monkeypatch):
+    """Each thread has a worker of its own, so jobs have one thread unless they ask for more."""
+    monkeypatch.setattr(sys, "executable", str(INTERPRETER))
     folders = (tmp_path / f"out{number}" for number in range(100))
+    usual = {"index": "rain", "png": False, "threads": 1}
     return lambda *scenes, **options: ab.run(
-        *scenes, out=next(folders), store=tmp_path / "store", progress=False, **{"index": "rain", **options}
+        *scenes, out=next(folders), store=tmp_path / "store", progress=False, **usual | options
     )
 
 
@@ -64,7 +72,7 @@ def shapes(*geometries):
 
 
 OPTIONS = [
-    {"each": "date"},
+    {"each": "date", "threads": 2},
     {
         "each": "month",
         "select": "median",
@@ -81,11 +89,11 @@ def test_chunks_give_what_the_whole_cube_gives(seed, run, tmp_path):
     draw = random.Random(seed)
     size, margin = (draw.randint(515, 700), draw.randint(515, 640)), draw.choice([0, 1, 4, 19])
     folder = write_scenes(tmp_path / "rain", seed, draw.randint(3, 5), size, draw.randint(0, 60))
-    cube = run(folder, png=False, **OPTIONS[seed]).to_xarray().load()
+    cube = run(folder, **OPTIONS[seed]).to_xarray().load()
     expected = reaching(margin)(cube)
     with warnings.catch_warnings():
         warnings.filterwarnings("error", "the function")
-        actual = run(folder, png=False, function=reaching(margin), margin=margin, **OPTIONS[seed]).to_xarray()
+        actual = run(folder, function=reaching(margin), margin=margin, **OPTIONS[seed]).to_xarray()
     assert list(actual.data_vars) == ["near", "place"] and actual.place.ndim == 2
     assert actual.odc.geobox == cube.odc.geobox and actual.indexes["time"].equals(cube.indexes["time"])
     seen = cube.rain.notnull().any("time")
@@ -149,7 +157,7 @@ def test_arguments_files_and_code_decide_what_is_reused(scenes, tmp_path, monkey
             "run", scenes, "--index", "rain", "--function", f"{tmp_path}/scale.py:scale", *PYTHON, "--json",
             "--function-arg", f"factor={factor}", "--function-arg", "label=two words", "--no-png",
             "--function-file", f"table={tmp_path}/table", "--out", tmp_path / "out",
-            "--store", tmp_path / "store",
+            "--store", tmp_path / "store", "--threads", 1,
         )  # fmt: skip
         assert "function: two words" in done.stderr
         assert not list(tmp_path.rglob("function-*")), "the code is left in a temporary folder"
@@ -233,7 +241,8 @@ def test_opening_a_request_or_a_result_runs_no_code(scenes, tmp_path):
 
     mark = tmp_path / "mark"
     out = tmp_path / "out"
-    ab.run(scenes, index="rain", function=functools.partial(touch, mark=str(mark)), out=out, progress=False)
+    function = functools.partial(touch, mark=str(mark))
+    ab.run(scenes, index="rain", function=function, out=out, threads=1, progress=False)
     mark.unlink()
     (tmp_path / "touch.py").write_text(f"open({str(mark)!r}, 'w')\nf = lambda ds: ds\n")
     request = {"scenes": [str(scenes)], "indices": ["rain"], "function": f"{tmp_path}/touch.py:f"}
@@ -263,7 +272,8 @@ def test_the_examples_of_the_manual_run(tmp_path):
     assert len(commands) == 4
     for command, out in commands:
         inputs, name = re.match(r"(.*) --function methods.py:(\w+)", command).groups()
-        for words in f"{command} --out {out} --python {sys.executable}", f"{inputs} --out input":
+        python = sys.executable if name == "classify" else INTERPRETER
+        for words in f"{command} --out {out} --python {python}", f"{inputs} --out input":
             done = subprocess.run(
                 f"{PROGRAM} {words}", shell=True, cwd=tmp_path, capture_output=True, text=True
             )

@@ -1,12 +1,15 @@
 """Scenes and functions for the tests of users' Python functions."""
 
 import datetime
+import re
 import subprocess
 import sys
+import sysconfig
+from pathlib import Path
 
 import numpy as np
 import rasterio
-from harness import PROGRAM
+from harness import PROGRAM, WORK
 
 METHODS = '''
 import ctypes, os, threading
@@ -30,7 +33,7 @@ def unlucky(ds, how):
             ctypes.string_at(0)
         if how == "loop":
             while True:
-                pass
+                threading.Event().wait(1)
         if how == "memory":
             hoard = [np.ones(1 << 22) for _ in range(200)]
             threading.Event().wait()
@@ -38,10 +41,26 @@ def unlucky(ds, how):
             return ds.rename(rain="other")
     return ds
 '''
-PYTHON = "--python", sys.executable
+# Xarray imports Dask and Arrow if they are installed, which doubles the time that a worker takes to start.
+PACKAGES = "numpy", "scipy", "pandas", "xarray", "cloudpickle", "dateutil", "python_dateutil", "packaging"
+INTERPRETER = WORK / "python/bin/python"
+PYTHON = "--python", INTERPRETER
 
 
-def write_scenes(folder, seed=0, days=5, size=(700, 640), shift=37):
+def install_python(folder=INTERPRETER.parents[1], extra=None):
+    """Returns a new interpreter that has only `PACKAGES`, and the record of an `extra` package."""
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", folder], check=True)
+    own, site = Path(sysconfig.get_path("purelib")), next(folder.glob("lib/*/site-packages"))
+    parts = [path for path in own.iterdir() if re.split("[-.]", path.name)[0] in PACKAGES]
+    # Links are quick, but only possible within one file system.
+    if subprocess.run(["cp", "-a", "--link", *parts, site], capture_output=True).returncode != 0:
+        subprocess.run(["cp", "-a", "--remove-destination", *parts, site], check=True)
+    if extra:
+        (site / f"{extra}.dist-info").mkdir()
+    return folder / "bin/python"
+
+
+def write_scenes(folder, seed=0, days=5, size=(540, 530), shift=37):
     """Writes rasters of rain with gaps. Every second one lies further east, so their footprints differ."""
     folder.mkdir(parents=True)
     random = np.random.default_rng(seed)
