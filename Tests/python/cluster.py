@@ -52,13 +52,14 @@ def until(what, condition):
     """Waits for a condition and returns its value. A node that does not answer yet is asked again."""
     end = time.monotonic() + PATIENCE
     failure = None
-    while time.monotonic() < end:
+    while (start := time.monotonic()) < end:
         try:
             if value := condition():
                 return value
         except OSError as error:
             failure = error
-        time.sleep(0.1)
+        # A condition that starts a process is asked less often, so that it leaves the cores to the nodes.
+        time.sleep(min(max(0.1, 2 * (time.monotonic() - start)), 1))
     raise AssertionError(f"not within {PATIENCE} s: {what}") from failure
 
 

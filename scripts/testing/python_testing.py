@@ -1,6 +1,7 @@
 """Lists and runs the tests that pytest finds below a folder. Tests/conftest.py writes the events."""
 
 import json
+import math
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -9,6 +10,8 @@ from . import processes
 from .results import Exit, Result, Test, Verdict
 
 ROOT = Path(__file__).resolve().parents[2]
+# So many files with the tag `short` share a process, and with it their imports.
+SHORT_FILES_PER_BATCH = 3
 
 
 @dataclass(frozen=True)
@@ -24,16 +27,18 @@ class Pytest:
         end = self._call(["--collect-only", self.folder])
         if end.code:
             sys.exit(f"run-tests: pytest cannot list the tests of {self.folder}:\n{end.log}")
-        return [
-            Test(
-                one["id"], one["id"].removeprefix("Tests/"), one["id"].split("::")[0], frozenset(one["tags"])
-            )
-            for one in map(json.loads, end.events)
-        ]
+        tests = []
+        for one in map(json.loads, end.events):
+            file = _file(one["id"])
+            group = str(Path(file).parent) if "short" in one["tags"] else file
+            tests.append(Test(one["id"], one["id"].removeprefix("Tests/"), group, frozenset(one["tags"])))
+        return tests
 
     def batches(self, tests: list[Test]) -> list[list[Test]]:
         """The tests of a file share imports and fixtures, so they share a process."""
-        return [tests]
+        files = sorted({_file(test.id) for test in tests})
+        count = math.ceil(len(files) / SHORT_FILES_PER_BATCH)
+        return [[test for test in tests if _file(test.id) in files[first::count]] for first in range(count)]
 
     def run(self, tests: list[Test]) -> tuple[Exit, list[Result]]:
         end = self._call([f"{ROOT}/{test.id}" for test in tests])
@@ -51,3 +56,7 @@ class Pytest:
                 reason = "\n".join(report["reason"] for report in own if report["outcome"] == verdict)
                 results.append(Result(test, verdict, seconds, reason.strip()))
         return end, results
+
+
+def _file(test_id: str) -> str:
+    return test_id.split("::")[0]

@@ -12,7 +12,8 @@ class Test:
     # The id selects the test in its framework. The name is shown to people.
     id: str
     name: str
-    # Only tests of the same group share a process: a Swift module, or a file of Python or JavaScript.
+    # Only tests of the same group share a process: a Swift module, a file of Python or JavaScript, or the
+    # short Python files of a folder.
     group: str
     tags: frozenset[str]
 
