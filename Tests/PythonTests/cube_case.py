@@ -37,6 +37,11 @@ def cube(days=3, rows=6, columns=8, kind="float32", step=0.25):
     )
 
 
+def in_month(month, data):
+    """Moves a cube from January to another month, so that one job can read several cubes side by side."""
+    return data.assign_coords(time=data.indexes["time"] + pandas.DateOffset(months=month - 1))
+
+
 def projected(mapping, x, y, units="m"):
     data = cube(2, len(y), len(x)).rename(lat="y", lon="x")
     data = data.assign_coords(
@@ -136,8 +141,9 @@ class Case(unittest.TestCase):
         return found
 
     def gives(self, path, wanted, index="v"):
-        """Returns the dates."""
-        found = self.made(path, "--index", index, "--each", "date")
+        """Returns the dates. `path` may be a list of files with different dates."""
+        paths = path if isinstance(path, list) else [path]
+        found = self.made(*paths, "--index", index, "--each", "date")
         assert_allclose(list(found.values()), wanted, rtol=1e-6)
         return [name[-10:] for name in found]
 

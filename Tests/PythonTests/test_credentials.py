@@ -6,9 +6,12 @@ import json
 import sqlite3
 import threading
 
+import arbutus_eo as ab
 import pytest
 from administration import attempt, succeed, token_options, wait_for_members, write_scene
-from cluster import Cluster
+from cluster import Cluster, until
+
+pytestmark = pytest.mark.short
 
 LOGINS = {
     "bearer": {"GDAL_HTTP_AUTH": "BEARER", "GDAL_HTTP_BEARER": "secret"},
@@ -72,6 +75,13 @@ def write_vrt(path, source):
     return path
 
 
+def ending(client, scene):
+    """Returns the status of a job over one scene, once it has ended."""
+    job = client.job(client.ask("/processes/mosaic/execution", {"inputs": {"scenes": [str(scene)]}})["jobID"])
+    until("the job ends", lambda: job.status["state"] != "running")
+    return job.status
+
+
 @pytest.mark.parametrize("kind", [*LOGINS, *LOGIN_FILES])
 def test_no_route_leads_a_login_to_a_server_of_a_user(tmp_path, servers, kind):
     archive, other = servers
@@ -81,10 +91,9 @@ def test_no_route_leads_a_login_to_a_server_of_a_user(tmp_path, servers, kind):
     }
     with Cluster(tmp_path, 1, tmp_path, {0: variables}, token_options(tmp_path / "token")) as nodes:
         assert archive.url in nodes.log(0)
-        user = {"node": nodes.address(0), "token": succeed("token", "new", "ann", node=nodes.address(0))}
-        succeed("submit", f"{archive.url}/a.tif", "--watch", **user)
-        refused = attempt("submit", f"{other.url}/a.tif", "--watch", **user)
-        assert f"add {other.url} to work.credential_hosts" in refused.stderr
+        user = ab.Client(nodes.address(0), token=succeed("token", "new", "ann", node=nodes.address(0)))
+        assert ending(user, f"{archive.url}/a.tif")["state"] == "complete"
+        assert f"add {other.url} to work.credential_hosts" in ending(user, f"{other.url}/a.tif")["message"]
         for scene in (
             f"{archive.url}/to/{other.server_port}/b.tif",
             f"/vsicurl?url={archive.url}/to/{other.server_port}/c.tif",
@@ -93,7 +102,7 @@ def test_no_route_leads_a_login_to_a_server_of_a_user(tmp_path, servers, kind):
             f"{other.url}/f.zip",
             write_vrt(tmp_path / "plain.vrt", f"{other.url}/g.tif"),
         ):
-            assert attempt("submit", scene, "--watch", **user).returncode, scene
+            assert ending(user, scene)["state"] == "failed", scene
         assert len(other.logins) >= 4 and not any(other.logins)
 
 

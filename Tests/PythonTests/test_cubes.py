@@ -17,7 +17,7 @@ import rasterio.shutil
 import xarray
 import zarr
 from cluster import Cluster
-from cube_case import RANDOM, Case, Files, cube, fresh, netcdf, projected, stack, store
+from cube_case import RANDOM, Case, Files, cube, fresh, in_month, netcdf, projected, stack, store
 from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose, assert_array_equal
 
@@ -131,43 +131,39 @@ class Meanings(Case):
             self.assertEqual(self.gives(way(one := cube().isel(time=1)), [one.v]), ["2021-01-02"])
 
     def test_numbers(self):
-        for kind, (stored, attributes, wanted) in itertools.product(
-            ["NETCDF4", "NETCDF3_64BIT_DATA"],
-            [
-                (
-                    np.float32([1, -99.9, -77, 0]),
-                    {"missing_value": np.float32([-99.9, -77])},
-                    [1, np.nan, np.nan, 0],
-                ),
-                (np.int8([-5, -128, 100, 0]), {"valid_range": np.int8([-100, 99])}, [-5, np.nan, np.nan, 0]),
-                (
-                    np.int16([-2, -1, 3, 0]),
-                    {"_Unsigned": "true", "missing_value": np.int16(-1)},
-                    [65534, np.nan, 3, 0],
-                ),
-                (
-                    np.array([4, -32767, 6, 0], ">i2"),
-                    {"scale_factor": 0.5, "add_offset": 1.0},
-                    [3, np.nan, 4, 1],
-                ),
-            ],
+        cases = [
+            (
+                np.float32([1, -99.9, -77, 0]),
+                {"missing_value": np.float32([-99.9, -77])},
+                [1, np.nan, np.nan, 0],
+            ),
+            (np.int8([-5, -128, 100, 0]), {"valid_range": np.int8([-100, 99])}, [-5, np.nan, np.nan, 0]),
+            (
+                np.int16([-2, -1, 3, 0]),
+                {"_Unsigned": "true", "missing_value": np.int16(-1)},
+                [65534, np.nan, 3, 0],
+            ),
+            (np.array([4, -32767, 6, 0], ">i2"), {"scale_factor": 0.5, "add_offset": 1.0}, [3, np.nan, 4, 1]),
+        ]
+        paths, expected = [], {}
+        for month, (kind, (stored, attributes, wanted)) in enumerate(
+            itertools.product(["NETCDF4", "NETCDF3_64BIT_DATA"], cases), 1
         ):
-            with self.subTest(kind, **attributes):
-                with netCDF4.Dataset(path := fresh(".nc"), "w", format=kind) as file:
-                    for name in "time", "lat", "lon":
-                        file.createDimension(name, 2)
-                        file.createVariable(name, "f8", name)[:] = [1, 0] if name == "lat" else [0, 1]
-                    file["time"].units = "days since 2000-01-01"
-                    layout = (
-                        {"chunksizes": (1, 2, 2), "zlib": True, "endian": "big"} if kind == "NETCDF4" else {}
-                    )
-                    group = file.createGroup("Grid") if layout else file
-                    variable = group.createVariable("v", stored.dtype, ("time", "lat", "lon"), **layout)
-                    variable[0] = stored.reshape(2, 2)
-                    variable.setncatts(attributes)
-                assert_array_equal(
-                    self.made(path, "--index", "v", "--datetime", "2000-01-01")["v"].ravel(), wanted
-                )
+            with netCDF4.Dataset(path := fresh(".nc"), "w", format=kind) as file:
+                for name in "time", "lat", "lon":
+                    file.createDimension(name, 2)
+                    file.createVariable(name, "f8", name)[:] = [1, 0] if name == "lat" else [0, 1]
+                file["time"].units = f"days since 2000-{month:02}-01"
+                layout = {"chunksizes": (1, 2, 2), "zlib": True, "endian": "big"} if kind == "NETCDF4" else {}
+                group = file.createGroup("Grid") if layout else file
+                variable = group.createVariable("v", stored.dtype, ("time", "lat", "lon"), **layout)
+                variable[0] = stored.reshape(2, 2)
+                variable.setncatts(attributes)
+            paths.append(path)
+            expected[f"v_2000-{month:02}-01"] = wanted, f"{kind} with {attributes}"
+        found = self.made(*paths, "--index", "v", "--each", "date")
+        for name, (wanted, case) in expected.items():
+            assert_array_equal(found[name].ravel(), wanted, case)
 
     def test_chunks_that_nobody_wrote(self):
         data = cube()
@@ -176,12 +172,14 @@ class Meanings(Case):
                 :, :2
             ]
         self.gives(path, holed := data.v.where(data.lat > 49.5), "w")
-        for version in 2, 3:
-            self.gives(store(holed.to_dataset(), version, chunks=(1, 2, 4), _FillValue=-5.0), holed)
-            self.gives(
-                store(holed.fillna(0).astype("int16").to_dataset(), version, chunks=(1, 2, 4)),
-                holed.fillna(0),
+        zeroed, paths = holed.fillna(0).astype("int16"), []
+        for version, (values, fill) in itertools.product(
+            (2, 3), [(holed, {"_FillValue": -5.0}), (zeroed, {})]
+        ):
+            paths.append(
+                store(in_month(len(paths) + 1, values.to_dataset()), version, chunks=(1, 2, 4), **fill)
             )
+        self.gives(paths, np.concatenate([holed, zeroed] * 2))
 
     def test_further_axes(self):
         levels = xarray.concat([cube(), cube()], pandas.Index([500, 850], name="level"))
@@ -192,8 +190,9 @@ class Meanings(Case):
             self.gives(path, levels.v[1] - levels.v[0], "d = v_850 - v_500")
             self.refuses(path, "axis level in addition to time; choose one of its values: v_500, v_850")
         named = levels.rename(level="band").assign_coords(band=["rain", "heat"])
-        for path in netcdf(named), netcdf(named, "NETCDF3_CLASSIC"), store(named), store(named, 2):
-            self.gives(path, named.v[1], "heat")
+        ways = [(netcdf, "NETCDF4"), (netcdf, "NETCDF3_CLASSIC"), (store, 3), (store, 2)]
+        paths = [way(in_month(month, named), form) for month, (way, form) in enumerate(ways, 1)]
+        self.gives(paths, np.concatenate([named.v[1]] * 4), "heat")
 
     def test_files_join(self):
         data = cube(4).assign(a=cube(4).v)
@@ -214,40 +213,28 @@ class Meanings(Case):
 
     def test_stacks(self):
         data = cube(3, 40, 50).v
-        days = ["2021-01-01", "2021-01-02", "2021-01-03"]
-        for form, layout in zip(
-            [
-                "%Y_%m_%d_lai",
-                "lai.%Y.%m.%d",
-                "%Y-%m-%d 00:00:00",
-                "X%Y.%m.%d",
-                "%Y%m%dT100319_%Y%m%dT100321_T33TWM_lai",
-                "LC08_044034_%Y%m%d_lai",
-            ],
-            itertools.cycle(
-                [
-                    {"tiled": True, "blockxsize": 16, "blockysize": 16, "compress": "lzw"},
-                    {"interleave": "band"},
-                    {},
-                ]
-            ),
-        ):
-            with self.subTest(form):
-                self.assertEqual(
-                    self.gives(
-                        path := stack(
-                            data.values, list(data.time.dt.strftime(form).values), "lai.tif", **layout
-                        ),
-                        data,
-                        "lai",
-                    ),
-                    days,
-                )
-        assert_array_equal(self.made(path, "--index", "d = b3 - b1")["d"], data[2] - data[0])
+        forms = [
+            "%Y_%m_%d_lai",
+            "lai.%Y.%m.%d",
+            "%Y-%m-%d 00:00:00",
+            "X%Y.%m.%d",
+            "%Y%m%dT100319_%Y%m%dT100321_T33TWM_lai",
+            "LC08_044034_%Y%m%d_lai",
+        ]
+        tiled = {"tiled": True, "blockxsize": 16, "blockysize": 16, "compress": "lzw"}
+        paths = [
+            stack(data.values, list(in_month(month, data).time.dt.strftime(form).values), "lai.tif", **layout)
+            for month, form, layout in zip(range(1, 7), forms, [tiled, {"interleave": "band"}, {}] * 2)
+        ]
+        self.assertEqual(
+            self.gives(paths, np.concatenate([data] * 6), "lai"),
+            [f"2021-0{month}-0{day}" for month in range(1, 7) for day in (1, 2, 3)],
+        )
+        assert_array_equal(self.made(paths[-1], "--index", "d = b3 - b1")["d"], data[2] - data[0])
         path = stack(data.values, ["lai", "lai_1", "lai_2"])
         assert_array_equal(self.made(path, "--index", "lai", "--select", "max")["lai"], data.max("time"))
         assert_array_equal(self.made(path, "--index", "d = lai_2 - lai")["d"], data[2] - data[0])
-        days[2] = "2021-01-05"
+        days = ["2021-01-01", "2021-01-02", "2021-01-05"]
         self.assertEqual(
             self.gives(stack(data.values, name="fire.tif", tags={"Dates": " ".join(days)}), data, "fire"),
             days,
@@ -330,19 +317,21 @@ class Elsewhere(Case):
 
     def test_servers_and_archives(self):
         data = cube().where(lambda own: own.lat > 49).assign(w=cube().v)
-        for path in (
-            netcdf(data, zlib=True),
-            netcdf(data, "NETCDF3_64BIT"),
-            store(data, chunks=(1, 2, 8), shards=(3, 2, 8)),
-            store(data, 2, chunks=(1, 2, 8)),
-        ):
-            for address in f"{self.base}/{path.name}", f"{self.base}/signed/{path.name}?sig=1":
-                with self.subTest(address):
-                    self.gives(address, data.v)
-        self.gives(shutil.make_archive(path, "zip", path), data.v)
-        self.gives(path / "v", data.v)
-        self.gives(bare := shutil.copytree(path, fresh()), data.v)
-        self.gives(f"{self.base}/{bare.name}", data.v)
+        months = [in_month(month, data) for month in range(1, 5)]
+        paths = [
+            netcdf(months[0], zlib=True),
+            netcdf(months[1], "NETCDF3_64BIT"),
+            store(months[2], chunks=(1, 2, 8), shards=(3, 2, 8)),
+            store(months[3], 2, chunks=(1, 2, 8)),
+        ]
+        wanted = np.concatenate([data.v] * 4)
+        self.gives([f"{self.base}/{path.name}" for path in paths], wanted)
+        self.gives([f"{self.base}/signed/{path.name}?sig=1" for path in paths], wanted)
+        zipped, array, bare, path = (store(month, 2, chunks=(1, 2, 8)) for month in months)
+        served = f"{self.base}/{shutil.copytree(path, fresh()).name}"
+        self.gives(
+            [shutil.make_archive(zipped, "zip", zipped), array / "v", bare.rename(fresh()), served], wanted
+        )
         self.refuses(f"{self.base}/signed/{path.name}", "403")
         Files.faults[f"{path.name}/v/1.0.0"] = 403
         self.refuses(f"{self.base}/{path.name}", "403")
@@ -434,6 +423,8 @@ class Elsewhere(Case):
             netcdf(data, "NETCDF3_64BIT"),
             store(data, chunks=(7, 30, 400)),
         ]
+        formula = "--expression", "m = median(v * w)"
+        assert_array_equal(self.made(paths[0], *formula)["m"], (data.v * data.w).median("time"))
         (empty := fresh()).mkdir()
         with Cluster(fresh(), 3, [WORK, empty, empty]) as cluster:
 
@@ -445,9 +436,7 @@ class Elsewhere(Case):
             for path in paths:
                 if path == paths[-1]:
                     cluster.kill(2)
-                words = [path, "--expression", "m = median(v * w)"]
-                assert_array_equal(self.made(*words)["m"], (data.v * data.w).median("time"))
-                done = ask("submit", *words, "--no-png", "--watch")
+                done = ask("submit", path, *formula, "--no-png", "--watch")
                 self.assertEqual(done.returncode, 0, done.stderr + done.stdout)
                 ask("fetch", done.stdout.split()[0], "--out", out := fresh())
                 self.assertEqual((out / "m.tif").read_bytes(), (self.out / "m.tif").read_bytes())

@@ -5,6 +5,7 @@ import re
 import threading
 
 import numpy as np
+import pytest
 import rasterio
 from cluster import PATIENCE
 from cube_case import cube, netcdf, store
@@ -12,6 +13,8 @@ from harness import WORK
 from numpy.testing import assert_allclose
 from rasterio.transform import from_origin
 from server_case import Case, Server, fresh
+
+pytestmark = pytest.mark.short
 
 
 def is_late_chunk(ask, path):
@@ -73,21 +76,20 @@ class Downloads(Case):
 
     def test_chunks_are_requested_together_and_once(self):
         data = cube(40, 90, 90, "float64", 1 / 64)
-        for path in [
-            store(data, 2, chunks=(1, 90, 90)),
-            store(data, chunks=(1, 90, 90), shards=(2, 90, 90), compressors=None),
-            netcdf(data.assign(other=data.v), "NETCDF3_CLASSIC", ["time"]),
-            netcdf(cube(40, 200, 200, "float64", 1 / 64), chunksizes=(1, 200, 200)),
+        wide = cube(40, 200, 200, "float64", 1 / 64)
+        for path, values in [
+            (store(data, 2, chunks=(1, 90, 90)), data.v),
+            (store(data, chunks=(1, 90, 90), shards=(2, 90, 90), compressors=None), data.v),
+            (netcdf(data.assign(other=data.v), "NETCDF3_CLASSIC", ["time"]), data.v),
+            (netcdf(wide, chunksizes=(1, 200, 200)), wide.v),
         ]:
             job = "--expression", "m = sum(v)", "--threads", "1", "--no-png"
             chunks = Barrier(path)
-            server, results = Server(WORK, chunks.answer), []
-            for address in path, f"{server.url}/{path.name}":
-                done = self.call("run", address, *job, "--out", out := fresh())
-                assert done.returncode == 0, done.stderr
-                with rasterio.open(out / "m.tif") as file:
-                    results.append(file.read(1))
-            assert_allclose(*results)
+            server = Server(WORK, chunks.answer)
+            done = self.call("run", f"{server.url}/{path.name}", *job, "--out", out := fresh())
+            assert done.returncode == 0, done.stderr
+            with rasterio.open(out / "m.tif") as file:
+                assert_allclose(file.read(1), values.sum("time"))
             assert chunks.was_full, path
             assert server.bytes() < 1.2 * sum(file.stat().st_size for file in [path, *path.rglob("*")])
 

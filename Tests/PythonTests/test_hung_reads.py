@@ -8,6 +8,8 @@ from cluster import until
 from harness import ROOT
 from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, silent_server, write_rain
 
+pytestmark = pytest.mark.short
+
 
 @pytest.fixture
 def hung_disk(tmp_path):

@@ -8,6 +8,8 @@ import pytest
 from cluster import until
 from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, write_rain
 
+pytestmark = pytest.mark.short
+
 
 def held_process(hold):
     """Returns the next process that has reached the phase."""
@@ -51,7 +53,8 @@ def test_the_third_coordinator_uses_a_child_process(tmp_path, phase):
 
 
 def test_partitions_move_into_child_processes_after_two_deaths(tmp_path):
-    words = [write_rain(tmp_path / "scenes", 6, 2048), *RAIN, "--each", "date"]
+    # This is just large enough for three partitions.
+    words = [write_rain(tmp_path / "scenes", 6, 1856, cell=64), *RAIN, "--each", "date"]
     call("run", *words, "--out", tmp_path / "alone")
     (hold := tmp_path / "hold.partition").touch()
     variables = {n: {"ARBUTUS_HOLD": str(tmp_path / "hold")} for n in range(4)}

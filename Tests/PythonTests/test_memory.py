@@ -1,5 +1,6 @@
 """The memory limit holds for all jobs of a node together, and for `run`."""
 
+import functools
 import json
 import random
 import re
@@ -12,8 +13,10 @@ import numpy as np
 import onnx
 import pytest
 import rasterio
-from harness import PROGRAM
+from harness import PROGRAM, WORK
 from rain_jobs import RAIN, Nodes, call, empty, write_rain
+
+INPUTS = WORK / "in"
 
 
 def write_forest(path, megabytes, seed=0):
@@ -67,9 +70,10 @@ def write_plain(folder, days, size, tile=256):
     return folder
 
 
-def all_kinds_of_jobs(folder, limit):
+@functools.cache
+def all_kinds_of_jobs(limit):
     """Returns jobs by name that each fit into so many MB. The medians and the models need most of that."""
-    folder.mkdir()
+    (folder := INPUTS / str(limit)).mkdir(parents=True)
     deep, wide = write_plain(folder / "deep", limit // 6, 1024), write_plain(folder / "wide", 1, 2048)
     small = write_rain(folder / "small", 2, 64)
     url = f"{catalogue.serve(wide)}/files/{next(wide.iterdir()).name}"
@@ -112,9 +116,9 @@ LIMITS = [256, pytest.param(1000, marks=pytest.mark.nightly)]
 @pytest.mark.parametrize("limit", LIMITS)
 @pytest.mark.parametrize(("seed", "count"), [(1, 1), pytest.param(2, 2, marks=pytest.mark.nightly)])
 def test_jobs_that_need_three_times_the_limit_share_it(tmp_path, limit, seed, count):
-    jobs = list(all_kinds_of_jobs(tmp_path / "in", limit).values())
+    jobs = list(all_kinds_of_jobs(limit).values())
     random.Random(seed).shuffle(jobs)
-    roots = [empty(tmp_path), tmp_path / "in"][-count:]
+    roots = [empty(tmp_path), INPUTS / str(limit)][-count:]
     with Nodes(tmp_path, count, roots, options=["--memory", f"{limit}MB", "--slots", "4"]) as nodes:
         for job in [nodes.submit(*words) for words in jobs]:
             nodes.call("watch", job)
@@ -126,7 +130,7 @@ def test_jobs_that_need_three_times_the_limit_share_it(tmp_path, limit, seed, co
 
 @pytest.mark.parametrize("limit", LIMITS)
 def test_run_keeps_the_limit(tmp_path, limit):
-    jobs = all_kinds_of_jobs(tmp_path / "in", limit)
+    jobs = all_kinds_of_jobs(limit)
     for name in ["warped median", "large tiles", "model", "clip", "table", "server"]:
         words = [*jobs[name], "--memory", f"{limit}MB", "--threads", 4, "--out", tmp_path / name]
         peak = peak_megabytes_of_run(*words)

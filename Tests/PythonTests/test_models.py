@@ -1,5 +1,6 @@
 """Compares trained models with their libraries, series with pandas and scipy, and areas with pyproj."""
 
+import functools
 import json
 import pickle
 
@@ -8,6 +9,7 @@ import geopandas
 import numpy as np
 import pandas
 import pyproj
+import pytest
 import rasterio
 import series
 import shapely
@@ -20,6 +22,8 @@ from scipy import stats
 from series import LEFT, TOP, Cube, read
 from sklearn import cluster, decomposition, ensemble, linear_model, neural_network, preprocessing
 from sklearn.pipeline import make_pipeline
+
+pytestmark = pytest.mark.short
 
 NAMES = np.array(["beech", "larch, old", "spruce"])
 FEATURES = {
@@ -35,16 +39,19 @@ def plots(*boxes):
     return geopandas.GeoDataFrame(geometry=shapes, crs=32633)
 
 
-class Forest(ExpressionCase):
-    """A corner of the forest's 140 dates."""
+@functools.cache
+def forest():
+    """Returns a corner of the forest's 140 dates."""
+    for scene in (ROOT / ".build-data/forest").iterdir():
+        for file in scene.iterdir():
+            series.write(WORK / "forest" / scene.name / file.name, read(file)[:20, :20])
+    return Cube((WORK / "forest").iterdir())
 
+
+class Forest(ExpressionCase):
     @classmethod
     def setUpClass(cls):
-        for scene in (ROOT / ".build-data/forest").iterdir():
-            for file in scene.iterdir():
-                if not (own := WORK / "forest" / scene.name / file.name).exists():
-                    series.write(own, read(file)[:20, :20])
-        cls.cube = Cube((WORK / "forest").iterdir())
+        cls.cube = forest()
         cls.ndvi = cls.cube.index("nir", "red")
         cls.frame = pandas.DataFrame(cls.ndvi.reshape(len(cls.ndvi), -1), cls.cube.times)
 
@@ -156,12 +163,13 @@ class Boosted(Forest):
 
 
 class Land(ExpressionCase):
-    size = 16
+    columns = 16
 
     @classmethod
     def setUpClass(cls):
         cls.folder = WORK / cls.__name__
-        cls.cube = series.land(cls.folder, pandas.date_range("2024-05-03", periods=6, freq="15D"), cls.size)
+        dates = pandas.date_range("2024-05-03", periods=6, freq="15D")
+        cls.cube = series.land(cls.folder, dates, cls.columns, rows=16)
         cls.scenes, cls.bands = (
             cls.cube.scenes,
             np.stack([cls.cube.bands[b] / 1e4 for b in ("red", "nir")], -1),
@@ -262,7 +270,8 @@ class Together(Land):
 
 
 class OnNodes(Land):
-    size = 530
+    # This strip has four sheets.
+    columns = 1540
 
     def test_the_same_bytes_after_a_kill(self):
         formulas = {"kind": "crop()", "drop": "min(ndvi - lag(ndvi, 1))"}

@@ -1,5 +1,6 @@
 """The module `arbutus_eo` with the program and with real nodes on loopback."""
 
+import functools
 import io
 import json
 import os
@@ -46,6 +47,16 @@ def parcels():
     return frame.to_crs(3035)
 
 
+@functools.cache
+def two_indices_by_date():
+    return ab.run(SCENES, each="date", index=["ndvi", "ndwi"], out=WORK / "dates")
+
+
+@functools.cache
+def table_of_parcels():
+    return ab.run(SCENES, fields=parcels(), each="date", out=WORK / "parcels").table()
+
+
 def assert_same_table(found, wanted):
     """The tables of the same fields, whose borders went through different coordinate systems.
 
@@ -63,7 +74,7 @@ def pixels(path):
 
 class ThisMachine(unittest.TestCase):
     def test_a_mosaic_opens_lazily_with_time_place_and_gaps(self):
-        mosaic = ab.run(SCENES, each="date", index=["ndvi", "ndwi"], out=WORK / "dates")
+        mosaic = two_indices_by_date()
         data = mosaic.to_xarray()
         self.assertEqual(sorted(data.data_vars), ["ndvi", "ndwi"])
         self.assertEqual([str(t)[:10] for t in data.time.values], ["2024-07-10", "2024-07-20", "2024-07-30"])
@@ -93,7 +104,7 @@ class ThisMachine(unittest.TestCase):
         self.assertEqual((set(plan.tile), len(plan.attrs["periods"])), ({"33TWM"}, 3))
         with self.assertRaisesRegex(ab.ArbutusError, "unknown index"):
             ab.plan(SCENES, index="nvdi")
-        mosaic = ab.run(SCENES, each="date", index=["ndvi", "ndwi"], out=WORK / "dates")
+        mosaic = two_indices_by_date()
         frame = mosaic.series([15.033, 0], [46.927, 0])
         self.assertEqual(len(frame), 2 * 3 * 2)
         self.assertTrue(frame[frame.point == 1].value.isna().all())
@@ -212,7 +223,7 @@ class ThisMachine(unittest.TestCase):
         self.assertEqual(list(table.field), ["=007", "NA"] * 6)
         self.assertEqual(list(table["from"].dt.day), [10, 10, 20, 20, 30, 30] * 2)
         self.assertEqual(set(table.dtypes.iloc[5:].astype(str)), {"float64"})
-        data = ab.run(SCENES, each="date", index=["ndvi", "ndwi"], out=WORK / "under").to_xarray()
+        data = two_indices_by_date().to_xarray()
         for row in table.itertuples():
             x, y, width = (501000, 5196000, 100) if row.field == "=007" else (502000, 5195000, 200)
             own = data[table["index"][row.Index]].sel(x=slice(x, x + width), y=slice(y + 100, y))
@@ -230,7 +241,7 @@ class ThisMachine(unittest.TestCase):
         with self.assertRaisesRegex(ab.ArbutusError, "made no table"):
             mosaic.table()
         fields = parcels()
-        expected = ab.run(SCENES, fields=fields, each="date", out=WORK / "direct").table()
+        expected = table_of_parcels()
         fields.to_file(WORK / "fields.gpkg")
         named = fields.set_index("name")
         text = "\n" + fields.drop(columns="sown").to_crs(4326).to_json(drop_id=True)
@@ -353,7 +364,7 @@ class OnACluster(unittest.TestCase):
         self.assertEqual(data.sizes["time"], 1)
 
     def test_nodes_measure_fields_that_lie_here(self):
-        expected = ab.run(SCENES, fields=parcels(), each="date", out=WORK / "here").table()
+        expected = table_of_parcels()
         parcels().drop(columns="sown").to_crs(4326).to_file(WORK / "own.geojson")
         for given in (parcels(), WORK / "own.geojson"):
             job = self.lab.submit(SCENES, fields=given, field_id="name", each="date")

@@ -18,6 +18,7 @@ from PIL import Image
 
 SCENES = WORK / "partitions"
 # Both jobs are just large enough for partitions: two of periods, or two COG groups and two PNG groups.
+SIDE = 1856
 SERIES = ["--expression", "wet = rain", "--each", "month", "--range", "0,50"]
 WIDE = [*(f"--expression=e{n} = rain + {n}" for n in range(4)), "--range", "0,50"]
 LON, LAT, TILE = 15.1, 46.9, "10/554/360"
@@ -40,19 +41,19 @@ def alone():
     for month in range(1, 5):
         values = (
             np.random.default_rng(month)
-            .integers(1, 50, (32, 32))
+            .integers(1, 50, (SIDE // 64, SIDE // 64))
             .repeat(64, 0)
             .repeat(64, 1)
             .astype("float32")
         )
-        values[: 2048 if month == 4 else 10] = -9999
+        values[: SIDE if month == 4 else 10] = -9999
         with rasterio.open(
             SCENES / f"rain_2020-0{month}-01.tif",
             "w",
             driver="GTiff",
             count=1,
-            height=2048,
-            width=2048,
+            height=SIDE,
+            width=SIDE,
             dtype="float32",
             crs="EPSG:32633",
             transform=rasterio.Affine(10, 0, 500000, 0, -10, 5200000),

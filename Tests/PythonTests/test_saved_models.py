@@ -13,6 +13,8 @@ from sklearn import ensemble, linear_model, pipeline, preprocessing, svm
 from small_jobs import LEFT, TOP, granule, read, refusal, run, write
 from xgboost import XGBClassifier, XGBRegressor, XGBRFClassifier
 
+pytestmark = pytest.mark.short
+
 APPLY = "--model m=m.onnx --expression 'x = m()'"
 FEW = {"n_estimators": 9, "n_jobs": 1}
 LIGHT = FEW | {"verbose": -1}
@@ -43,7 +45,7 @@ def fitted(estimator, table):
 
 
 def test_link_functions_are_repaired_and_sound_models_accepted(table):
-    for estimator in (
+    estimators = (
         ensemble.HistGradientBoostingRegressor(loss="poisson", max_iter=9),
         ensemble.HistGradientBoostingRegressor(loss="gamma", max_iter=9),
         XGBRegressor(objective="count:poisson", **FEW),
@@ -52,11 +54,16 @@ def test_link_functions_are_repaired_and_sound_models_accepted(table):
         pipeline.make_pipeline(
             preprocessing.StandardScaler(), ensemble.RandomForestClassifier(**FEW, random_state=0)
         ),
-    ):
+    )
+    line = "stack.tif"
+    for n, estimator in enumerate(estimators):
+        fitted(estimator, table)
         for samples in table, None:
-            ab.save_model(fitted(estimator, table), "m.onnx", samples=samples)
-        assert not run(f"stack.tif {APPLY}")
-        assert_allclose(read("x").ravel(), estimator.predict(table), atol=1e-4, err_msg=str(estimator))
+            ab.save_model(estimator, f"m{n}.onnx", samples=samples)
+        line += f" --model m{n}=m{n}.onnx --expression 'x{n} = m{n}()'"
+    assert not run(line)
+    for n, estimator in enumerate(estimators):
+        assert_allclose(read(f"x{n}").ravel(), estimator.predict(table), atol=1e-4, err_msg=str(estimator))
 
 
 def test_other_models_are_refused(table):

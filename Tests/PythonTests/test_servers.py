@@ -117,17 +117,23 @@ class Elsewhere(Case):
     def test_the_variables_of_gdal(self):
         (self.home / "fields").write_text("X-Key: word\n")
         (self.home / "jar").write_text("127.0.0.1\tFALSE\t/\tFALSE\t0\tc\td\n")
-        for name, value, field, sent in [
+        inline = [
             ("USERPWD", "me:word", "Authorization", BASIC),
             ("HEADERS", 'A: b,"X-Key: c,d"', "X-Key", "c,d"),
-            ("HEADER_FILE", f"{self.home}/fields", "X-Key", "word"),
             ("COOKIE", "a=b", "Cookie", "a=b"),
-            ("COOKIEFILE", f"{self.home}/jar", "Cookie", "c=d"),
             ("USERAGENT", "lab", "User-Agent", "lab"),
-        ]:
+        ]
+        in_files = [
+            ("HEADER_FILE", f"{self.home}/fields", "X-Key", "word"),
+            ("COOKIEFILE", f"{self.home}/jar", "Cookie", "c=d"),
+        ]
+        for variables in inline, in_files:
             server = Server(self.home)
-            self.right(*self.at(server.url), **{f"GDAL_HTTP_{name}": value})
-            self.assertEqual(server.seen(field), {sent})
+            self.right(
+                *self.at(server.url), **{f"GDAL_HTTP_{name}": value for name, value, _, _ in variables}
+            )
+            for name, _, field, sent in variables:
+                self.assertEqual(server.seen(field), {sent}, name)
         proxy = Server(self.home)
         self.right(*self.at(server.url), GDAL_HTTP_PROXY=proxy.name, GDAL_HTTP_PROXYUSERPWD="me:word")
         self.assertEqual(proxy.seen("Proxy-Authorization"), {BASIC})
@@ -136,11 +142,12 @@ class Elsewhere(Case):
         self.right(*self.at(secure.url), GDAL_CURL_CA_BUNDLE=own)
 
     def test_addresses(self):
+        self.draw(3)
         server = Server(self.home)
         shutil.make_archive(self.home / "all", "zip", self.home, "files")
         shutil.copytree(self.home / "files", self.home / "a ü+/files")
-        for base in "/vsicurl?max_retry=1&url={}", "/vsizip//vsicurl/{}/all.zip", "{}/a%20%C3%BC+":
-            self.right(*self.at(base.format(server.url)))
+        bases = "/vsicurl?max_retry=1&url={}", "/vsizip//vsicurl/{}/all.zip", "{}/a%20%C3%BC+"
+        self.right(*(f"{base.format(server.url)}/{name}" for base, name in zip(bases, self.names)))
         self.right(*self.at(f"http://me:word@{server.name}"))
         self.assertEqual(server.seen("Authorization"), {BASIC})
 
@@ -155,8 +162,11 @@ class Elsewhere(Case):
             ] else ask.file()
 
         odd = [{"most": 10_000}, {"total": "*"}, {"Content_Range": None}, {"Connection": "close"}]
-        for answer in whole, packing, *[lambda ask, own=own: ask.file(**own) for own in odd]:
-            self.right(*self.at(Server(self.home, answer).url))
+        answers = [whole, packing, *[lambda ask, own=own: ask.file(**own) for own in odd]]
+        # Each server has two dates, so it is also asked after its first odd answer.
+        self.draw(2 * len(answers))
+        urls = [Server(self.home, answer).url for answer in answers] * 2
+        self.right(*(f"{url}/{name}" for url, name in zip(urls, self.names)))
         self.draw(1, 512)
         for reason, answer in [
             ("partial downloads", whole),

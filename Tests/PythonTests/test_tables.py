@@ -12,11 +12,14 @@ from pathlib import Path
 import arbutus_eo as ab
 import geopandas
 import numpy as np
+import pytest
 import rasterio
 from cluster import Cluster
 from harness import PROGRAM, WORK
 from rasterio.transform import from_origin
 from shapely.geometry import MultiPoint, Point, box
+
+pytestmark = pytest.mark.short
 
 # System, upper left corner, pixel and day. `east` and `west` overlap at 12° E; `coarse` lies in `home`.
 PLACES = {
@@ -211,13 +214,16 @@ class Files(unittest.TestCase):
             lab = ab.Client(cluster.address(0))
             for path in self.written():
                 with self.subTest(path.name), warnings.catch_warnings(action="ignore"):
-                    table = rows(run(["home"], path)[0])
+                    table = rows(out := run(["home"], path)[0])
                     self.assertEqual([row["field"] for row in table], ["Mühle", "Pré"])
                     np.testing.assert_allclose([float(row["mean"]) for row in table], means, atol=1e-4)
                     with rasterio.open(run(["home"], path, "clip")[0] / "ndvi.tif") as file:
                         self.assertEqual(np.isfinite(file.read()).sum(), 40)
-                    sent = lab._shapes("fields", str(path), {})["fields"]
-                    self.assertEqual(rows(run(["home"], sent)[0]), table)
+                    job = lab.submit(SCENES["home"], fields=path)
+                    job.wait(progress=False)
+                    self.assertEqual(
+                        lab.read(f"/artifacts/{job.id}/ndvi.csv"), (out / "ndvi.csv").read_bytes()
+                    )
                     put = [PROGRAM, "share", "put", path, "--again", "--node", cluster.address(0)]
                     subprocess.run(put, capture_output=True, check=True)
             entries = lab.ask("/entries")["features"]

@@ -13,6 +13,8 @@ from numpy.testing import assert_allclose
 from small_jobs import attempt, granule, read, run, write
 from time_reference import Term, results
 
+pytestmark = pytest.mark.short
+
 CHOICES = {
     "each": [None, "month", "season", "year", "month-of-year"],
     "step": [None, None, None, "10-days", "month", "season", "year"],
@@ -22,6 +24,9 @@ CHOICES = {
 }
 BRACKETS = [None, None, None, "2019", "2018/2019", "2018-12/2020-02", "2018-03/2019-08"]
 WINDOWS = [None, None, None, ("moving", 3), ("lag", 1), ("lag", -2)]
+STATISTICS = ["mean", "median", "max", "sum", "std"]
+# The other seeds are nightly.
+QUICK_SEEDS = 0, 1
 
 
 @pytest.fixture(autouse=True)
@@ -61,18 +66,33 @@ def check(rain, terms, options, remedies=3):
         assert_allclose(found.get(name, np.nan), wanted[name], atol=2e-3, err_msg=f"{line}: {name}")
 
 
-@pytest.mark.parametrize(
-    "seed", [*range(4), *(pytest.param(n, marks=pytest.mark.nightly) for n in range(4, 40))]
-)
-def test_drawn_combinations(rain, seed):
+def combinations(seed):
     draw = random.Random(seed).choice
     for _ in range(15):
-        statistics = ["mean", "median", "max", "sum", "std"]
         terms = [
-            Term(draw(statistics), draw(WINDOWS), draw(BRACKETS), draw([True, False]))
+            Term(draw(STATISTICS), draw(WINDOWS), draw(BRACKETS), draw([True, False]))
             for _ in range(draw([0, 1, 1, 2, 2]))
         ]
-        check(rain, terms, {key: draw(values) for key, values in CHOICES.items()})
+        yield terms, {key: draw(values) for key, values in CHOICES.items()}
+
+
+@pytest.mark.parametrize(
+    "seed", [n if n in QUICK_SEEDS else pytest.param(n, marks=pytest.mark.nightly) for n in range(40)]
+)
+def test_drawn_combinations(rain, seed):
+    for terms, options in combinations(seed):
+        check(rain, terms, options)
+
+
+def test_the_quick_seeds_draw_every_choice():
+    drawn = [combination for seed in QUICK_SEEDS for combination in combinations(seed)]
+    for key, values in CHOICES.items():
+        assert {options[key] for _, options in drawn} == set(values), key
+    assert {len(terms) for terms, _ in drawn} == {0, 1, 2}
+    terms = [term for own, _ in drawn for term in own]
+    for field, values in {"statistic": STATISTICS, "window": WINDOWS, "bracket": BRACKETS}.items():
+        assert {getattr(term, field) for term in terms} == set(values), field
+    assert {term.is_bracket_inside for term in terms if term.window and term.bracket} == {True, False}
 
 
 @pytest.mark.parametrize(

@@ -8,13 +8,16 @@ import netCDF4
 import numpy as np
 import pandas
 import pyproj
+import pytest
 import rasterio
 import zarr
-from cube_case import Case, cube, fresh, netcdf, projected, store
+from cube_case import Case, cube, fresh, in_month, netcdf, projected, store
 from harness import PROGRAM
 from numpy.testing import assert_allclose
 from rasterio.transform import from_origin
 from server_case import Server
+
+pytestmark = pytest.mark.short
 
 
 def message(values, box=(10, 49, 11, 50), parameter=134, day=1, member=0, grid=0, table=(128, 98), scan=0):
@@ -145,21 +148,24 @@ class Arrays(Case):
         data, packing = cube(), {"dtype": "int16", "scale_factor": 0.125, "_FillValue": -1}
         for limits in np.float32([0, 50]), np.int16([0, 400]):
             data.v.attrs["valid_range"] = limits
-            for path in (
+            paths = [
                 netcdf(data, **packing),
-                netcdf(data, "NETCDF3_CLASSIC", **packing),
-                store(data, **packing),
-            ):
-                self.gives(path, data.v.where(data.v <= 50))
+                netcdf(in_month(2, data), "NETCDF3_CLASSIC", **packing),
+                store(in_month(3, data), **packing),
+            ]
+            self.gives(paths, np.concatenate([data.v.where(data.v <= 50)] * 3))
 
     def test_forms_of_the_reference_time(self):
-        for units in (
-            "ms since 20200102",
-            "hours since 2020-01-02 00:00:00 0:00",
-            "hours since 2020-01-03 00:00 UTC+2",
-        ):
-            data = cube(1).assign_coords(time=("time", [1], {"units": units, "calendar": "JULIAN"}))
-            assert self.gives(netcdf(data), data.v) == ["2020-01-02"]
+        data = cube(1)
+        paths = [
+            netcdf(data.assign_coords(time=("time", [1], {"units": units, "calendar": "JULIAN"})))
+            for units in (
+                "ms since 20200102",
+                "hours since 2020-02-02 00:00:00 0:00",
+                "hours since 2020-03-03 00:00 UTC+2",
+            )
+        ]
+        assert self.gives(paths, np.concatenate([data.v] * 3)) == ["2020-01-02", "2020-02-02", "2020-03-02"]
 
     def test_omitted_chunks_without_a_fill_value_are_zero(self):
         data = cube()

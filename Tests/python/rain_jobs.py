@@ -24,7 +24,8 @@ def call(*words):
     return done.stdout
 
 
-def write_rain(folder, days, size, places=1):
+def write_rain(folder, days, size, places=1, cell=1):
+    """Writes noise whose values are equal within squares of `cell` pixels. Large squares compress quickly."""
     folder.mkdir()
     for day in range(days):
         date = datetime.date(2020, 1, 1) + datetime.timedelta(days=day)
@@ -34,7 +35,8 @@ def write_rain(folder, days, size, places=1):
             transform=rasterio.Affine(10, 0, 500000 + day % places * 11000, 0, -10, 5200000),
             compress="deflate", blocksize=128,
         ) as file:  # fmt: skip
-            file.write(np.random.default_rng(day).integers(1, 4000, (size, size)).astype("uint16"), 1)
+            values = np.random.default_rng(day).integers(1, 4000, (size // cell,) * 2).astype("uint16")
+            file.write(values.repeat(cell, 0).repeat(cell, 1), 1)
     return folder
 
 

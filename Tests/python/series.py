@@ -121,9 +121,9 @@ def geomedian(bands):
     return centre
 
 
-def land(folder, dates, size=16, bands=tuple(CODES)):
+def land(folder, dates, size=16, bands=tuple(CODES), rows=None):
     """Scenes with four strips: a field, a lake, a forest that is cut in 2021, and one that burns in 2024."""
-    chance, strip = np.random.default_rng(57), np.arange(size) * 4 // size + np.zeros((size, 1), int)
+    chance, strip = np.random.default_rng(57), np.arange(size) * 4 // size + np.zeros((rows or size, 1), int)
     soil, leaf, water = (
         (900, 1200, 1600, 2100, 3000, 2600),
         (300, 600, 400, 3800, 1700, 800),

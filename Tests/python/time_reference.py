@@ -1,6 +1,7 @@
 """What a user means by the options of time, in plain xarray."""
 
 import dataclasses
+import functools
 import itertools
 
 import numpy as np
@@ -29,9 +30,10 @@ class Term:
 
 def month_list(text):
     first, last = map(int, (text or "1-12").split("-"))
-    return [(first - 1 + step) % 12 + 1 for step in range((last - first) % 12 + 1)]
+    return tuple((first - 1 + step) % 12 + 1 for step in range((last - first) % 12 + 1))
 
 
+@functools.cache
 def period(day, rule, months):
     """Returns the first and the last day of a period. A year is that in which its season ends."""
     if rule == "year":
