@@ -1,17 +1,31 @@
 """Fixtures of the browser tests: Chromium without a window, nodes on loopback, and sample scenes."""
 
+import contextlib
 import functools
 import os
 import subprocess
 from pathlib import Path
 
 import pytest
-from cluster import PATIENCE, free_port, until
+from cluster import PATIENCE, until
 from harness import PROGRAM, WORK
-from nodes import Node
+from nodes import running_nodes
 from playwright.sync_api import expect, sync_playwright
 
 expect.set_options(timeout=PATIENCE * 1000)
+
+LOOPBACK_ONLY = "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"
+# Chromium draws on the CPU, so the window is small and nothing pulses. The layout is still a desktop's.
+CONTEXT_OPTIONS = {"viewport": {"width": 1024, "height": 640}, "locale": "en-US", "reduced_motion": "reduce"}
+# Painting the base map takes about half of a page's CPU time. With this script, its data never arrives.
+NO_BASEMAP = """{
+  const send = fetch;
+  const isMapData = (url) => /^basemap.*(bin|txt)$/.test(url);
+  window.fetch = (url, options) => (isMapData(url) ? new Promise(() => {}) : send(url, options));
+  const sheet = new CSSStyleSheet();
+  sheet.replaceSync('.first-map::after, #page::after { content: none !important }');
+  document.adoptedStyleSheets = [sheet];
+}"""
 
 
 @pytest.fixture(scope="module")
@@ -19,7 +33,7 @@ def chromium():
     with sync_playwright() as player:
         browser = player.chromium.launch(
             executable_path="/usr/bin/chromium-headless-shell",
-            args=["--no-sandbox", "--disable-gpu"],
+            args=["--no-sandbox", "--disable-gpu", f"--host-resolver-rules={LOOPBACK_ONLY}"],
         )
         browser.on("context", lambda context: context.set_default_timeout(PATIENCE * 1000))
         yield browser
@@ -27,20 +41,27 @@ def chromium():
 
 
 @pytest.fixture
-def browser(chromium):
-    """A browser whose pages close with the test."""
-    yield chromium
+def new_context(chromium):
+    """Opens browser contexts, which close with the test. Their maps have a base map only on request."""
+
+    def open_context(has_basemap=False, **options):
+        context = chromium.new_context(**CONTEXT_OPTIONS | options)
+        if not has_basemap and "ARBUTUS_SCREENSHOTS" not in os.environ:
+            context.add_init_script(NO_BASEMAP)
+        return context
+
+    yield open_context
     for context in chromium.contexts:
         context.close()
 
 
 @pytest.fixture
-def new_page(browser):
-    """Opens pages, by default of a desktop's size. An uncaught error in any of them fails the test."""
+def new_page(new_context):
+    """Opens pages, each in a context of its own. An uncaught error in any of them fails the test."""
     problems = []
 
     def open_page(**options):
-        page = browser.new_page(**{"viewport": {"width": 1360, "height": 860}, "locale": "en-US"} | options)
+        page = new_context(**options).new_page()
         page.on("pageerror", lambda error: problems.append(str(error)))
         return page
 
@@ -80,19 +101,14 @@ def sample():
 
 @pytest.fixture
 def start_nodes():
-    """Starts nodes named n1, n2, … and waits until they know each other. They end with the test."""
-    started = []
+    """Starts nodes with `running_nodes`. They end with the test."""
+    with contextlib.ExitStack() as stack:
+        yield lambda count, settings=(): stack.enter_context(running_nodes(count, settings))
 
-    def start(count, settings=()):
-        ports = [free_port() for _ in range(count)]
-        nodes = [
-            Node(WORK / f"nodes-{ports[0]}" / f"n{index + 1}", port, free_port(), ports[0], settings)
-            for index, port in enumerate(ports)
-        ]
-        started.extend(nodes)
-        until(f"{count} nodes know each other", lambda: all(node.alive() == count for node in nodes))
-        return nodes
 
-    yield start
-    for node in started:
-        node.kill()
+@pytest.fixture(scope="module")
+def scene_node(sample):
+    """A node that has two scenes of its own. The tests of a file share it."""
+    with running_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(sample(256))}) as [node]:
+        until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
+        yield node

@@ -2,12 +2,19 @@
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 import urllib.request
 
-from cluster import PATIENCE, until
-from harness import PROGRAM
+from cluster import PATIENCE, free_port, until
+from harness import PROGRAM, WORK
+from playwright.sync_api import expect
+
+# The size of the window for tests that click at fixed places, or that need room beside the panels of a map.
+LARGE_WINDOW = {"width": 1360, "height": 860}
+FORM_BACKDROP = "/processes/mosaic/picture"
+JOB_BACKDROP = "/land.png"
 
 
 class Node:
@@ -37,6 +44,20 @@ class Node:
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGKILL)
         self.process.wait()
+
+
+@contextlib.contextmanager
+def running_nodes(count, settings=()):
+    """Starts nodes named n1, n2, … and waits until they know each other. They end with the block."""
+    ports = [free_port() for _ in range(count)]
+    nodes = [Node(WORK / f"nodes-{ports[0]}" / f"n{index + 1}", port, free_port(), ports[0], settings)
+             for index, port in enumerate(ports)]
+    try:
+        until(f"{count} nodes know each other", lambda: all(node.alive() == count for node in nodes))
+        yield nodes
+    finally:
+        for node in nodes:
+            node.kill()
 
 
 def granules(folder):
@@ -91,10 +112,23 @@ def estimate(page):
     again = page.get_by_role("button", name="Estimate again")
 
     def is_shown():
+        expect(page.locator(".estimate")).to_contain_text(re.compile("to read|Estimate again"))
         again.evaluate_all("buttons => buttons.forEach((button) => button.click())")
         return "to read" in page.locator(".estimate").inner_text()
 
     until("the form shows an estimate", is_shown)
+
+
+def skip_backdrop(page, path):
+    """Spares the node a true colour image that the test does not look at: FORM_BACKDROP or JOB_BACKDROP."""
+    if "ARBUTUS_SCREENSHOTS" not in os.environ:
+        page.route(re.compile(re.escape(path)), lambda route: route.abort())
+
+
+def screenshot(page, shots, name):
+    """Saves the page as it is, if ARBUTUS_SCREENSHOTS names a folder to keep the pictures in."""
+    if "ARBUTUS_SCREENSHOTS" in os.environ:
+        page.screenshot(path=str(shots / f"{name}.png"))
 
 
 def shoot(page, shots, name):
@@ -108,6 +142,6 @@ def shoot(page, shots, name):
             page.set_viewport_size({"width": width, "height": height})
         until("the tiles have faded in", lambda: page.locator(".leaflet-tile-loaded").evaluate_all(
             "tiles => tiles.every((tile) => getComputedStyle(tile).opacity === '1')"))
-        page.screenshot(path=str(shots / f"{name}-{scheme}-{width}.png"))
+        screenshot(page, shots, f"{name}-{scheme}-{width}")
     page.emulate_media(color_scheme="light")
     page.set_viewport_size(size)

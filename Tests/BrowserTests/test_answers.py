@@ -15,7 +15,8 @@ import rasterio
 import rasterio.warp
 from cluster import until
 from harness import ROOT, WORK
-from nodes import estimate, shoot
+from nodes import FORM_BACKDROP, JOB_BACKDROP, estimate, shoot, skip_backdrop
+from PIL import Image
 from playwright.sync_api import expect
 
 FOREST = ROOT / ".build-data/forest"
@@ -29,7 +30,7 @@ TODAY = "2020-07-20"
 
 @functools.cache
 def read_ndvi(scene):
-    red, nir, classes = (rasterio.open(scene / f"{band}.tif").read(1) * 1.0 for band in ["B04", "B08", "SCL"])
+    red, nir, classes = (np.array(Image.open(scene / f"{band}.tif"), float) for band in ["B04", "B08", "SCL"])
     is_clear = ~np.isin(classes, [0, 1, 3, 8, 9, 10]) & (red > 0) & (nir > 0)
     return np.where(is_clear, (nir - red) / (nir + red), np.nan)
 
@@ -181,6 +182,7 @@ def choose_another_index(page):
 
 def ask(page, node, service, question, shots):
     name = f"{service}-{question.split()[0].lower()}"
+    skip_backdrop(page, FORM_BACKDROP)
     page.goto(f"http://127.0.0.1:{node.web}/#/new/{','.join(map(str, BOX))}")
     estimate(page)
     page.get_by_role("radio", name=question).check()
@@ -197,6 +199,7 @@ def ask(page, node, service, question, shots):
         if question == "Change":
             expect(page.locator("img.backdrop")).to_have_css("opacity", "1")
         shoot(page, shots, f"{name}-map")
+    skip_backdrop(page, JOB_BACKDROP)
     page.get_by_role("link", name="Edit and run again").click()
     expect(page.get_by_role("radio", name=question)).to_be_checked()
     assert Answer(page, node).file(file) == answer.file(file), f"{name} differs when it runs again"

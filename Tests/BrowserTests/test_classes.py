@@ -8,28 +8,34 @@ import numpy as np
 import pytest
 import shapely
 from cluster import Cluster
+from harness import WORK
 from playwright.sync_api import expect
 from small_jobs import LEFT, TOP, write
 
 
-@pytest.fixture
-def show(page, tmp_path):
-    """Yields a function that runs a job on two dates of four pixels, and opens its page."""
+@pytest.fixture(scope="module")
+def address():
+    """Yields the URL of a node that has two dates of four pixels."""
     for year, values in (2019, [11, 12, 13, 14]), (2020, [21, 22, 23, 24]):
-        write(tmp_path / f"rain/rain_{year}-07-01.tif", np.float32(values), 100)
-    with Cluster(tmp_path, 1, tmp_path) as nodes:
-
-        def open_job(**options):
-            job = ab.Client(nodes.address(0)).submit(tmp_path / "rain", **options)
-            job.wait(progress=False)
-            page.goto(f"{nodes.address(0)}/#/job/{job.id}")
-
-        yield open_job
-        page.goto("about:blank")
+        write(WORK / f"rain/rain_{year}-07-01.tif", np.float32(values), 100)
+    with Cluster(WORK, 1, WORK) as nodes:
+        yield nodes.address(0)
 
 
-def test_a_field_shows_its_own_classes(page, show, tmp_path):
-    cover = write(tmp_path / "cover.tif", np.uint8([10, 40, 40, 0]), 100, nodata=0)
+@pytest.fixture
+def show(page, address):
+    """Returns a function that runs a job on the node's dates, and opens its page."""
+
+    def open_job(**options):
+        job = ab.Client(address).submit(WORK / "rain", **options)
+        job.wait(progress=False)
+        page.goto(f"{address}/#/job/{job.id}")
+
+    return open_job
+
+
+def test_a_field_shows_its_own_classes(page, show):
+    cover = write(WORK / "cover.tif", np.uint8([10, 40, 40, 0]), 100, nodata=0)
     boxes = [shapely.box(LEFT + west, TOP - 100, LEFT + west + 200, TOP) for west in (0, 200)]
     fields = geopandas.GeoDataFrame({"name": ["west", "east"]}, geometry=boxes, crs=32633)
     show(index="rain", each="year", fields=fields, field_id="name", layer={"cover": cover}, by="cover")

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 from cluster import until
 from harness import PROGRAM, ROOT, WORK
-from nodes import estimate, shoot
+from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, estimate, shoot, skip_backdrop
 from playwright.sync_api import expect
 
 DATA = ROOT / ".build-data"
@@ -67,7 +67,9 @@ def cube():
     return shutil.copy(DATA / "forest.nc", WORK / "forest/forest.nc")
 
 
-def test_view_explains_a_change(page, shots):
+def test_view_explains_a_change(new_page, shots):
+    page = new_page(viewport=LARGE_WINDOW)
+    skip_backdrop(page, FORM_BACKDROP)
     run("change", "--expression", CHANGE, "--expression", "cut = change < -0.2")
     with viewing(page, "change"):
         read_change(page, shots)
@@ -82,7 +84,8 @@ def test_view_shows_the_curves_of_plots(page, shots):
         shoot(page, shots, "plots")
 
 
-def test_view_compares_dates_without_the_scenes(page, cube, shots):
+def test_view_compares_dates_without_the_scenes(new_page, cube, shots):
+    page = new_page(viewport=LARGE_WINDOW)
     run("summers", "--each", "year", "--select", "median")
     cube.unlink()
     with viewing(page, "summers"):
@@ -101,6 +104,8 @@ def test_view_compares_dates_without_the_scenes(page, cube, shots):
 def test_the_form_finds_the_change_without_edits(page, start_nodes, shots):
     [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(DATA / "forest")})
     until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 140)
+    skip_backdrop(page, FORM_BACKDROP)
+    skip_backdrop(page, JOB_BACKDROP)
     page.goto(f"{node.address}/#/new/22.1449,45.1996,22.1595,45.21")
     expect(page.get_by_role("button", name="All dates")).to_be_visible()
     page.get_by_role("radio", name="Change").check()

@@ -17,7 +17,7 @@ from playwright.sync_api import expect
 import catalogue
 from cluster import free_port, until
 from harness import WORK
-from nodes import Node, all_answered, at_rest, estimate, granules, shoot
+from nodes import FORM_BACKDROP, LARGE_WINDOW, Node, all_answered, at_rest, estimate, granules, shoot, skip_backdrop
 
 
 def press(page, *keys):
@@ -76,6 +76,8 @@ def search_by_keyboard(page, shots):
     page.get_by_text("Title, compositing and grid").focus()
     press(page, "Enter")
     page.get_by_label("Title").fill("Drawn by a robot")
+    # With such fine pixels, the small scenes give more tasks than the nodes may render before the kill.
+    page.locator("input[name=resolution]").fill("2.5")
     page.get_by_role("button", name="Start").focus()
     press(page, "Enter")
 
@@ -170,7 +172,7 @@ def press_enter(page):
     expect(area).to_be_focused()
 
 
-def test_a_page_of_another_site_starts_no_job(browser, start_nodes):
+def test_a_page_of_another_site_starts_no_job(new_context, start_nodes):
     """A page of another site hands in a job, with and without asking ahead."""
     [node] = start_nodes(1)
     folder = WORK / "other-site"
@@ -179,7 +181,7 @@ def test_a_page_of_another_site_starts_no_job(browser, start_nodes):
     handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=str(folder))
     site = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
     threading.Thread(target=site.serve_forever, daemon=True).start()
-    page = browser.new_page()
+    page = new_context().new_page()
     page.goto(f"http://localhost:{site.server_port}/")
     for host in ("127.0.0.1", "localhost"):
         for mode, kind in (("no-cors", "text/plain"), ("cors", "application/json")):
@@ -191,7 +193,7 @@ def test_a_page_of_another_site_starts_no_job(browser, start_nodes):
     assert not node.get("/jobs")["jobs"], "a page of another site started a job"
 
 
-def test_a_private_node_asks_for_its_token(browser):
+def test_a_private_node_asks_for_its_token(new_context):
     """A node that wants its token for reading: the page asks for it, and its streams read with a cookie."""
     token = WORK / "web.token"
     token.touch(mode=0o600)
@@ -202,7 +204,7 @@ def test_a_private_node_asks_for_its_token(browser):
     address = f"http://127.0.0.1:{web}"
     try:
         until("the private node is ready", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
-        context = browser.new_context()
+        context = new_context()
         page = context.new_page()
         page.goto(address)
         page.get_by_role("button", name="Cancel").click()
@@ -225,14 +227,16 @@ def test_a_private_node_asks_for_its_token(browser):
         node.kill()
 
 
-def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, sample, shots):
-    folder, work = sample(2048), WORK
+def test_a_job_is_drawn_watched_and_survives_its_coordinator(new_page, start_nodes, sample, shots):
+    folder, work = sample(512), WORK
     scenes = granules(folder)
     # The job waits for the kill: a mosaic that has only just ended may lie on the coordinator alone.
     (work / "hold").write_text("2")
     services = {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(folder), "ARBUTUS_HOLD": str(work / "hold")}
     nodes = start_nodes(3, services)
     home = nodes[0]
+    page = new_page(viewport=LARGE_WINDOW)
+    skip_backdrop(page, FORM_BACKDROP)
     problems = []
     page.on("console", lambda message: problems.append(message.text)
             if message.type == "error" and "Failed to load resource" not in message.text else None)
@@ -242,6 +246,7 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, 
     page.wait_for_url("**/#/job/*")
     job = page.url.split("/")[-1]
     until("a task is done", lambda: home.get(f"/jobs/{job}/tasks").get("progress", {}).get("done", 0) > 2)
+    assert len(home.get(f"/jobs/{job}/tasks")["tasks"]) > 2 * len(nodes), "the job could end before the kill"
     expect(page.locator(".chip").first).to_have_text("Running")
     shoot(page, shots, "job-running")
     # The coordinator dies; if it is the node that shows the page, another one leads by its own page.

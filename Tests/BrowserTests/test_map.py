@@ -21,7 +21,7 @@ from playwright.sync_api import expect
 import catalogue
 from cluster import until
 from harness import PROGRAM, WORK
-from nodes import at_rest, granules, shoot
+from nodes import LARGE_WINDOW, at_rest, granules, running_nodes, screenshot, shoot
 
 
 def submit(node, scenes, title, indices, end="complete", **rules):
@@ -250,11 +250,14 @@ def edit_model(page, node, scenes, shots):
 
 def read_help(page, address, shots):
     """Each page links to a part of the manual that exists, and the manual's links and images work."""
+    # The manual's own link has no target, so each turn of the loop can wait for the link of its page.
+    page.goto(f"{address}/#/manual")
+    expect(page.locator("#help")).to_have_attribute("target", "")
     for name in ("map", "jobs", "job/0", "cluster", "share", "new"):
-        page.goto(f"{address}/?{name}#/{name}")
+        page.goto(f"{address}/#/{name}")
         expect(page.locator("#help")).to_have_attribute("target", "_blank")
         topic = page.locator("#help").get_attribute("href")
-        page.goto(f"{address}/?{name}{topic}")
+        page.goto(f"{address}/{topic}")
         expect(page.locator(".manual h1" if topic.endswith(".md") else ".manual .target")).to_be_in_viewport()
     assert page.locator(".manual img").evaluate_all("images => images.every((image) => image.naturalWidth > 0)")
     shoot(page, shots, "manual")
@@ -476,10 +479,10 @@ def use_phone(page, address, shots):
     expect(page.get_by_label("Opacity")).to_be_visible()
     expect(page.locator(".mosaics a").first).to_be_hidden()
     page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
-    page.screenshot(path=str(shots / "map-phone.png"))
+    screenshot(page, shots, "map-phone")
     page.touchscreen.tap(150, 250)
     stay_clear(page, ".leaflet-control-zoom", ".aside .mosaics")
-    page.screenshot(path=str(shots / "map-phone-point.png"))
+    screenshot(page, shots, "map-phone-point")
     expect(page.locator(".aside .card")).to_be_hidden()
     page.locator(".leaflet-popup-close-button").tap()
     expect(page.locator(".aside .card")).to_be_visible()
@@ -506,7 +509,7 @@ def use_phone(page, address, shots):
     page.touchscreen.tap(*at(0.7, 0.8))
     expect(draw).to_have_attribute("aria-pressed", "false")
     assert [round(float(side)) for side in sides()] == [round(side) for side in (north, west, south, east)], sides()
-    page.screenshot(path=str(shots / "new-phone.png"))
+    screenshot(page, shots, "new-phone")
 
 
 @pytest.fixture
@@ -514,15 +517,23 @@ def scenes(sample):
     return granules(sample(512))
 
 
-@pytest.fixture
-def node(start_nodes, sample):
-    return start_nodes(1, {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(sample(512))})[0]
+@pytest.fixture(scope="module")
+def settings(sample):
+    return {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(sample(512))}
 
 
-def test_mosaics_are_compared_and_read_with_each_input(new_page, node, scenes, shots):
+@pytest.fixture(scope="module")
+def node(settings):
+    """A node for the tests that do not mind the jobs of other tests."""
+    with running_nodes(1, settings) as [node]:
+        yield node
+
+
+def test_mosaics_are_compared_and_read_with_each_input(new_page, start_nodes, settings, scenes, shots):
+    [node] = start_nodes(1, settings)
     old, new = submit(node, scenes, "Old", ["ndvi"]), submit(node, scenes, "New", ["ndwi", "ndmi"])
     times = {old: "2024-07-01T12:00:00Z", new: "2024-07-02T12:00:00Z"}
-    page = new_page()
+    page = new_page(viewport=LARGE_WINDOW)
     date(page, times)
     page.goto(node.address)
     see_newest(page, old, new)
@@ -560,15 +571,15 @@ def test_a_map_that_is_being_left_keeps_the_url_of_the_link(page, node, scenes):
     expect(page.get_by_role("button", name="Draw a box")).to_be_visible()
 
 
-def test_a_mosaic_is_coloured_measured_and_cut(new_page, node, scenes, shots):
+def test_a_mosaic_is_coloured_measured_and_cut(new_page, start_nodes, settings, scenes, shots):
+    [node] = start_nodes(1, settings)
     land = submit(node, scenes, "Land", ["truecolor", "ndvi"])
-    with new_page() as page:
+    # The form keeps a draft, so each page fills it only once.
+    with new_page(viewport=LARGE_WINDOW) as page:
         see_land(page, node.address, land)
-    with new_page() as page:
         measure_fields(page, node, node.address, scenes, land, shots)
-    with new_page() as page:
+    with new_page(viewport=LARGE_WINDOW) as page:
         cut_to_entry(page, node, node.address, scenes, land)
-    with new_page() as page:
         colour_by_hand(page, node.address, land)
 
 
@@ -580,16 +591,15 @@ def test_the_form_takes_every_option_and_shows_its_request(new_page, node, scene
     with new_page() as page:
         start_untitled(page, node.address, scenes)
     with new_page() as page:
-        paste_area(page, node.address)
-    with new_page() as page:
         see_request(page, node.address, scenes)
+        paste_area(page, node.address)
     with new_page() as page:
         ask_for_all(page, PROGRAM, node.address, scenes)
     with new_page() as page:
         edit_model(page, node, scenes, shots)
-    with new_page() as page:
         read_help(page, node.address, shots)
 
 
-def test_a_job_page_notices_that_the_job_is_resumed(page, node, scenes):
-    see_resumed(page, node, node.address, scenes, WORK)
+def test_a_job_page_notices_that_the_job_is_resumed(new_page, node, scenes):
+    # This page also runs the animations of a job, which the other tests turn off.
+    see_resumed(new_page(reduced_motion="no-preference"), node, node.address, scenes, WORK)

@@ -8,7 +8,6 @@ before any search.
 import base64
 import urllib.request
 
-import pytest
 from cluster import until
 from nodes import estimate, shoot
 from playwright.sync_api import expect
@@ -105,14 +104,9 @@ def estimate_early(page, address, folder):
     expect(page.locator(".estimate")).to_contain_text("to read")
 
 
-@pytest.fixture
-def node(start_nodes, sample):
-    [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(sample(256))})
-    until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
-    return node
-
-
-def test_places_and_scenes_are_found_without_another_server(page, node, shots):
+def test_places_and_scenes_are_found_without_another_server(new_page, scene_node, shots):
+    page = new_page(has_basemap=True)
+    node = scene_node
     address, asked = node.address, []
     until("the node knows Graz", lambda: node.get("/basemap/places?name=graz")["places"])
 
@@ -129,10 +123,12 @@ def test_places_and_scenes_are_found_without_another_server(page, node, shots):
     find_places(page)
     shoot(page, shots, "map-graz")
     press_streets(page, asked)
+    # The base map must not fail when its page is left during a zoom.
+    page.evaluate("document.querySelector('.leaflet-control-zoom-in').click(); location.hash = '#/new'")
     see_own_scenes(page, address, shots)
     urllib.request.urlopen(f"{address}/basemap/coast-fine.bin").read()
     assert "HDF5" not in (node.folder / "log").read_text(), "reading the coasts fills the node's log"
 
 
-def test_an_estimate_stays_when_the_scenes_of_the_node_arrive(page, node, sample):
-    estimate_early(page, node.address, sample(256))
+def test_an_estimate_stays_when_the_scenes_of_the_node_arrive(page, scene_node, sample):
+    estimate_early(page, scene_node.address, sample(256))

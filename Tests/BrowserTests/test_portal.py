@@ -71,7 +71,8 @@ def test_pages_work_under_the_path_of_a_portal(new_page, sample):
         ).split()[0]
         subprocess.run([PROGRAM, "fetch", job, "--out", WORK / "fetched", *access], check=True)
         for path in PATHS:
-            page = new_page()
+            # One visit is enough to show that the URLs of the base map are relative too.
+            page = new_page(has_basemap=path == PATHS[0])
             visit(page, SITE + path, job)
             page.close()
         strays = [line for line in (WORK / "asked").read_text().split() if not line.startswith(tuple(PATHS))]

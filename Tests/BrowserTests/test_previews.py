@@ -6,11 +6,9 @@ from playwright.sync_api import expect
 
 
 @pytest.fixture
-def form(start_nodes, sample):
+def form(scene_node):
     """The URL of the form, on a node that has two scenes."""
-    [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(sample(256))})
-    until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
-    return f"{node.address}/#/new"
+    return f"{scene_node.address}/#/new"
 
 
 def search_the_view(page, form):

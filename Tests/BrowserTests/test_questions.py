@@ -104,9 +104,8 @@ def doubt(page):
     assert marks == [3, 1], marks
 
 
-def test_a_question_becomes_a_link_and_a_picture(page, start_nodes, sample, shots):
-    [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(sample(256))})
-    until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
+def test_a_question_becomes_a_link_and_a_picture(page, scene_node, sample, shots):
+    node = scene_node
     ask(page, node.address, shots)
     expect(page).to_have_url(re.compile("#/job/."))
     job = page.url.split("/")[-1]

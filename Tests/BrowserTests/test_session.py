@@ -1,5 +1,6 @@
 """The web UI has one session: it names the user, follows the role, and ends in all tabs."""
 
+import contextlib
 import os
 import re
 import subprocess
@@ -9,28 +10,33 @@ from pathlib import Path
 import pytest
 from administration import ADMIN, succeed, token_options, write_scene
 from cluster import Cluster
+from harness import WORK
 from playwright.sync_api import expect
 
 
-@pytest.fixture
-def lab(tmp_path):
+@contextlib.contextmanager
+def private_node(folder, roles):
     """Yields the URL of a private node, the tokens of its users, and a job of ann."""
-    with Cluster(tmp_path, 1, tmp_path, options=token_options(tmp_path / "token")) as nodes:
+    with Cluster(folder, 1, folder, options=token_options(folder / "token")) as nodes:
         node = nodes.address(0)
-        roles = {"ann": "submit", "bob": "submit", "screen": "read"}
         tokens = {
             name: succeed("token", "new", name, "--role", role, node=node) for name, role in roles.items()
         }
-        scene = write_scene(tmp_path / "a.tif")
+        scene = write_scene(folder / "a.tif")
         job = succeed("submit", scene, "--title=Plots", "--watch", node=node, token=tokens["ann"]).split()[0]
         yield node, tokens | {"admin": ADMIN}, job
 
 
+@pytest.fixture(scope="module")
+def lab():
+    """A private node for the tests that leave its tokens valid."""
+    with private_node(WORK, {"ann": "submit", "bob": "submit", "screen": "read"}) as found:
+        yield found
+
+
 @pytest.fixture
-def tab(browser):
-    with browser.new_context() as context:
-        context.route(re.compile("^https://"), lambda route: route.abort())
-        yield context.new_page()
+def tab(new_context):
+    return new_context().new_page()
 
 
 def sign_in(tab, token):
@@ -55,25 +61,37 @@ def test_pages_offer_what_the_role_may_do(lab, tab):
         tab.get_by_role("button", name="Sign out").click()
 
 
-@pytest.mark.parametrize("ending", ["sign-out", "revocation", "replacement"])
-def test_the_session_ends_in_all_tabs(lab, tab, tmp_path, ending):
-    node, tokens, _ = lab
+@contextlib.contextmanager
+def session_that_ends(tab, node, token):
+    """Signs in and yields a second tab. After the block, the session must end in both tabs."""
     tab.goto(f"{node}/#/jobs")
-    sign_in(tab, tokens["admin" if ending == "replacement" else "ann"])
+    sign_in(tab, token)
     other = tab.context.new_page()
     other.goto(f"{node}/#/jobs")
     expect(other.get_by_text("Plots")).to_be_visible()
-    if ending == "sign-out":
-        other.get_by_role("button", name="Sign out").click()
-    elif ending == "replacement":
-        (tmp_path / "token").write_text("another token")
-    else:
-        succeed("token", "revoke", "ann", node=node)
-        expect(other.locator("dialog")).to_contain_text("was revoked")
+    yield other
     for page in tab, other:
         expect(page.get_by_label("Token")).to_be_visible()
         expect(page.get_by_text("Plots")).to_have_count(0)
     assert tab.request.get(f"{node}/jobs").status == 401
+
+
+def test_signing_out_ends_the_session_in_all_tabs(lab, tab):
+    node, tokens, _ = lab
+    with session_that_ends(tab, node, tokens["ann"]) as other:
+        other.get_by_role("button", name="Sign out").click()
+
+
+def test_revoking_a_token_ends_its_session_in_all_tabs(lab, tab):
+    node, _, _ = lab
+    with session_that_ends(tab, node, succeed("token", "new", "eve", "--role", "submit", node=node)) as other:
+        succeed("token", "revoke", "eve", node=node)
+        expect(other.locator("dialog")).to_contain_text("was revoked")
+
+
+def test_replacing_the_admin_token_ends_its_session_in_all_tabs(tab, tmp_path):
+    with private_node(tmp_path, {"ann": "submit"}) as (node, _, _), session_that_ends(tab, node, ADMIN):
+        (tmp_path / "token").write_text("another token")
 
 
 def test_a_public_node_shows_its_pages_and_offers_to_sign_in(tab, tmp_path):
@@ -85,8 +103,9 @@ def test_a_public_node_shows_its_pages_and_offers_to_sign_in(tab, tmp_path):
         expect(tab.get_by_text("requires the submit role")).to_have_count(0)
 
 
-def test_the_map_loads_after_the_sign_in_and_gdal_can_follow_its_help(lab, tab, tmp_path):
+def test_the_map_loads_after_the_sign_in_and_gdal_can_follow_its_help(lab, new_context, tmp_path):
     node, tokens, job = lab
+    tab = new_context(has_basemap=True).new_page()
     refused = set()
     tab.on("response", lambda response: response.status == 401 and refused.add(response.url))
     tab.goto(f"{node}/#/map/{job}")

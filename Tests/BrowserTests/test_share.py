@@ -169,7 +169,7 @@ def open_overlay(page, raster):
 
 
 def test_entries_are_added_offline_merged_and_imported(new_page, start_nodes, sample, shots):
-    raster, work = sorted(sample(512).rglob("*.tif"))[0], WORK
+    raster, work = sorted(sample(128).rglob("*.tif"))[0], WORK
     nodes = start_nodes(2)
     first, second = visit(new_page(), nodes[0], "Ada"), visit(new_page(), nodes[1], "Grace")
     photo = work / "photo.jpg"

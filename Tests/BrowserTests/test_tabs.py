@@ -148,14 +148,14 @@ def hide(page):
         page.evaluate(turn, False)
 
 
-def test_many_tabs_share_a_stream_and_say_that_their_node_is_frozen(browser, start_nodes, sample, shots):
+def test_many_tabs_share_a_stream_and_say_that_their_node_is_frozen(new_context, start_nodes, sample, shots):
     home, other = start_nodes(2)
     until("two nodes know each other's pages", lambda: all(
         sum("pages" in member.get("facts", {}) for member in node.get("/members")["members"]) == 2
         for node in (home, other)))
     job = submit(home, granules(sample(256)))
     address = f"http://127.0.0.1:{home.web}/#/job/{job}"
-    context = browser.new_context(viewport={"width": 1360, "height": 860})
+    context = new_context()
     tabs = open_tabs(context, address, 4)
     for page in tabs:
         expect(page.locator(".chip").first).to_have_text("Complete")
@@ -167,17 +167,17 @@ def test_many_tabs_share_a_stream_and_say_that_their_node_is_frozen(browser, sta
     tabs += open_tabs(context, address, 4)
     freeze(home, other, tabs, shots)
     context.close()
-    alone = browser.new_context()
+    alone = new_context()
     alone.add_init_script("delete window.SharedWorker")
     tabs = open_tabs(alone, address, 2)
     freeze(home, other, tabs)
     hide(tabs[1])
-    doubt_members(home, browser.new_page())
+    doubt_members(home, new_context().new_page())
 
 
-def test_a_page_appears_when_its_node_answers_again(browser, start_nodes):
+def test_a_page_appears_when_its_node_answers_again(new_context, start_nodes):
     [node] = start_nodes(1)
-    page = browser.new_page()
+    page = new_context().new_page()
     page.goto(f"http://127.0.0.1:{node.web}/#/cluster")
     expect(page.locator("main h1")).to_have_text("Cluster")
     node.kill()
