@@ -47,8 +47,3 @@ struct JobSearch: Sendable {
         return searched.request
     }
 }
-
-extension MosaicRequest {
-    /// Whether the search found scenes on the nodes' disks.
-    var hasListedScenes: Bool { found?.contains { $0.address != nil } == true }
-}

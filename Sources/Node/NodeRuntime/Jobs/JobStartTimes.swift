@@ -18,13 +18,13 @@ final class JobStartTimes: Sendable {
     private static let prefix = "began "
 
     private let localID: NodeID
-    private let loop: NodeLoop
+    private let post: @Sendable (JobEvent) -> Void
     /// The retry schedule for fetching histories, whose nodes may have been offline.
     private let retries = Mutex<[JobID: (next: ContinuousClock.Instant, pause: Duration)]>([:])
 
-    init(localID: NodeID, loop: NodeLoop) {
+    init(localID: NodeID, post: @escaping @Sendable (JobEvent) -> Void) {
         self.localID = localID
-        self.loop = loop
+        self.post = post
     }
 
     /// Sets the start time of a running job that this node coordinates, if its header has none.
@@ -35,7 +35,7 @@ final class JobStartTimes: Sendable {
         else { return }
         let now = UInt32(seconds: Date().timeIntervalSince1970)
         let dates = JobDates(created: run == .first ? now : nil, run: run, started: now)
-        loop.post(.job(.dated(header.id, dates)))
+        post(.dated(header.id, dates))
     }
 
     /// Returns a batch of the jobs whose histories are due to be fetched.
@@ -59,7 +59,7 @@ final class JobStartTimes: Sendable {
         retries.withLock { $0[job.id] = nil }
         let started = UInt32(seconds: report.timeline?.begin ?? created)
         let dates = JobDates(created: UInt32(seconds: created), run: RunID(job.run), started: started)
-        loop.post(.job(.dated(job.id, dates)))
+        post(.dated(job.id, dates))
     }
 
     /// Returns the journal key under which earlier releases stored a job's times.

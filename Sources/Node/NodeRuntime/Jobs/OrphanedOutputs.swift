@@ -146,18 +146,3 @@ struct OrphanedOutputs {
         return (header, [(header.request.bytes, request)])
     }
 }
-
-extension MosaicRequest {
-    /// Encodes the request canonically, so that equal requests give equal bytes.
-    func jobContent() throws -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return Array(try encoder.encode(self))
-    }
-
-    /// The request's title, or else the names of its outputs.
-    var jobTitle: String {
-        let names = functionProbe?.outputs.map(\.name) ?? outputNames
-        return JobHeader.title(title ?? (names.isEmpty ? "ndvi" : names.joined(separator: ", ")))
-    }
-}

@@ -89,6 +89,9 @@ extension ClusterNode {
         SingleJobNode(loop: loop, contents: shell.contents, tally: tally, clock: setup.clock)
     }
 
+    /// The node's extension, if it has one.
+    package var nodeExtension: (any NodeExtension)? { queryHandler.nodeExtension }
+
     var resources: NodeResources { shell.resources }
 
     /// The free space on the disk of the outputs.

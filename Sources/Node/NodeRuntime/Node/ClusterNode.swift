@@ -72,7 +72,7 @@ public final class ClusterNode: Sendable {
         }
         lifecycle = NodeLifecycle(storage: storage, waiters: waiters, logger: setup.logger)
         directory = JobDirectory(loop: loop, clock: setup.clock)
-        startTimes = JobStartTimes(localID: id, loop: loop)
+        startTimes = JobStartTimes(localID: id) { loop.post(.job($0)) }
         let roots = setup.roots()
         engine = setup.engine(storage, roots)
         let (scenes, services) = try setup.sceneServices(localID: id, network.bulk, loop)

@@ -30,8 +30,3 @@ package struct ExtensionContext: Sendable {
     package let members: @Sendable () -> [NodeID]
     package let logger: Logger
 }
-
-extension ClusterNode {
-    /// The node's extension, if it has one.
-    package var nodeExtension: (any NodeExtension)? { queryHandler.nodeExtension }
-}

@@ -47,8 +47,16 @@ extension NodeSetup {
     func functions(
         localID: NodeID, _ peers: any PeerFiles, _ loop: NodeLoop, pixels: @escaping NodeFunctions.Pixels
     ) -> NodeFunctions {
-        NodeFunctions(
-            python.map { PythonPool($0, slots: limits.threads) }, localID: localID, peers: peers, loop: loop,
+        let cluster = NodeFunctions.ClusterAccess(
+            pythonGroups: { loop.readStateBlocking(within: .seconds(30)) { $0.pythonGroups } },
+            parent: { job in loop.readStateBlocking { $0.jobs?.jobTable[job]?.origin?.parent } ?? nil },
+            children: { key in
+                loop.readStateBlocking { $0.jobs?.jobTable.headers.filter { $0.origin?.key == key } ?? [] }
+                    ?? []
+            })
+        return NodeFunctions(
+            python.map { PythonPool($0, slots: limits.threads) }, localID: localID, peers: peers,
+            cluster: cluster,
             echo: functionOutput, pixels: pixels)
     }
 
@@ -109,7 +117,7 @@ extension NodeSetup {
             localID: localID, roots: roots, sees: sees, peers: peers, members: loop.liveMembers,
             missing: loop.missingMembers, files: files, source: PeerFileSystem.begin(files),
             services: services,
-            lists: { scenes.all() }, cluster: loop.outline(localName: name))
+            lists: { scenes.all() }, cluster: { [name] in loop.outline(localName: name) })
         return NodeResources(
             localID: localID, journal: storage.journal.journal, store: storage.store,
             outputs: storage.outputs,

@@ -23,11 +23,3 @@ struct ClusterOutline: Sendable {
         ) { $1 }.filter { !$1.isEmpty }
     }
 }
-
-extension NodeLoop {
-    /// Returns a function that takes a snapshot of the cluster. That function may block.
-    func outline(localName: String) -> @Sendable () -> ClusterOutline? {
-        { [self] in readStateBlocking(within: .seconds(5)) { ClusterOutline($0, localName: localName) } ?? nil
-        }
-    }
-}

@@ -43,11 +43,3 @@ struct InheritedHosts {
         return ["://", ":\\/\\/", "/vsi"].contains { text.containsBytes(of: $0) }
     }
 }
-
-extension MosaicRequest {
-    /// The paths and URLs of everything that the request names.
-    var addresses: [String] {
-        let assets = (found ?? []).flatMap { $0.bands.values.map(\.href) }
-        return scenes + rasterPaths + [clipPath, fieldsPath, maskFile].compactMap(\.self) + assets
-    }
-}

@@ -14,6 +14,16 @@ import Transfers
 final class NodeFunctions: Sendable {
     typealias Pixels = @Sendable (JobID, _ output: String, PixelWindow, _ level: Int) throws -> [Float]?
 
+    /// What the functions need from the protocol's state. Each call may block.
+    struct ClusterAccess: Sendable {
+        /// Returns the live nodes grouped by their Python environments, or nil on a timeout.
+        let pythonGroups: @Sendable () -> [[NodeID]]?
+        /// Returns the job of which a job is a sheet, if there is one.
+        let parent: @Sendable (JobID) -> JobID?
+        /// Returns the child jobs that have a key.
+        let children: @Sendable (ChildKey) -> [JobHeader]
+    }
+
     static let noPython =
         "no node runs functions; an administrator can allow them with the setting work.python"
     /// The logs are kept in memory, for this many jobs and up to this size for each.
@@ -26,20 +36,20 @@ final class NodeFunctions: Sendable {
     private let pixels: Pixels
     private let localID: NodeID
     private let peers: any PeerFiles
-    private let loop: NodeLoop
+    private let cluster: ClusterAccess
     private let echo: (@Sendable (String) -> Void)?
     private let logs = Mutex<[(job: JobID, text: String)]>([])
 
     /// - Parameter echo: also receives what functions print.
     init(
-        _ pool: PythonPool?, localID: NodeID, peers: any PeerFiles, loop: NodeLoop,
+        _ pool: PythonPool?, localID: NodeID, peers: any PeerFiles, cluster: ClusterAccess,
         echo: (@Sendable (String) -> Void)?, pixels: @escaping Pixels
     ) {
         self.pixels = pixels
         self.pool = pool
         self.localID = localID
         self.peers = peers
-        self.loop = loop
+        self.cluster = cluster
         self.echo = echo
     }
 
@@ -69,7 +79,7 @@ final class NodeFunctions: Sendable {
     ///
     /// - Throws: `RequestError` if no live node can run the function.
     func environment(for request: MosaicRequest, names: [NodeID: String]) throws -> (UInt64, [JobWarning]) {
-        guard let groups = loop.readStateBlocking(within: .seconds(30), { $0.pythonGroups }) else {
+        guard let groups = cluster.pythonGroups() else {
             throw ContentAbsent(description: "node \(localID) is busy")
         }
         func name(_ nodes: [NodeID]) -> String {
@@ -113,7 +123,7 @@ final class NodeFunctions: Sendable {
     func log(_ text: String, of job: JobID?) {
         echo?(text)
         guard let job else { return }
-        let parent = (loop.readStateBlocking { $0.jobs?.jobTable[job]?.origin?.parent } ?? nil) ?? job
+        let parent = cluster.parent(job) ?? job
         logs.withLock { logs in
             let before = logs.firstIndex { $0.job == parent }.map { logs.remove(at: $0).text } ?? ""
             let tail = String(decoding: (before + text).utf8.suffix(Self.maxLogBytes), as: UTF8.self)
@@ -134,9 +144,7 @@ final class NodeFunctions: Sendable {
             let part = scaledSheet.intersection(window)
             guard !part.isEmpty else { continue }
             let key = ChildKey.sheet(Digest(hexadecimal: sheet.key))
-            let headers =
-                loop.readStateBlocking { $0.jobs?.jobTable.headers.filter { $0.origin?.key == key } } ?? nil
-            let sources = (headers ?? []).flatMap { header in
+            let sources = cluster.children(key).flatMap { header in
                 JobView(header).outputReplicas.map { (header.id, $0) }
             }
             let answers = sources.lazy.compactMap { job, node in

@@ -134,6 +134,11 @@ extension NodeLoop {
     /// Returns the offline members that may come back, or nil on a timeout.
     func missingMembers() -> OfflineProviders? { readStateBlocking { OfflineProviders($0) } }
 
+    /// Returns a summary of the members, or nil on a timeout.
+    func outline(localName: String) -> ClusterOutline? {
+        readStateBlocking(within: .seconds(5)) { ClusterOutline($0, localName: localName) } ?? nil
+    }
+
     /// Blocks to read the protocol's state between two of its steps. Returns nil on a timeout.
     func readStateBlocking<T: Sendable>(
         within span: Duration = .seconds(1), _ reader: @escaping @Sendable (Node) -> T

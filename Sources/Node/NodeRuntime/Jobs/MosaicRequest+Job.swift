@@ -4,8 +4,30 @@ import Foundation
 import Products
 import Requests
 
-/// Derives a descriptive job title from a request.
+/// Derives what a job needs from its request, such as its title.
 extension MosaicRequest {
+    /// The paths and URLs of everything that the request names.
+    var addresses: [String] {
+        let assets = (found ?? []).flatMap { $0.bands.values.map(\.href) }
+        return scenes + rasterPaths + [clipPath, fieldsPath, maskFile].compactMap(\.self) + assets
+    }
+
+    /// Whether the search found scenes on the nodes' disks.
+    var hasListedScenes: Bool { found?.contains { $0.address != nil } == true }
+
+    /// Encodes the request canonically, so that equal requests give equal bytes.
+    func jobContent() throws -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return Array(try encoder.encode(self))
+    }
+
+    /// The request's title, or else the names of its outputs.
+    var jobTitle: String {
+        let names = functionProbe?.outputs.map(\.name) ?? outputNames
+        return JobHeader.title(title ?? (names.isEmpty ? "ndvi" : names.joined(separator: ", ")))
+    }
+
     /// Returns the request's title, or else its outputs, place and dates, such as `ndvi near Graz, 2024-07-01
     /// to 2024-07-31`. It is no part of the request, so no output depends on it.
     ///
