@@ -162,13 +162,20 @@ let package = Package(
                 "Threads", "Transfers", "Wire", .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
+            name: "NodeWork",
+            dependencies: [
+                "API", "Basics", "Blobs", "Cluster", "Engine", "Files", "Formats", "Functions", "Journals",
+                "NodeDisk", "NodeScenes", "NodeState", "Plans", "Platform", "Products", "Render", "Requests",
+                "Scenes", "Sodium", "Threads", "Transfers", "Transport", "Vectors", "Wire",
+                .product(name: "Logging", package: "swift-log"),
+            ]),
+        .target(
             name: "NodeRuntime",
             dependencies: [
                 "API", "Basics", "Blobs", "Catalogues", "Cluster", "Engine", "Files", "Formats", "Functions",
-                "Journals",
-                "MapTiles", "NodeDisk", "NodeScenes", "NodeState", "ObjectStorage", "Plans", "Platform",
-                "Products", "Projection", "Render", "Requests", "Scenes", "Sodium", "Threads", "Transfers",
-                "Transport", "Vectors", "Wire", "Writers",
+                "Journals", "MapTiles", "NodeDisk", "NodeScenes", "NodeState", "NodeWork", "ObjectStorage",
+                "Plans", "Platform", "Products", "Projection", "Render", "Requests", "Scenes", "Sodium",
+                "Threads", "Transfers", "Transport", "Wire", "Writers",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
@@ -218,10 +225,9 @@ let package = Package(
             dependencies: [
                 "API", "Basics", "Blobs", "Catalogues", "Cipher", "Client", "Cluster", "Engine", "Files",
                 "Formats", "Functions", "HTTP", "MapTiles", "NodeDisk", "NodeRuntime", "NodeScenes",
-                "NodeState",
-                "ObjectStorage", "Plans", "Platform", "Products", "Projection", "Render", "Requests",
-                "Sample", "Scenes", "Services", "Simulator", "Threads", "Vectors", "Web",
-                "Writers", "Yams",
+                "NodeState", "NodeWork", "ObjectStorage", "Plans", "Platform", "Products", "Projection",
+                "Render", "Requests", "Sample", "Scenes", "Services", "Simulator", "Threads", "Vectors",
+                "Web", "Writers", "Yams",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
@@ -267,9 +273,9 @@ let package = Package(
             name: "NodeRuntimeTests",
             dependencies: [
                 "API", "Basics", "Blobs", "CGDAL", "Catalogues", "Cluster", "Engine", "Entries", "Files",
-                "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "ObjectStorage", "Plans",
-                "Platform", "Projection", "Requests", "Sample", "Scenes", "ShareNode", "Sodium", "Threads",
-                "Transfers", "Transport", "Wire", "Writers",
+                "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "NodeWork", "ObjectStorage",
+                "Plans", "Platform", "Projection", "Requests", "Sample", "Scenes", "ShareNode", "Sodium",
+                "Threads", "Transfers", "Transport", "Wire", "Writers",
                 .product(name: "GRDB", package: "GRDB.swift"),
                 .product(name: "Logging", package: "swift-log"),
             ]),
@@ -286,9 +292,9 @@ let package = Package(
             name: "WebTests",
             dependencies: [
                 "API", "Basics", "Cluster", "Engine", "Entries", "Files", "Formats", "Fuzzing", "NodeRuntime",
-                "NodeScenes", "NodeState", "ObjectStorage", "Plans", "Platform", "Projection", "Requests",
-                "Sample", "Services", "ShareNode", "ShareWeb", "Transport", "Vectors", "Web", "Writers",
-                "arbutus",
+                "NodeScenes", "NodeState", "NodeWork", "ObjectStorage", "Plans", "Platform", "Projection",
+                "Requests", "Sample", "Services", "ShareNode", "ShareWeb", "Transport", "Vectors", "Web",
+                "Writers", "arbutus",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOEmbedded", package: "swift-nio"),
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
@@ -298,8 +304,8 @@ let package = Package(
         .testTarget(
             name: "ClientTests",
             dependencies: [
-                "API", "Client", "Cluster", "Engine", "NodeRuntime", "NodeState", "Platform", "Requests",
-                "Sample", "ShareNode", "ShareWeb", "Web", "arbutus",
+                "API", "Client", "Cluster", "Engine", "NodeDisk", "NodeRuntime", "NodeState", "Platform",
+                "Requests", "Sample", "ShareNode", "ShareWeb", "Web", "arbutus",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
@@ -352,7 +358,8 @@ let groups = [
     "Jobs": ["Blobs", "Engine"],
     "Protocol": ["Cluster", "Simulator", "Transport", "Wire"],
     "Node": [
-        "API", "Client", "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "Transfers", "Web",
+        "API", "Client", "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "NodeWork",
+        "Transfers", "Web",
     ],
     "Share": ["DataShare", "Entries", "ShareNode", "ShareWeb"],
     "Benchmarks": ["Figures", "measure"],

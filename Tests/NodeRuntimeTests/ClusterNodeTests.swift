@@ -11,6 +11,7 @@ import Wire
 
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 @testable import Transfers
 
 /// Tests membership and jobs on several nodes in one process, with real sockets, encryption, journals and

@@ -9,6 +9,7 @@ import Testing
 
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests that deleting a job removes its files from every node, and keeps the files that other jobs need.
 @Suite(.tags(.sockets), .serialized) struct DeletionTests {

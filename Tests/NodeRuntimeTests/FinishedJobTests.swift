@@ -9,6 +9,7 @@ import Wire
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests that the files of a finished job return after a later run has failed.
 @Suite(.tags(.sockets)) struct FinishedJobTests {

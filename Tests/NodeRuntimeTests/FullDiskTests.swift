@@ -11,6 +11,7 @@ import Testing
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 @testable import Transfers
 
 /// Tests how a node handles a full disk: it reports the condition once, and keeps the data that running jobs

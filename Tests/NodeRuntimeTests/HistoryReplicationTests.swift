@@ -6,6 +6,7 @@ import Testing
 
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests that a job's event history survives the loss of its coordinator and restarts, and that every node
 /// serves it.

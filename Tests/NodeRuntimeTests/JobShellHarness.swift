@@ -20,6 +20,7 @@ import Wire
 @testable import NodeRuntime
 @testable import NodeScenes
 @testable import NodeState
+@testable import NodeWork
 @testable import Transfers
 
 /// A test harness for one node's `JobShell`, which does the I/O and rendering for jobs. It provides a journal

@@ -14,6 +14,7 @@ import Wire
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 @testable import Transfers
 
 /// Tests `JobShell`, which does the disk, network and rendering work that the cluster protocol asks for. The

@@ -12,6 +12,7 @@ import Testing
 @testable import NodeRuntime
 @testable import NodeScenes
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests that finished mosaics are repaired and stay available until they are deleted, and that deletion
 /// leaves no trace.

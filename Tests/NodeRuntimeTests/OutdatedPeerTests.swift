@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeWork
 
 /// Tests what a real node tells its users about a peer whose release is too old.
 @Suite(.tags(.sockets)) struct OutdatedPeerTests {

@@ -7,6 +7,7 @@ import Testing
 
 @testable import NodeRuntime
 @testable import NodeScenes
+@testable import NodeWork
 
 /// Tests that a node without a catalogue's credentials gets scene previews through a node that has them.
 @Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct PeerPreviewTests {

@@ -13,6 +13,7 @@ import Wire
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 @testable import Transfers
 
 /// Tests that a node can plan and render from scenes that only another node has (LinksAndKeys.md, Bulk

@@ -3,6 +3,7 @@ import Testing
 import Threads
 
 @testable import NodeRuntime
+@testable import NodeWork
 
 /// Tests how a node schedules the planning of several jobs on threads.
 @Suite struct PlanningThreadsTests {

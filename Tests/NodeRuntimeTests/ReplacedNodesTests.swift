@@ -9,6 +9,7 @@ import Wire
 
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests that a finished mosaic stays available while nodes are drained, removed and replaced.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct ReplacedNodesTests {

@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeWork
 
 /// Tests jobs whose scenes come from a catalogue search that a node runs during planning.
 @Suite(.tags(.sockets)) struct SearchedJobsTests {

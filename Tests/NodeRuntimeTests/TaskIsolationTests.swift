@@ -11,6 +11,7 @@ import Testing
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 @testable import Transfers
 
 /// Tests rendering in a child process, where a crash fails the task but not the node (Stealing.md, Failures).

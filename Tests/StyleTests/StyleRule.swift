@@ -102,7 +102,7 @@ enum StyleRule {
         "Language", "Compute/Render", "Output", "Jobs", "Support/Basics", "Support/Platform", "Input/Files",
         "Input/Projection", "Input/Formats", "Input/Products", "Input/Scenes", "Input/Catalogues",
         "Input/Vectors", "Input/Archives", "Node/NodeRuntime", "Node/NodeState", "Node/NodeDisk",
-        "Node/NodeScenes", "Node/Transfers",
+        "Node/NodeScenes", "Node/NodeWork", "Node/Transfers",
     ]
 
     /// Finds command-line flags in the messages of modules that must not mention them.

@@ -50,7 +50,7 @@ import Testing
 
     @Test func theWebServerAndTheDataShareDoNotImportTheRenderer() throws {
         let users = try Self.sources().filter { $0.value.lines.contains { $0.hasSuffix("import Render") } }
-        #expect(Set(users.keys.map(FileCycles.module)) == ["Engine", "NodeRuntime", "arbutus"])
+        #expect(Set(users.keys.map(FileCycles.module)) == ["Engine", "NodeRuntime", "NodeWork", "arbutus"])
     }
 
     @Test func cyclesOfFoldersAreFound() {

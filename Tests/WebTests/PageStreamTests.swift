@@ -8,6 +8,7 @@ import TestSupport
 import Testing
 
 @testable import NodeRuntime
+@testable import NodeWork
 @testable import Web
 
 /// Tests the combined stream of member and job events that the web UI uses.

@@ -5,7 +5,7 @@ import Synchronization
 /// The durable state of a node in one SQLite file: its epoch, keys and peers, and its jobs with their
 /// requests, plans and results (Jobs.md, The record). A write is on disk when it returns.
 ///
-/// Values are opaque bytes that `NodeRuntime` interprets. All methods are thread-safe and block on disk I/O.
+/// Values are opaque bytes that other modules interpret. All methods are thread-safe and block on disk I/O.
 public final class Journal: Sendable {
     /// A row of the job table.
     public struct Job: Equatable, Sendable {

@@ -4,7 +4,7 @@ import GRDB
 /// A SQLite cache of the scene metadata that a node has read from its scene folders, by path, so that a
 /// restart reads only what has changed. A cache that is damaged or has another format version is discarded.
 ///
-/// Values are opaque bytes that `NodeRuntime` interprets. Only one thread may use the index at a time.
+/// Values are opaque bytes that `NodeScenes` interprets. Only one thread may use the index at a time.
 public final class SceneIndex: Sendable {
     private let database: DatabaseQueue
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import NodeRuntime
+import NodeWork
 
 /// `arbutus render-task` is the child process in which a node isolates work that has crashed a process
 /// before.

@@ -8,6 +8,7 @@ import Foundation
 import Functions
 import NodeRuntime
 import NodeState
+import NodeWork
 import Plans
 import Platform
 import Requests

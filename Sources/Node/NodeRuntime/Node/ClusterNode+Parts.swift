@@ -2,6 +2,7 @@ public import API
 public import Cluster
 import NodeDisk
 public import NodeState
+import NodeWork
 public import Requests
 import Synchronization
 

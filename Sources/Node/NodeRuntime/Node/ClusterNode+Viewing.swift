@@ -4,6 +4,7 @@ public import Engine
 import Foundation
 import NodeDisk
 import NodeState
+import NodeWork
 
 /// Creates a node that only displays an existing result folder.
 extension ClusterNode {

@@ -9,6 +9,7 @@ import Logging
 import NodeDisk
 import NodeScenes
 import NodeState
+import NodeWork
 import Platform
 import Sodium
 import Synchronization

@@ -2,6 +2,7 @@ import Cluster
 import Files
 import Logging
 import NodeState
+import NodeWork
 import Synchronization
 import Transport
 

@@ -4,6 +4,7 @@ import Cluster
 import Engine
 import Foundation
 public import NodeState
+import NodeWork
 import Plans
 import Platform
 public import Requests

@@ -1,6 +1,7 @@
 public import Basics
 import Engine
 public import NodeState
+import NodeWork
 public import Requests
 import Threads
 

@@ -5,6 +5,7 @@ public import Engine
 import Files
 public import NodeScenes
 public import NodeState
+import NodeWork
 import Plans
 import Platform
 public import Requests

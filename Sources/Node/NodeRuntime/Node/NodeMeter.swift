@@ -5,6 +5,7 @@ import Engine
 import Foundation
 import NodeDisk
 import NodeState
+import NodeWork
 import Platform
 import Synchronization
 import Transfers

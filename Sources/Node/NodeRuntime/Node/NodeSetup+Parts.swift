@@ -8,6 +8,7 @@ import Logging
 import NodeDisk
 import NodeScenes
 import NodeState
+import NodeWork
 import Platform
 import Scenes
 import Sodium

@@ -3,6 +3,7 @@ import Engine
 import Foundation
 public import MapTiles
 public import NodeState
+import NodeWork
 import Plans
 import Requests
 public import Wire

@@ -3,6 +3,7 @@ import Cluster
 import Foundation
 import NodeDisk
 public import NodeState
+import NodeWork
 import Wire
 
 /// Makes the replica nodes of a job verify their output files and repair any damage.

@@ -3,6 +3,7 @@ import Cluster
 import Foundation
 import Logging
 public import NodeState
+import NodeWork
 import Wire
 
 /// Implements `verify`, which recomputes a sample of a finished job's tasks on different nodes, and compares

@@ -6,6 +6,7 @@ import Foundation
 import Logging
 import NodeDisk
 import NodeState
+import NodeWork
 import Platform
 
 /// Verifies the local replica of a job's outputs, and replaces damaged files from other replicas or by

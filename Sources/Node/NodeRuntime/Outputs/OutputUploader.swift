@@ -6,6 +6,7 @@ import Journals
 import Logging
 import NodeDisk
 import NodeState
+import NodeWork
 public import ObjectStorage
 import Platform
 import Synchronization

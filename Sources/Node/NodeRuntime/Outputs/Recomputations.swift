@@ -4,6 +4,7 @@ import Cluster
 import Engine
 import Foundation
 import NodeState
+import NodeWork
 import Synchronization
 
 /// Recomputes tasks for `verify`, one at a time and separately from the node's regular work. It uses its own

@@ -6,6 +6,7 @@ import Journals
 import Logging
 import NodeDisk
 import NodeState
+import NodeWork
 import Synchronization
 import Threads
 import Transfers

@@ -4,6 +4,7 @@ import Engine
 import Foundation
 import MapTiles
 import NodeState
+import NodeWork
 import Plans
 import Projection
 import Render

@@ -6,6 +6,7 @@ import Foundation
 import MapTiles
 import NodeDisk
 import NodeState
+import NodeWork
 import Plans
 import Platform
 import Requests

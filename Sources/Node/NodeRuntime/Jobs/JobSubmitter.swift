@@ -1,0 +1,129 @@
+import API
+import Basics
+import Blobs
+import Cluster
+import Foundation
+import Functions
+import Journals
+import Logging
+import NodeDisk
+import NodeState
+import NodeWork
+import Products
+import Requests
+import Scenes
+import Synchronization
+import Threads
+import Transfers
+
+/// Checks a user's request, and hands it to the protocol as a new job.
+struct JobSubmitter: Sendable {
+    let resources: NodeResources
+    let loop: NodeLoop
+    let waiters: Waiters
+    let records: JobRecordWriter
+    let histories: JobHistories
+    let peerQueries: PeerQuestions
+
+    /// Submits a job, and uses `town` in the default title if the request has no title.
+    func submit(
+        _ request: MosaicRequest, id: JobID?, reading scenes: ReadableScenes, near town: String?
+    ) async throws(SubmitError) -> (id: JobID, copies: Int) {
+        do {
+            try request.validateNew()
+            if request.function != nil, resources.delegate == nil {
+                guard scenes == .all else { throw RequestError("the data share cannot run a `function`") }
+                _ = try FunctionFiles.program(of: request, readsPaths: false)
+                guard request.functionProbe != nil else { throw RequestError(MosaicRequest.lacksProbe) }
+            }
+            if scenes == .shared { try await checkShared(request) }
+            try await checkProductAndBandNames(request)
+            let job = id ?? .new()
+            let client = CurrentClient.client ?? (scenes == .shared ? "the data share" : nil)
+            return (job, try await register(request, as: job, called: request.jobTitle(near: town), client))
+        } catch { throw SubmitError(error) }
+    }
+
+    /// Rejects an unknown product, or a band name in a formula that the local scenes lack, before a job is
+    /// created. The check is left to planning if it would have to wait for a disk or for memory.
+    private func checkProductAndBandNames(_ request: MosaicRequest) async throws {
+        guard HungReads.now.blocker(of: request.scenes) == nil else { return }
+        try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
+            let pending = Monitor(Optional(continuation))
+            let finish = { @Sendable (result: Result<Void, any Error>) -> Void in
+                pending.withLock { $0.take() }?.resume(with: result)
+            }
+            peerQueries.threads.add { [resources] in
+                let result = Waits.observing(job: pending) { _ in
+                    finish(.success(()))
+                } during: {
+                    Result {
+                        try MemoryAccount.run(.preparation, isStopped: { true }) {
+                            try SceneResolver(
+                                request: request, providers: resources.scenes.localProviders
+                            )
+                            .checkIdentifiers()
+                        }
+                    }
+                }
+                finish(result.flatMapError { $0 is MemoryShortage ? .success(()) : .failure($0) })
+            }
+        }
+    }
+
+    /// Makes sure that a request reads only files that nodes share with each other.
+    ///
+    /// - Throws: `UnsharedScene`; `SceneError` for an invalid path or URL.
+    private func checkShared(_ request: MosaicRequest) async throws {
+        let files = try SceneProviders.paths(of: request).map(\.file)
+        guard !files.isEmpty else { return }
+        try await peerQueries.blocking { [resources] in
+            for file in files { try resources.scenes.checkShared(file) }
+        }
+    }
+
+    /// - Returns: the number of replicas of the job's record.
+    /// - Throws: `JobRefusal`, also when the disk is full: another node may have free space.
+    private func register(_ request: MosaicRequest, as job: JobID, called title: String, _ client: String?)
+        async throws -> Int
+    {
+        let time = resources.clock.timestamp
+        let start = ContinuousClock.now
+        let content = try request.jobContent()
+        let owner = CurrentClient.token?.name ?? ""
+        // A known job's request is already stored, and a different request with its id is refused.
+        let isKnown = await loop.readState { node in node.jobs?.jobTable[job] != nil }
+        let digest = try isKnown ? Digest(of: content) : await records.keep(content, of: job)
+        let result = await waiters.copies(
+            of: Waiters.Submission(job: job, request: digest), within: .seconds(30)
+        ) {
+            loop.post(.job(.submit(job, title: title, request: digest, owner: owner)))
+        }
+        if case .failure(.unconfirmed) = result,
+            let failure = resources.journal.failure(since: start)
+        {
+            // A client would repeat an unconfirmed submission for ever, and never learn of the disk.
+            throw JobRefusal.other("\(failure). Job \(job) may still start once this node can write again")
+        }
+        let copies = try result.get()
+        if !isKnown {
+            histories.recordRequest(.start, job, run: 1, by: client, at: time)
+            resources.logger.info("job \(job) submitted\(CurrentClient.logSuffix)")
+        }
+        return copies
+    }
+}
+
+extension SubmitError {
+    /// Classifies the error of a submission.
+    fileprivate init(_ error: any Error) {
+        self =
+            switch error {
+            case is RequestError, is SceneError: .wrong("\(error)")
+            case let scene as UnsharedScene where !scene.mayBecomeAvailable: .wrong("\(error)")
+            case JobRefusal.idTaken, JobRefusal.deleted: .idTaken("\(error)")
+            case JobRefusal.unconfirmed: .unconfirmed("\(error)")
+            default: .notNow("\(error)")
+            }
+    }
+}

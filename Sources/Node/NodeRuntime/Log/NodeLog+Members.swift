@@ -1,0 +1,46 @@
+import Cluster
+import NodeState
+import NodeWork
+import Synchronization
+
+/// Logs membership changes together with details from the member table.
+extension NodeLog {
+    /// Logs a warning for each node that advertises another node's address.
+    func warnOfAddresses(_ loop: NodeLoop) {
+        loop.ask { [self] node in
+            for warning in ClusterWarning.addresses(node.membership) { warn(warning) }
+        }
+    }
+
+    /// Adds this node's start, or a change of its drain, to the timeline.
+    func signed(_ claim: AliveClaim) {
+        let state = ClusterTimeline.MemberState(
+            status: .alive, start: claim.start, isDraining: claim.engine?.isDraining == true)
+        timeline.withLock { $0.note(claim.id, name: claim.name, state, isLocal: true, at: JobHistories.now) }
+    }
+
+    /// Logs a change of a member's state, on the protocol's thread.
+    func published(_ change: MemberChange, _ loop: NodeLoop) {
+        if change.status == .alive { warnOfAddresses(loop) }
+        loop.ask { [self] node in
+            let member = node.membership.table[change.id]
+            let record = member?.record
+            let state = ClusterTimeline.MemberState(
+                status: change.status, start: change.start,
+                isDraining: record?.claim.engine?.isDraining == true, hasShutDown: member?.hasShutDown == true
+            )
+            timeline.withLock {
+                $0.note(change.id, name: record?.claim.name ?? "", state, at: JobHistories.now)
+            }
+            self.member(
+                change, at: record?.claim.address,
+                hasShutDown: change.status == .dead && member?.hasShutDown == true,
+                isGuest: record?.isGuest == true)
+            if let theirs = record?.claim.engine?.fingerprint,
+                let ours = node.membership.record?.claim.engine?.fingerprint
+            {
+                engine(theirs, of: change.id, ours: ours)
+            }
+        }
+    }
+}

@@ -1,0 +1,151 @@
+public import API
+public import Cluster
+import Foundation
+import Journals
+public import NodeState
+import NodeWork
+import Threads
+import Transfers
+import Wire
+
+/// An error which says that a change is in effect but not on disk, so that a restart would undo it.
+public struct ChangeNotStored: Error, CustomStringConvertible {
+    public let description: String
+
+    init(_ reason: String) { description = "the change is not on disk, so a restart can undo it: \(reason)" }
+}
+
+/// Waits until a change of keys or jobs is on disk, and finds the nodes that do not have it yet.
+///
+/// Each method returns those nodes. It throws `ChangeNotStored` if this node cannot store the change, or if
+/// no node has stored it.
+public struct ChangeConfirmations: Sendable {
+    private typealias Statuses = [NodeID: StateChange.Status]
+
+    /// The timeout for other nodes, and for a failing disk, whose writes are retried.
+    private static let peerTimeout = Duration.seconds(4)
+    /// The timeout for a disk that is merely slow.
+    private static let diskTimeout = Duration.seconds(20)
+
+    let loop: NodeLoop
+    let resources: NodeResources
+    let records: JobRecordWriter
+
+    /// Confirms the keys, tokens and credential hosts as this node has them now.
+    public func ofKeys() async throws -> [UnconfirmedNode] { try await onThread { try waitForKeys() } }
+
+    /// Confirms that a job, which was in the given state, has been cancelled or resumed.
+    public func of(_ request: UserRequest, _ job: JobView) async throws -> [UnconfirmedNode] {
+        let run = job.header.state.run.number + (request == .resume ? 1 : 0)
+        return try await onThread {
+            try wait { .job(id: "\(job.id)", run: run, hasEnded: request == .cancel) }
+        }
+    }
+
+    /// Confirms that a job has been deleted.
+    public func ofDeletion(_ job: JobView) async throws -> [UnconfirmedNode] {
+        let run = job.header.deleted.state.run.number
+        return try await onThread { try wait { .job(id: "\(job.id)", run: run, hasEnded: true) } }
+    }
+
+    /// Makes sure that this node's journal no longer lists a removed member.
+    func ofRemoval(_ member: NodeID) async throws {
+        try await onThread {
+            do { try resources.journal.removePeer(member.bytes) } catch {
+                throw ChangeNotStored("\(error)")
+            }
+        }
+    }
+
+    /// Confirms the key table. Its digest is read again for each query, because other changes may extend the
+    /// table meanwhile.
+    func waitForKeys() throws -> [UnconfirmedNode] {
+        try wait { loop.readStateBlocking { .keys(digest: $0.membership.keys.table.digest) } }
+    }
+
+    private func wait(for change: @escaping @Sendable () -> StateChange?) throws -> [UnconfirmedNode] {
+        let start = ContinuousClock.now
+        let local = resources.localID
+        let expected = loop.readStateBlocking(within: Self.diskTimeout) { node in
+            node.membership.expectedMembers.filter {
+                $1 != .left && !node.membership.keys.table.isDenied($0.id)
+            }
+        }
+        guard let members = expected else { throw ChangeNotStored("node \(local) is busy; try again") }
+        let asked = [local] + members.filter(\.status.isPresent).map(\.record.id)
+        let statuses = Monitor(Statuses())
+        let isOver = Monitor(false)
+        defer { isOver.withLock { $0 = true } }
+        for node in asked {
+            // Each node has a thread, so that a frozen one delays no other.
+            Thread.detachNewThread {
+                var pause = 0.005
+                while !isOver.withLock({ $0 }) {
+                    let status = change().map { self.status(of: $0, on: node) } ?? .pending
+                    statuses.withLock { $0[node] = status }
+                    if status == .stored { return }
+                    Thread.sleep(forTimeInterval: pause)
+                    pause = min(2 * pause, 0.2)
+                }
+            }
+        }
+        while true {
+            Thread.sleep(forTimeInterval: 0.005)
+            let latest = statuses.withLock { $0 }
+            let elapsed = ContinuousClock.now - start
+            let hasConfirmed = { (node: NodeID) in [.stored, .known].contains(latest[node]) }
+            if hasConfirmed(local), latest.values.contains(.stored) {
+                guard asked.allSatisfy(hasConfirmed) || elapsed > Self.peerTimeout else { continue }
+                return members.compactMap { Self.report($0, $1, latest[$0.id]) }.sorted {
+                    $0.message < $1.message
+                }
+            }
+            guard elapsed > Self.peerTimeout else { continue }
+            for node in asked where node == local || hasConfirmed(local) {
+                if case .failed(let reason) = latest[node] {
+                    throw ChangeNotStored("node \(node): \(reason)")
+                }
+            }
+            guard elapsed > Self.diskTimeout else { continue }
+            throw ChangeNotStored(
+                resources.journal.failure(since: start)?.description
+                    ?? "no node confirmed in time that it has stored the change; check the logs of the nodes")
+        }
+    }
+
+    private func status(of change: StateChange, on node: NodeID) -> StateChange.Status {
+        guard node != resources.localID else { return change.status(loop, resources.journal, records) }
+        // A node that does not answer is asked again, and finally reported.
+        guard
+            let answer = try? resources.peers.bytes(
+                .question(.stored(Array(JSONEncoder().encode(change)))), from: node, limit: 1 << 20)
+        else { return .pending }
+        return (try? JSONDecoder().decode(StateChange.Status.self, from: Data(answer))) ?? .pending
+    }
+
+    private static func report(_ member: AliveRecord, _ standing: MemberStatus, _ status: StateChange.Status?)
+        -> UnconfirmedNode?
+    {
+        let problem: String
+        switch status {
+        case .stored, .known: return nil
+        case .failed(let reason): problem = "has not stored this change: \(reason)"
+        case .pending, nil:
+            problem =
+                (standing.isPresent
+                    ? "has not confirmed this change" : "is down and does not know this change yet")
+                + "; it will receive the change once it reaches an up-to-date node"
+        }
+        let name = member.claim.name.isEmpty ? nil : member.claim.name
+        return UnconfirmedNode(
+            node: "\(member.id)", name: name, message: "node \(name ?? "\(member.id)") \(problem)")
+    }
+
+    private func onThread<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws
+        -> Value
+    {
+        try await withCheckedThrowingContinuation { continuation in
+            Thread.detachNewThread { continuation.resume(with: Result(catching: work)) }
+        }
+    }
+}

@@ -1,0 +1,23 @@
+import Blobs
+import Cluster
+import NodeDisk
+import NodeState
+import NodeWork
+import Synchronization
+import Transfers
+
+/// What a node remembers between the queries of its clients.
+final class QueryCaches: Sendable {
+    /// The task layouts of recently displayed jobs, by the digest of their plans.
+    let grids = Mutex<[Digest: JobGrid]>([:])
+    /// The lists of partitions of recently displayed jobs, by the digest of their outputs.
+    let partitionLists = Mutex<[Digest: [String]]>([:])
+    let sizes: OutputSizes
+    /// The measurements of the disks for the metrics.
+    let storeUsage = DiskMeasurement<BlobStore.Usage>(life: .seconds(15))
+    let diskFigures = DiskMeasurement<[DiskFigures]>(life: .zero)
+
+    init(_ resources: NodeResources) {
+        sizes = OutputSizes(localID: resources.localID, outputs: resources.outputs, peers: resources.peers)
+    }
+}

@@ -1,0 +1,53 @@
+import Cluster
+import Foundation
+import Journals
+import NodeState
+import NodeWork
+import Threads
+
+/// A change of the cluster's state that a user has requested. Nodes ask each other whether they have it.
+enum StateChange: Codable, Sendable {
+    /// The key table has this digest.
+    case keys(digest: UInt64)
+    /// The job has reached this run, and its end if `hasEnded` is set.
+    case job(id: String, run: UInt32, hasEnded: Bool)
+
+    /// How far a change has come on one node.
+    enum Status: Codable, Equatable, Sendable {
+        case pending
+        /// The node knows of the change, but has not stored it in its journal.
+        case known
+        case stored
+        case failed(reason: String)
+    }
+
+    /// Returns the status on this node. Blocks for the disk.
+    func status(_ loop: NodeLoop, _ journal: Journal, _ records: JobRecordWriter) -> Status {
+        switch self {
+        case .keys(let digest):
+            guard
+                let keys = loop.readStateBlocking({
+                    (digest: $0.membership.keys.table.digest, isWriting: $0.membership.isWritingKeys)
+                }),
+                keys.digest == digest
+            else { return .pending }
+            guard keys.isWriting else { return .stored }
+            return journal.failure(since: .now - .seconds(8)).map {
+                .failed(reason: "\($0)")
+            }
+                ?? .pending
+        case .job(let id, let run, let hasEnded):
+            guard let job = JobID(id), let header = loop.readStateBlocking({ $0.jobs?.jobTable[job] }) ?? nil,
+                header.state.run.number > run
+                    || header.state.run.number == run && !(hasEnded && header.isLive)
+            else { return .pending }
+            let isStored = BlockingFuture<Bool>()
+            records.queue(of: job).async { isStored.resolve(Result { try records.confirmStored(header) }) }
+            do {
+                return try isStored.wait(atMost: .seconds(5)).map { $0 ? .stored : .known } ?? .pending
+            } catch {
+                return .failed(reason: "\(error)")
+            }
+        }
+    }
+}

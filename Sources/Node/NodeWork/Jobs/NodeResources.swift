@@ -1,0 +1,86 @@
+package import Blobs
+package import Cluster
+import Foundation
+package import Journals
+package import Logging
+package import NodeDisk
+package import Platform
+package import Threads
+package import Transfers
+
+/// The stores, peers and settings that all parts of a node share. They are fixed when the node is made.
+package struct NodeResources: Sendable {
+    package let localID: NodeID
+    package let journal: Journal
+    package let store: BlobStore
+    package let outputs: OutputStore
+    package let peers: any PeerFiles
+    package let limits: MachineLimits
+    /// Identifies the versions of the program and the libraries that determine pixel values.
+    package let fingerprint: String
+    package let scenes: SceneLocator
+    /// Runs work that has caused crashes in a child process.
+    let isolation: TaskIsolation
+    /// Records the running tasks on disk, to attribute crashes to them.
+    package let crashLog: TaskCrashLog
+    package let disks: DiskMonitor
+    package let clock: NodeClock
+    package let logger: Logger
+    /// A delegate that takes over planning and assembly.
+    package let delegate: (any SingleJobDelegate)?
+    let serving: ServingPriority?
+    package let functions: NodeFunctions?
+
+    package init(
+        localID: NodeID, journal: Journal, store: BlobStore, outputs: OutputStore, peers: any PeerFiles,
+        limits: MachineLimits, fingerprint: String, scenes: SceneLocator, isolation: TaskIsolation,
+        crashLog: TaskCrashLog, disks: DiskMonitor, clock: NodeClock, logger: Logger,
+        delegate: (any SingleJobDelegate)? = nil, serving: ServingPriority? = nil,
+        functions: NodeFunctions? = nil
+    ) {
+        self.localID = localID
+        self.journal = journal
+        self.store = store
+        self.outputs = outputs
+        self.peers = peers
+        self.limits = limits
+        self.fingerprint = fingerprint
+        self.scenes = scenes
+        self.isolation = isolation
+        self.crashLog = crashLog
+        self.disks = disks
+        self.clock = clock
+        self.logger = logger
+        self.delegate = delegate
+        self.serving = serving
+        self.functions = functions
+    }
+
+    /// Removes a work folder, if it exists.
+    package func removeWorkFolder(_ folder: String) {
+        guard FileManager.default.fileExists(atPath: folder) else { return }
+        do { try FileManager.default.removeItem(atPath: folder) } catch {
+            logger.warning("cannot remove \(folder): \(error.localizedDescription)")
+        }
+    }
+}
+
+/// What the work on jobs needs from the other nodes, besides their files.
+package struct ClusterCalls: Sendable {
+    /// Returns the largest free space of any node, unless this node has enough. It may block.
+    let maxFreeBytes: @Sendable (_ enough: Int) -> Int
+    /// Makes the replica nodes of a job verify their outputs.
+    let requestReplicaCheck: @Sendable (JobID) -> Void
+    /// Allows the nodes' HTTP credentials for the hosts of these URLs, if an admin owns the job. May block.
+    let allowCredentialHosts: @Sendable (_ addresses: [String], JobID) -> Void
+
+    package init(
+        maxFreeBytes: @escaping @Sendable (_ enough: Int) -> Int,
+        requestReplicaCheck: @escaping @Sendable (JobID) -> Void,
+        allowCredentialHosts: @escaping @Sendable (_ addresses: [String], JobID) -> Void
+    ) {
+        self.maxFreeBytes = maxFreeBytes
+        self.requestReplicaCheck = requestReplicaCheck
+        self.allowCredentialHosts = allowCredentialHosts
+    }
+}

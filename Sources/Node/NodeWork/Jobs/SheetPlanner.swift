@@ -1,0 +1,76 @@
+import Cluster
+import Engine
+import Foundation
+import Logging
+import NodeDisk
+import NodeState
+package import Plans
+import Requests
+
+/// Splits a large mosaic into sheets, which are tiles that each run as a separate job. The cluster protocol
+/// schedules them (Jobs.md, Sheets).
+struct SheetPlanner: Sendable {
+    let resources: NodeResources
+    let contents: JobContents
+    let cluster: ClusterCalls
+    let post: @Sendable (JobEvent) -> Void
+
+    /// Splits a plan into sheets if the request or an earlier run did so, or no node has enough disk space.
+    ///
+    /// - Throws: `PlanError` when there would be too many.
+    func cutIfNeeded(_ content: JobContent, formerRequest: () -> MosaicRequest?) throws -> JobContent {
+        guard content.request.fields == nil, !content.plan.makesTables else { return content }
+
+        let side =
+            content.request.sheets ?? formerRequest()?.sheet?.side
+            ?? SheetCut.side(for: content.plan, room: cluster.maxFreeBytes)
+        return try side.map(content.inSheets) ?? content
+    }
+
+    /// Returns the plan of a job that is a sheet of a larger mosaic, or nil for any other job.
+    func sheetContent(_ request: MosaicRequest, of job: JobID) throws -> JobContent? {
+        guard let part = request.sheet else { return nil }
+        guard let digest = Digest(hexadecimal: part.plan) else {
+            throw RuntimeError(
+                "this part of the mosaic (a sheet) has no job plan; submit the whole mosaic again")
+        }
+        let whole = try contents.plan(digest, of: job, from: resources.scenes.members())
+        // Otherwise a token without the permission for functions could run that of another job.
+        guard request.function == whole.content.request.function else {
+            throw RuntimeError(
+                "this part of the mosaic (a sheet) does not match the job's plan; submit the whole mosaic "
+                    + "again")
+        }
+        return try whole.content.part(part, fingerprint: resources.fingerprint)
+    }
+
+    /// Creates and stores the request of a sheet, which is identical on every node.
+    func prepare(_ sheet: ChildOrigin, as job: JobID, plan: Digest, from node: NodeID) {
+        do {
+            let others = resources.scenes.members().filter { $0 != node }
+            let whole = try contents.plan(plan, of: sheet.parent, from: [node] + others).content
+            guard let cut = whole.cut, cut.sheets.contains(where: { $0.number == sheet.number }) else {
+                throw RuntimeError("its plan has no such sheet")
+            }
+            let place = cut.place(of: sheet.number)
+            var request = whole.request
+            (request.sheets, request.found) = (nil, request.found.map { _ in [] })
+            request.sheet = SheetPart(plan: "\(plan.hash)", window: place.window, side: cut.side)
+            request.title = SheetPosition.title(column: place.column, row: place.row, in: request.jobTitle)
+            let digest = try contents.keep(try request.jobContent(), of: job)
+            post(.sheetPrepared(job, sheet, title: request.jobTitle, request: digest))
+        } catch {
+            guard !resources.disks.noteJournalFailure(error) else { return }
+            resources.logger.warning(
+                "cannot prepare sheet \(sheet.number) of job \(sheet.parent): \(error)")
+        }
+    }
+}
+
+extension SheetPosition {
+    /// Returns the title of a sheet's job. The format must match release 0.3.0, whose sheets record their
+    /// position only there (`ChildOrigin.init(legacy:title:)`).
+    package static func title(column: Int, row: Int, in whole: String) -> String {
+        "\(whole.prefix(170)), sheet \(column), \(row)"
+    }
+}

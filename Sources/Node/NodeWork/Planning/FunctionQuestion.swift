@@ -1,0 +1,33 @@
+package import Basics
+import Cluster
+import Foundation
+import Functions
+import Transfers
+import Wire
+
+/// A request between nodes about users' functions (Functions.md).
+package enum FunctionQuestion: Codable {
+    /// Asks for the node's Python environment.
+    case environment
+    /// Asks what a job's function has printed on the node.
+    case log(job: String)
+    /// Asks for a window of a finished sheet's raster, after it is halved `level` times.
+    case pixels(sheet: String, output: String, PixelWindow, level: Int)
+}
+
+/// The answer to a `FunctionQuestion`. No field is set if the node has nothing to tell.
+package struct FunctionAnswer: Codable {
+    var environment: PythonEnvironment?
+    package var log: String?
+    /// The float32 values, row by row.
+    var pixels: Data?
+}
+
+extension PeerFiles {
+    /// - Throws: `BulkFailure` when the node cannot be reached.
+    func answer(to question: FunctionQuestion, from node: NodeID) throws -> FunctionAnswer {
+        let asked = Array(try JSONEncoder().encode(question))
+        let answer = try bytes(.question(.function(asked)), from: node, limit: 8 << 20)
+        return (try? JSONDecoder().decode(FunctionAnswer.self, from: Data(answer))) ?? FunctionAnswer()
+    }
+}

@@ -1,0 +1,179 @@
+package import Basics
+package import Cluster
+import Engine
+import Foundation
+package import Functions
+import NodeState
+import Plans
+import Requests
+import Synchronization
+package import Transfers
+
+/// A node's part in the jobs with a user's function: it chooses their Python environment, provides what their
+/// tasks need, and keeps what they print (Functions.md).
+package final class NodeFunctions: Sendable {
+    package typealias Pixels =
+        @Sendable (JobID, _ output: String, PixelWindow, _ level: Int) throws -> [Float]?
+
+    /// What the functions need from the protocol's state. Each call may block.
+    package struct ClusterAccess: Sendable {
+        /// Returns the live nodes grouped by their Python environments, or nil on a timeout.
+        let pythonGroups: @Sendable () -> [[NodeID]]?
+        /// Returns the job of which a job is a sheet, if there is one.
+        let parent: @Sendable (JobID) -> JobID?
+        /// Returns the child jobs that have a key.
+        let children: @Sendable (ChildKey) -> [JobHeader]
+
+        package init(
+            pythonGroups: @escaping @Sendable () -> [[NodeID]]?,
+            parent: @escaping @Sendable (JobID) -> JobID?,
+            children: @escaping @Sendable (ChildKey) -> [JobHeader]
+        ) {
+            self.pythonGroups = pythonGroups
+            self.parent = parent
+            self.children = children
+        }
+    }
+
+    package static let noPython =
+        "no node runs functions; an administrator can allow them with the setting work.python"
+    /// The logs are kept in memory, for this many jobs and up to this size for each.
+    private static let maxLogs = 64
+    private static let maxLogBytes = 96 << 10
+
+    /// Is nil if this node runs no functions.
+    let pool: PythonPool?
+    /// Reads this node's finished rasters.
+    private let pixels: Pixels
+    private let localID: NodeID
+    private let peers: any PeerFiles
+    private let cluster: ClusterAccess
+    private let echo: (@Sendable (String) -> Void)?
+    private let logs = Mutex<[(job: JobID, text: String)]>([])
+
+    /// - Parameter echo: also receives what functions print.
+    package init(
+        _ pool: PythonPool?, localID: NodeID, peers: any PeerFiles, cluster: ClusterAccess,
+        echo: (@Sendable (String) -> Void)?, pixels: @escaping Pixels
+    ) {
+        self.pixels = pixels
+        self.pool = pool
+        self.localID = localID
+        self.peers = peers
+        self.cluster = cluster
+        self.echo = echo
+    }
+
+    package func answer(_ question: FunctionQuestion) throws -> FunctionAnswer {
+        switch question {
+        case .environment: return FunctionAnswer(environment: pool?.setup.environment)
+        case .log(let job):
+            return FunctionAnswer(log: logs.withLock { $0.first { "\($0.job)" == job }?.text })
+        case .pixels(let sheet, let output, let window, let level):
+            let sides = 1...Grid.blockEdge
+            guard let job = JobID(sheet), sides.contains(window.width), sides.contains(window.height),
+                (0...16).contains(level), [window.x, window.y].allSatisfy((0...1 << 16).contains)
+            else { return FunctionAnswer() }
+            let values = try pixels(job, output, window, level)
+            return FunctionAnswer(pixels: values?.withUnsafeBytes { Data($0) })
+        }
+    }
+
+    /// Returns a node's answer, or nil if it cannot be reached.
+    package func ask(_ question: FunctionQuestion, of node: NodeID) -> FunctionAnswer? {
+        try? node == localID ? answer(question) : peers.answer(to: question, from: node)
+    }
+
+    // MARK: Planning
+
+    /// Chooses the environment with the most slots that can load a function, and names the nodes that differ.
+    ///
+    /// - Throws: `RequestError` if no live node can run the function.
+    func environment(for request: MosaicRequest, names: [NodeID: String]) throws -> (UInt64, [JobWarning]) {
+        guard let groups = cluster.pythonGroups() else {
+            throw ContentAbsent(description: "node \(localID) is busy")
+        }
+        func name(_ nodes: [NodeID]) -> String {
+            (nodes.count == 1 ? "node " : "the nodes ")
+                + nodes.prefix(3).map { names[$0] ?? "\($0)" }.joined(separator: ", ")
+                + (nodes.count > 3 ? " and \(nodes.count - 3) more" : "")
+        }
+        let known = try groups.map { nodes in
+            guard let found = nodes.lazy.compactMap({ self.ask(.environment, of: $0)?.environment }).first
+            else {
+                throw ContentAbsent(description: "waiting for the list of Python packages of \(name(nodes))")
+            }
+            return (nodes: nodes, environment: found, obstacle: found.obstacle(to: request))
+        }
+        guard let chosen = known.first(where: { $0.obstacle == nil }) else {
+            guard let first = known.first else { throw RequestError(Self.noPython) }
+            throw RequestError("the function cannot run on \(name(first.nodes)): \(first.obstacle ?? "")")
+        }
+        let warnings = known.filter { $0.nodes != chosen.nodes }.map {
+            JobWarning(
+                .function,
+                "the job does not use \(name($0.nodes)), whose Python differs from that of "
+                    + "\(name(chosen.nodes)): "
+                    + $0.environment.differences(from: chosen.environment))
+        }
+        return (chosen.environment.fingerprint, warnings)
+    }
+
+    // MARK: Tasks
+
+    /// Returns what the tasks of a plan need for its function, or nil without a function or an interpreter.
+    func tasks(of content: JobContent, job: JobID?) -> FunctionTasks? {
+        guard let program = content.plan.functionProgram else { return nil }
+        if case .functionOverview(_, let sheets) = content.plan.result, let cut = content.cut {
+            return .overview { [self] in try read($0, $1, scale: sheets.scale, from: cut) }
+        }
+        return pool.map { .chunks(FunctionSession(program, in: $0) { [self] in log($0, of: job) }) }
+    }
+
+    /// Adds text to a job's log. The text of a sheet's job belongs to the whole mosaic.
+    func log(_ text: String, of job: JobID?) {
+        echo?(text)
+        guard let job else { return }
+        let parent = cluster.parent(job) ?? job
+        logs.withLock { logs in
+            let before = logs.firstIndex { $0.job == parent }.map { logs.remove(at: $0).text } ?? ""
+            let tail = String(decoding: (before + text).utf8.suffix(Self.maxLogBytes), as: UTF8.self)
+            logs = logs.suffix(Self.maxLogs - 1) + [(parent, tail)]
+        }
+    }
+
+    /// Returns a window of an overview, from the nodes that hold the sheets under it.
+    private func read(_ output: OutputLayer, _ window: PixelWindow, scale: Int, from cut: SheetCut) throws
+        -> [Float]
+    {
+        var values = [Float](repeating: .nan, count: window.count)
+        for sheet in cut.sheets {
+            let place = cut.place(of: sheet.number).window
+            let scaledSheet = PixelWindow(
+                x: place.x / scale, y: place.y / scale, width: (place.width + scale - 1) / scale,
+                height: (place.height + scale - 1) / scale)
+            let part = scaledSheet.intersection(window)
+            guard !part.isEmpty else { continue }
+            let key = ChildKey.sheet(Digest(hexadecimal: sheet.key))
+            let sources = cluster.children(key).flatMap { header in
+                JobView(header).outputReplicas.map { (header.id, $0) }
+            }
+            let answers = sources.lazy.compactMap { job, node in
+                let windowInSheet = part.offset(x: -scaledSheet.x, y: -scaledSheet.y)
+                let question = FunctionQuestion.pixels(
+                    sheet: "\(job)", output: output.name, windowInSheet, level: scale.trailingZeroBitCount)
+                return self.ask(question, of: node)?.pixels
+            }
+            guard let data = answers.first(where: { $0.count == 4 * part.count }) else {
+                throw RasterError("no reachable node has sheet \(sheet.number)", .unreachable)
+            }
+            let pixels = data.withUnsafeBytes { Array($0.bindMemory(to: Float.self)) }
+            for row in 0..<part.height {
+                let start = (part.y - window.y + row) * window.width + part.x - window.x
+                values.replaceSubrange(
+                    start..<start + part.width, with: pixels[(row * part.width)...].prefix(part.width))
+            }
+        }
+        return values
+    }
+}

@@ -1,0 +1,65 @@
+import Cluster
+import Foundation
+import Requests
+package import Scenes
+import Threads
+import Transfers
+import Wire
+
+/// Distributes batches of planning work to compatible nodes. An unresponsive node only causes a delay.
+package struct PeerPlanning: PlanningPeers {
+    /// A batch that makes no progress for this long is done elsewhere.
+    private static let stallTimeout = Duration.seconds(30)
+    /// The timeout for asking which files nodes have. Slower nodes check when they receive the plan.
+    private static let surveyTime = Duration.milliseconds(1500)
+
+    private let scenes: SceneLocator
+    package let nodes: [String]
+
+    package init(_ scenes: SceneLocator) {
+        self.scenes = scenes
+        nodes = scenes.cluster()?.helpers.map(\.description) ?? []
+    }
+
+    package func run(_ batch: PlanningBatch, on node: String, shouldContinue: (PlanningProgress?) -> Bool)
+        -> PlanningBatch
+        .Answer?
+    {
+        let ticket = UInt64.random(in: 0 ... .max)
+        var answer = ask(.start(ticket: ticket, batch), node)
+        var lastProgress = ContinuousClock.now
+        while answer.isRunning == true, shouldContinue(answer.progress),
+            .now - lastProgress < Self.stallTimeout
+        {
+            Thread.sleep(forTimeInterval: 0.05)
+            let before = exchange(&answer, with: ask(.poll(ticket: ticket), node))
+            if answer.progress != before.progress { lastProgress = .now }
+        }
+        return answer.batch
+    }
+
+    package func stamp(of paths: [String], on node: String?) -> DiskStamp? {
+        guard let node else { return DiskStamp(of: paths, within: scenes.allowedPaths) }
+        return ask(.stamp(paths: paths), node).stamp
+    }
+
+    /// Returns, for each file, the nodes that would read it from their own disks.
+    func readers(of files: [SourceFile]) -> [Set<UInt64>] {
+        let answers = Monitor(["\(scenes.localID)": files.map(scenes.readsLocally)])
+        let threads = TransferQueue(atOnce: min(nodes.count, 32))
+        defer { threads.close() }
+        for node in nodes {
+            threads.add {
+                let found = ask(.reads(files), node).found ?? []
+                answers.change { $0[node] = found }
+            }
+        }
+        _ = answers.wait(atMost: Self.surveyTime) { $0.count > nodes.count ? true : nil }
+        let found = answers.withLock { $0 }.filter { $1.count == files.count }
+        return files.indices.map { file in Set(found.compactMap { $1[file] ? NodeID($0)?.short : nil }) }
+    }
+
+    private func ask(_ question: PlanningQuestion, _ node: String) -> PlanningAnswer {
+        NodeID(node).flatMap { try? scenes.peers.answer(to: question, from: $0) } ?? PlanningAnswer()
+    }
+}

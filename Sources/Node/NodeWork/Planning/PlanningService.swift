@@ -1,0 +1,105 @@
+import Engine
+import Files
+import Foundation
+import Platform
+import Products
+package import Scenes
+import Threads
+import Transport
+
+/// Runs batches of planning work for other nodes. Each batch has its own thread, and is cancelled when the
+/// requester stops polling.
+package final class PlanningService: Sendable {
+    private struct Run {
+        var lastPolled = ContinuousClock.now
+        var answer = PlanningAnswer(isRunning: true)
+
+        var isWanted: Bool { .now - lastPolled < .seconds(20) }
+    }
+
+    /// Beyond this many batches, the node accepts only those for its own files, and answers polls at once.
+    private static let maxBatches = 4
+
+    package let cache: DescriptionCache
+    private let scenes: SceneLocator
+    private let threads: Int
+    private let runs = Monitor<[UInt64: Run]>([:])
+
+    init(_ scenes: SceneLocator, limits: MachineLimits) {
+        self.scenes = scenes
+        threads = limits.threads
+        cache = DescriptionCache(bytes: min(limits.memory / 32, 512 << 20))
+        // Parse the product profiles now, or the first job would wait for that on each node in turn.
+        DispatchQueue.global().async { _ = Product.builtIn }
+    }
+
+    /// Blocks for up to a second.
+    package func answer(_ bytes: [UInt8]) -> PlanningAnswer {
+        // Decline while a read hangs: any request might touch that disk, and the requester needs no answer.
+        guard HungReads.now.blocker(of: ["/"]) == nil else { return PlanningAnswer() }
+        switch try? JSONDecoder.planning.decode(PlanningQuestion.self, from: Data(bytes)) {
+        case .start(let ticket, let batch):
+            start(batch, ticket)
+            return wait(for: ticket)
+        case .poll(let ticket): return wait(for: ticket)
+        case .stamp(let paths):
+            return PlanningAnswer(
+                stamp: scenes.allowedPaths.isSet ? DiskStamp(of: paths, within: scenes.allowedPaths) : nil)
+        case .shares(let paths):
+            return PlanningAnswer(
+                found: paths.map { path in Waits.reading(path) { (try? scenes.roots.status(path)) != nil } })
+        case .reads(let files): return PlanningAnswer(found: files.map(scenes.readsLocally))
+        case nil: return PlanningAnswer()
+        }
+    }
+
+    func shutDown() { runs.change { $0 = [:] } }
+
+    private func start(_ batch: PlanningBatch, _ ticket: UInt64) {
+        let isAccepted = runs.withLock { runs in
+            runs = runs.filter(\.value.isWanted)
+            let isBusy = runs.values.count { $0.answer.isRunning == true } >= Self.maxBatches
+            guard runs[ticket] == nil,
+                batch.probe.map({ !isBusy && $0.paths.allSatisfy(scenes.sees) }) ?? true
+            else { return false }
+            runs[ticket] = Run()
+            return true
+        }
+        guard isAccepted else { return }
+        let thread = Thread { [self] in
+            var work = PlanningWork(threads: threads) { [runs] progress in
+                let isWanted = runs.withLock {
+                    $0[ticket]?.answer.progress = progress
+                    return $0[ticket]?.isWanted == true
+                }
+                if !isWanted { throw JobCancelled() }
+            }
+            work.cache = cache
+            // Lower the priority in favour of gossip (setpriority(2)).
+            _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
+            // After a failure, the planning node does the batch itself and reports what it finds.
+            let answer = try? MemoryAccount.run(.preparation, isStopped: { true }) {
+                try batch.answer(within: scenes.allowedPaths, signer: scenes.services, by: work)
+            }
+            runs.change { $0[ticket]?.answer = PlanningAnswer(batch: answer) }
+        }
+        thread.name = "arbutus batch"
+        thread.stackSize = 4 << 20
+        thread.start()
+    }
+
+    private func wait(for ticket: UInt64) -> PlanningAnswer {
+        let count = runs.withLock { runs in
+            runs[ticket]?.lastPolled = .now
+            return runs.values.count { $0.answer.isRunning == true }
+        }
+        _ = runs.wait(atMost: .seconds(count > Self.maxBatches ? 0 : 1)) {
+            $0[ticket]?.answer.isRunning == true ? nil : true
+        }
+        return runs.withLock { runs in
+            let answer = runs[ticket]?.answer ?? PlanningAnswer()
+            if answer.isRunning != true { runs[ticket] = nil }
+            return answer
+        }
+    }
+}
