@@ -86,7 +86,12 @@ let package = Package(
         .target(
             name: "Tables",
             dependencies: ["Basics", "CKernels", "MapTiles", "Plans", "Projection", "Requests"]),
-        .target(name: "Journals", dependencies: [.product(name: "GRDB", package: "GRDB.swift")]),
+        .target(
+            name: "Journals",
+            dependencies: [
+                "Threads",
+                .product(name: "GRDB", package: "GRDB.swift"),
+            ]),
         .target(name: "Sodium", dependencies: ["CSodium"]),
         .target(name: "Cipher", dependencies: ["COpenSSL", "Sodium"]),
         .target(name: "Blobs", dependencies: ["CISAL", "CKernels"]),
@@ -146,7 +151,8 @@ let package = Package(
             name: "NodeDisk",
             dependencies: [
                 "API", "Blobs", "Cluster", "Engine", "Journals", "NodeState", "ObjectStorage", "Platform",
-                "Sodium", "Wire", "Writers", .product(name: "Logging", package: "swift-log"),
+                "Sodium", "Threads", "Wire", "Writers",
+                .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
             name: "Transfers",
@@ -198,7 +204,7 @@ let package = Package(
             name: "Services",
             dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),
         .target(name: "API"),
-        .target(name: "Client", dependencies: ["API", "Blobs", "HTTP", "Requests"]),
+        .target(name: "Client", dependencies: ["API", "Blobs", "HTTP", "Requests", "Threads"]),
         .target(name: "Entries", dependencies: ["Basics", "Features"]),
         .target(
             name: "ShareNode",
@@ -217,7 +223,7 @@ let package = Package(
         .target(
             name: "DataShare",
             dependencies: [
-                "Basics", "CPostgres", "Cluster", "Entries", "NodeState", "Platform", "Requests",
+                "Basics", "CPostgres", "Cluster", "Entries", "NodeState", "Platform", "Requests", "Threads",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .executableTarget(
@@ -267,7 +273,11 @@ let package = Package(
             ]),
         .testTarget(name: "GeodataTests", dependencies: ["Basics", "Gazetteer", "ObjectStorage"]),
         .testTarget(
-            name: "JournalsTests", dependencies: ["Journals", .product(name: "GRDB", package: "GRDB.swift")]),
+            name: "JournalsTests",
+            dependencies: [
+                "Journals", "Threads",
+                .product(name: "GRDB", package: "GRDB.swift"),
+            ]),
         .testTarget(name: "BlobsTests", dependencies: ["Blobs", "CKernels", "Sodium"]),
         .testTarget(
             name: "NodeRuntimeTests",
@@ -275,7 +285,7 @@ let package = Package(
                 "API", "Basics", "Blobs", "CGDAL", "Catalogues", "Cluster", "Engine", "Entries", "Files",
                 "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "NodeWork", "ObjectStorage",
                 "Plans", "Platform", "Projection", "Requests", "Sample", "Scenes", "ShareNode", "Sodium",
-                "Threads", "Transfers", "Transport", "Wire", "Writers",
+                "TestClock", "Threads", "Transfers", "Transport", "Wire", "Writers",
                 .product(name: "GRDB", package: "GRDB.swift"),
                 .product(name: "Logging", package: "swift-log"),
             ]),
@@ -293,8 +303,8 @@ let package = Package(
             dependencies: [
                 "API", "Basics", "Cluster", "Engine", "Entries", "Files", "Formats", "Fuzzing", "NodeRuntime",
                 "NodeScenes", "NodeState", "NodeWork", "ObjectStorage", "Plans", "Platform", "Projection",
-                "Requests", "Sample", "Services", "ShareNode", "ShareWeb", "Transport", "Vectors", "Web",
-                "Writers", "arbutus",
+                "Requests", "Sample", "Services", "ShareNode", "ShareWeb", "Threads", "Transport", "Vectors",
+                "Web", "Writers", "arbutus",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOEmbedded", package: "swift-nio"),
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
@@ -305,7 +315,7 @@ let package = Package(
             name: "ClientTests",
             dependencies: [
                 "API", "Client", "Cluster", "Engine", "NodeDisk", "NodeRuntime", "NodeState", "Platform",
-                "Requests", "Sample", "ShareNode", "ShareWeb", "Web", "arbutus",
+                "Requests", "Sample", "ShareNode", "ShareWeb", "Threads", "Web", "arbutus",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
@@ -328,7 +338,7 @@ let package = Package(
         .testTarget(
             name: "DataShareTests",
             dependencies: [
-                "Basics", "Cluster", "DataShare", "Entries", "NodeState", "Requests",
+                "Basics", "Cluster", "DataShare", "Entries", "NodeState", "Requests", "Threads",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .testTarget(name: "EntriesTests", dependencies: ["Entries", "Features", "Fuzzing"]),
@@ -338,8 +348,8 @@ let package = Package(
             name: "ArbutusTests",
             dependencies: [
                 "API", "Basics", "CGDAL", "Client", "Cluster", "Engine", "Files", "NodeRuntime", "NodeScenes",
-                "Plans", "Platform", "Projection", "RealData", "Render", "Requests", "Services", "Web",
-                "Yams", "arbutus",
+                "Plans", "Platform", "Projection", "RealData", "Render", "Requests", "Services", "Threads",
+                "Web", "Yams", "arbutus",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
     ],

@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Testing
+import Threads
 
 @testable import arbutus
 
@@ -50,7 +51,7 @@ import Testing
         func serving(_ ids: Set<UInt64>, without others: Set<UInt64> = []) async -> [UInt64] {
             var ours: [UInt64] = []
             for node in nodes where !others.contains(node.short) {
-                var turn = ShareElection(localID: node)
+                var turn = ShareElection(localID: node, clock: .system)
                 let shouldServe = await turn.shouldServe(among: nodes) { id in
                     others.contains(id.short) ? nil : ids.contains(id.short)
                 }

@@ -8,6 +8,7 @@ import ShareNode
 import ShareWeb
 import TestSupport
 import Testing
+import Threads
 import Web
 
 @testable import Client
@@ -96,5 +97,5 @@ final class ServingCluster {
 func client(_ nodes: [NodeURL], token: String? = nil) -> ClusterClient {
     var timeouts = ClusterClient.Timeouts()
     (timeouts.connect, timeouts.answer, timeouts.slowAnswer) = (5, 40, 55)
-    return ClusterClient(nodes, token: token, timeouts: timeouts)
+    return ClusterClient(nodes, clock: .system, token: token, timeouts: timeouts)
 }

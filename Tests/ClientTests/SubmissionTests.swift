@@ -1,6 +1,7 @@
 import Foundation
 import TestSupport
 import Testing
+import Threads
 
 @testable import Client
 
@@ -39,7 +40,8 @@ import Testing
         let nodes = try [old, new].map { try NodeURL($0.address) }
         #expect(try await client(nodes).submit(Data("{}".utf8), id: id) == 2)
         let error = await #expect(throws: ClientError.self) {
-            try await ClusterClient([nodes[0]], version: "9.0.0").submit(Data("{}".utf8), id: id)
+            try await ClusterClient([nodes[0]], clock: .system, version: "9.0.0").submit(
+                Data("{}".utf8), id: id)
         }
         #expect(
             error?.description.hasPrefix(

@@ -3,6 +3,7 @@ import Foundation
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 
 @testable import DataShare
 
@@ -96,7 +97,9 @@ struct EntryExchangeTests {
         init(_ clusters: Cluster...) async throws {
             let database = try PostgresServer.shared.get().database()
             session = try database.migrated()
-            threads = clusters.map { _ in DatabaseThread(database.address, name: "tests") { _ in } }
+            threads = clusters.map { _ in
+                DatabaseThread(database.address, name: "tests", clock: .system) { _ in }
+            }
             exchanges = zip(clusters, threads).map { cluster, thread in
                 EntryExchange(cluster, thread) { Issue.record("\($0)") }
             }

@@ -5,6 +5,7 @@ import Requests
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 
 @testable import DataShare
 @testable import NodeState
@@ -80,7 +81,7 @@ struct ServiceTests {
         let rules = RequestRules(catalogues: ["earthdaily"], largestArea: 1e6)
         let options = ShareService.Options(
             address: address, node: node, name: "vm\(node)", rules: rules, overlayCatalogue: "earthdaily")
-        let service = ShareService(options, jobService: desk, logger: Logger(label: "share"))
+        let service = ShareService(options, jobService: desk, clock: .system, logger: Logger(label: "share"))
         return Task { await service.run() }
     }
 

@@ -2,6 +2,7 @@ import Foundation
 import GRDB
 import Synchronization
 import Testing
+import Threads
 
 @testable import Journals
 
@@ -23,7 +24,7 @@ private final class JournalFolder {
 @Suite struct JournalTests {
     @Test func remembersAcrossStarts() throws {
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         #expect(try journal.value("epoch") == nil)
         try journal.setValue("epoch", [0, 0, 0, 7])
         try journal.setValue("epoch", [0, 0, 0, 8])
@@ -37,7 +38,7 @@ private final class JournalFolder {
         try journal.addResults(
             [.init(task: 4, digest: [44]), .init(task: 2, digest: [22])], plan: [6], of: [9])
         try journal.close()
-        let again = try Journal(path: temporary.path)
+        let again = try Journal(path: temporary.path, clock: .system)
         #expect(again.recovery == nil)
         #expect(try again.value("epoch") == [0, 0, 0, 8])
         #expect(try again.peers() == [[10], [20]])
@@ -59,7 +60,7 @@ private final class JournalFolder {
                     return attributes[.posixPermissions] as? Int ?? -1
                 })
         }
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         try journal.setValue("keys", [1])
         #expect(journal.exposed == [])
         #expect(try modes() == [0o600])
@@ -70,7 +71,7 @@ private final class JournalFolder {
             if name != temporary.path { try Data().write(to: URL(filePath: name)) }
             chmod(name, 0o644)
         }
-        let again = try Journal(path: temporary.path)
+        let again = try Journal(path: temporary.path, clock: .system)
         #expect(again.exposed.contains(temporary.path))
         #expect(try again.value("keys") == [1])
         #expect(try modes() == [0o600])
@@ -78,7 +79,7 @@ private final class JournalFolder {
 
     @Test func aResultIsNeverReplaced() throws {
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         try journal.addResults([.init(task: 1, digest: [1])], plan: [6], of: [9])
         try journal.addResults([.init(task: 1, digest: [2])], plan: [6], of: [9])
         #expect(try journal.results(plan: [6]) == [.init(task: 1, digest: [1])])
@@ -88,7 +89,7 @@ private final class JournalFolder {
     @Test func aWriteThatFailsTakesNoOtherWithIt() throws {
         struct Refusal: Error {}
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         let commits = JournalCommits(journal.database)
         let refused = Mutex<Set<Int>>([])
         DispatchQueue.concurrentPerform(iterations: 60) { number in
@@ -109,7 +110,7 @@ private final class JournalFolder {
 
     @Test func forgetsPeersAfterThirtyDays() throws {
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         try journal.setPeer([1], [10], now: 0)
         try journal.setPeer([2], [20], now: 30 * 86_400)
         #expect(try journal.peers() == [[10], [20]])
@@ -119,7 +120,7 @@ private final class JournalFolder {
 
     @Test func erasesAllOfAJobButItsHeader() throws {
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         for id in [UInt8(1), 2] {
             try journal.setJob(
                 Journal.Job(id: [id], header: [id], finished: nil), contents: [([5], [50]), ([id], [id])])
@@ -138,7 +139,7 @@ private final class JournalFolder {
 
     @Test func keepsTheHeaderOfADeletedJobAndWhatOthersNeedOfIt() throws {
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         for id in [UInt8(1), 2] {
             try journal.setJob(Journal.Job(id: [id], header: [id], finished: 5))
         }
@@ -160,7 +161,7 @@ private final class JournalFolder {
         let temporary = try JournalFolder()
         try Data("not a database at all, but long enough to be looked at".utf8).write(
             to: URL(fileURLWithPath: temporary.path))
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         let message = try #require(journal.recovery)
         #expect(message.contains("is damaged"))
         try journal.setValue("epoch", [1])
@@ -172,7 +173,7 @@ private final class JournalFolder {
 
     @Test func savesWhatCanBeReadOfADamagedJournal() throws {
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         try journal.setValue("epoch", [7])
         for task in 0..<200 {
             try journal.setJob(
@@ -185,7 +186,7 @@ private final class JournalFolder {
         try file.seek(toOffset: size / 2 / 4096 * 4096)
         try file.write(contentsOf: Data(repeating: 0xA5, count: 4096))
         try file.close()
-        let again = try Journal(path: temporary.path)
+        let again = try Journal(path: temporary.path, clock: .system)
         #expect(again.recovery != nil)
         #expect(try again.value("epoch") == [7])
         let saved = try again.jobs().count
@@ -194,7 +195,7 @@ private final class JournalFolder {
 
     @Test(arguments: [0.9, 0.7, 0.5]) func savesWhatIsLeftOfATornJournal(_ fraction: Double) throws {
         let temporary = try JournalFolder()
-        let journal = try Journal(path: temporary.path)
+        let journal = try Journal(path: temporary.path, clock: .system)
         try journal.setValue("epoch", [7])
         for task in 0..<200 {
             try journal.setJob(
@@ -204,7 +205,7 @@ private final class JournalFolder {
         let file = try FileHandle(forUpdating: URL(fileURLWithPath: temporary.path))
         try file.truncate(atOffset: UInt64(Double(try file.seekToEnd()) * fraction))
         try file.close()
-        let again = try Journal(path: temporary.path)
+        let again = try Journal(path: temporary.path, clock: .system)
         #expect(again.recovery?.contains("is damaged") == true)
         #expect(try again.value("epoch") == [7])
         let saved = try again.jobs()
@@ -217,7 +218,7 @@ private final class JournalFolder {
 
     @Test func aMissingFolderGivesAClearError() {
         #expect {
-            try Journal(path: "/nonexistent/journal.sqlite")
+            try Journal(path: "/nonexistent/journal.sqlite", clock: .system)
         } throws: { error in
             "\(error)".contains("/nonexistent/journal.sqlite") && "\(error)".contains("create the folder")
         }

@@ -1,12 +1,13 @@
 import API
 import Testing
+import Threads
 
 @testable import NodeRuntime
 
 /// Tests that a node's cumulative CPU and network counters are turned into recent rates.
 @Suite struct ActivityLogTests {
     @Test func totalsBecomeTheRatesOfTheLastFiveMinutes() {
-        var totals = ActivityLog.Totals()
+        var totals = ActivityLog.Totals(time: NodeClock.Instant(sinceBoot: .zero))
         let log = ActivityLog(from: totals)
         for step in 1...70 {
             totals.time += .seconds(5)

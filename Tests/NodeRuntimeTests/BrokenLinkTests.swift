@@ -6,6 +6,7 @@ import Logging
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 import Transport
 import Wire
 
@@ -44,7 +45,7 @@ import Wire
         let outputs = try OutputStore(folder: nodeFolder + "/mosaics", node: name)
         try Data(bytes).write(to: URL(filePath: outputs.path(of: digest)))
         let items = LocalItems(
-            journal: try Journal(path: nodeFolder + "/journal.sqlite"),
+            journal: try Journal(path: nodeFolder + "/journal.sqlite", clock: .system),
             store: try BlobStore(folder: nodeFolder + "/store", limit: 1 << 30), outputs: outputs,
             roots: SceneRoots([]), answer: { _ in nil })
         return try await BulkEndpoint(key: nodeFolder + "/node.key", items, limits: limits)
@@ -157,8 +158,10 @@ private final class BulkEndpoint: @unchecked Sendable {
             listen: Address("127.0.0.1:0"))
         options.limits = limits
         let (dialer, logger, threads) = (Dialer(), Logger(label: "test"), serving)
-        let client = BulkClient(tally: NodeCounters(), meter: LinkMeter { _ in }) { dialer.dial($0) }
-        let uplink = UplinkWatch(logger: logger) { _ in }
+        let client = BulkClient(
+            tally: NodeCounters(), meter: LinkMeter(clock: .system) { _ in }, clock: .system
+        ) { dialer.dial($0) }
+        let uplink = UplinkWatch(clock: .system, logger: logger) { _ in }
         transport = Transport(
             options,
             bulk: { link in

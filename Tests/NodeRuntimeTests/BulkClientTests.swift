@@ -3,6 +3,7 @@ import Foundation
 import Sodium
 import TestSupport
 import Testing
+import Threads
 import Transport
 import Wire
 
@@ -15,7 +16,8 @@ import Wire
     private func client(linkPatience: Duration) -> (BulkClient, dials: Counter) {
         let dials = Counter()
         let client = BulkClient(
-            tally: NodeCounters(), meter: LinkMeter { _ in }, connectTimeout: linkPatience
+            tally: NodeCounters(), meter: LinkMeter(clock: .system) { _ in }, clock: .system,
+            connectTimeout: linkPatience
         ) {
             _ in dials.add()
         }

@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import Threads
 
 @testable import NodeDisk
 
@@ -21,7 +22,7 @@ import Testing
             try FileManager.default.createDirectory(
                 atPath: folder + "/store", withIntermediateDirectories: true)
             chmod(folder, 0o755)
-            let data = try DataFolder(folder)
+            let data = try DataFolder(folder, clock: .system)
             defer { data.release() }
             #expect(data.wasOpen)
             #expect(try mode(folder) == 0o700)
@@ -34,7 +35,7 @@ import Testing
                 atPath: folder + "/www", withIntermediateDirectories: true)
             chmod(folder, 0o755)
             var warnings: [String] = []
-            try DataFolder(folder) { warnings.append($0) }.release()
+            try DataFolder(folder, clock: .system) { warnings.append($0) }.release()
             #expect(try mode(folder) == 0o755)
             #expect(warnings.count == 1 && warnings[0].contains("it holds www"))
         }

@@ -4,6 +4,7 @@ import Foundation
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeDisk
 
@@ -23,7 +24,7 @@ import Testing
         DiskMonitor(
             probes: probes, store: store,
             first: DiskMonitor.Report(disks: DiskStates(folderID: folderID), freeBytes: 0),
-            logger: log.logger("node"),
+            clock: .system, logger: log.logger("node"),
             report: { [self] report in reports.withLock { $0.append(report.disks) } },
             replaced: { [self] folder in replaced.withLock { $0.append(folder) } })
     }
@@ -108,7 +109,7 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async throws {
-        let measurement = DiskMeasurement<Int>(life: .zero, timeout: .milliseconds(50))
+        let measurement = DiskMeasurement<Int>(life: .zero, timeout: .milliseconds(50), clock: .system)
         try await eventually("the first value is measured") { await measurement.value { 1 } != nil }
         let gate = DispatchSemaphore(value: 0)
         for _ in 0..<3 {

@@ -4,6 +4,7 @@ import Journals
 import Requests
 import TestSupport
 import Testing
+import Threads
 import Wire
 
 @testable import NodeDisk
@@ -39,7 +40,7 @@ import Wire
                 id: job, title: complete.title, request: complete.request, termState: termState,
                 state: RunState(
                     run: RunID(2), outcome: .partial(done: 0, outputs: nil), author: termState.term)))
-        let journal = try Journal(path: group.folder + "/a/journal.sqlite")
+        let journal = try Journal(path: group.folder + "/a/journal.sqlite", clock: .system)
         let row = try #require(try journal.jobs().first { $0.id == job.bytes })
         try journal.setJob(Journal.Job(id: row.id, header: failed, finished: row.finished))
         try journal.close()

@@ -49,11 +49,12 @@ final class JobShellHarness: @unchecked Sendable {
         id = NodeID(short: number)
         self.folder = "\(folder)/\(number)"
         try FileManager.default.createDirectory(atPath: self.folder, withIntermediateDirectories: true)
-        let journal = try Journal(path: self.folder + "/journal.sqlite")
+        let journal = try Journal(path: self.folder + "/journal.sqlite", clock: clock)
         let store = try BlobStore(folder: self.folder + "/store", limit: storeLimit)
         let outputs = try OutputStore(folder: self.folder + "/mosaics", node: "\(id)")
         let services = ClusterServices(
-            localID: id, peers: peers, members: { members.map(NodeID.init(short:)) }, search: search,
+            localID: id, peers: peers, clock: clock, members: { members.map(NodeID.init(short:)) },
+            search: search,
             signer: signer, catalogues: catalogues)
         let roots = SceneRoots(roots ?? [folder])
         items = LocalItems(
@@ -62,7 +63,7 @@ final class JobShellHarness: @unchecked Sendable {
                 guard case .service(let bytes) = question else { return nil }
                 return Array(try JSONEncoder().encode(services.answer(bytes)))
             })
-        let files = PeerScenes(localID: id, roots: roots, peers: peers)
+        let files = PeerScenes(localID: id, roots: roots, peers: peers, clock: clock)
         let relay = Relay()
         let diskMonitor = DiskMonitor(
             probes: [
@@ -70,7 +71,7 @@ final class JobShellHarness: @unchecked Sendable {
                 .journal: .journal(journal, in: self.folder),
             ],
             store: store, first: DiskMonitor.Report(disks: DiskStates(folderID: number), freeBytes: 0),
-            logger: logger, report: { _ in }, replaced: { _ in })
+            clock: clock, logger: logger, report: { _ in }, replaced: { _ in })
         shell = JobShell(
             NodeResources(
                 localID: id, journal: journal, store: store, outputs: outputs, peers: peers,
@@ -82,8 +83,8 @@ final class JobShellHarness: @unchecked Sendable {
                         OfflineProviders(
                             absentees: missing.map { Absentee(id: NodeID(short: $0)) }, liveRoots: [])
                     }, files: files,
-                    source: PeerFileSystem.begin(files), services: services),
-                isolation: TaskIsolation(command: child, store: store, files: files),
+                    source: PeerFileSystem.begin(files), services: services, clock: clock),
+                isolation: TaskIsolation(command: child, store: store, files: files, clock: clock),
                 crashLog: try TaskCrashLog(folder: self.folder), disks: diskMonitor,
                 clock: clock, logger: logger), name: "",
             cluster: ClusterCalls(

@@ -8,6 +8,7 @@ import Requests
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 import Transport
 import Wire
 
@@ -208,7 +209,7 @@ import Wire
     @Test func startUpSkipsThePlansOfCompleteJobs() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let journal = try Journal(path: folder + "/journal.sqlite")
+        let journal = try Journal(path: folder + "/journal.sqlite", clock: .system)
         let term = Term(counter: 1, node: NodeID(short: 1), start: 1)
         var termState = TermState(term: term)
         termState.plan = Digest(1, 2, 3, 4)
@@ -223,7 +224,7 @@ import Wire
                 Journal.Job(id: header.id.bytes, header: WireHeader.encode(header), finished: end))
         }
         var asked: [JobID] = []
-        let kept = NodeJournal(journal: journal, logger: Logger(label: "test"))
+        let kept = NodeJournal(journal: journal, clock: .system, logger: Logger(label: "test"))
         let events = try kept.restored(
             { _, header in
                 asked.append(header.id)

@@ -7,6 +7,7 @@ import Journals
 import Requests
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeDisk
 @testable import NodeRuntime
@@ -106,7 +107,7 @@ import Testing
         let rows = try first.resources.journal.jobs().filter { $0.id == other.id.bytes }
         await group.stop(first)
         try group.deleteJournal(of: "a")
-        let journal = try Journal(path: group.folder + "/a/journal.sqlite")
+        let journal = try Journal(path: group.folder + "/a/journal.sqlite", clock: .system)
         try journal.setJob(try #require(rows.first))
         try journal.close()
         let end = Date(timeIntervalSince1970: 1_600_000_000)
@@ -123,7 +124,7 @@ import Testing
         let times = await b.facts.times(of: [back])[job.id]
         #expect(times?.created == created && times?.finished == end.timeIntervalSince1970)
         // For `jobs.keep`, the recovered job counts as having just ended.
-        let age = await a.loop.readState { $0.jobs?.jobTable.age(ofEnded: job.id, now: MonotonicClock().now) }
+        let age = await a.loop.readState { $0.jobs?.jobTable.age(ofEnded: job.id, now: a.clock.protocolTime) }
         #expect(try #require(age).seconds < 86_400)
         await group.stop()
     }
@@ -177,15 +178,17 @@ import Testing
 
     @Test func thePlanningTimeoutRestartsAfterProgress() {
         var waits = PlanningWaits()
-        let (fault, now) = (
-            ScenesUnlisted(description: "away", nodes: [], listed: 0), ContinuousClock.now + .seconds(7200)
-        )
-        #expect(waits.wait(after: fault, reached: 5, now: now) != nil)
-        #expect(waits.wait(after: fault, reached: 5, now: now + .seconds(899)) != nil)
-        #expect(waits.wait(after: fault, reached: 5, now: now + .seconds(900)) == nil)
-        #expect(waits.wait(after: fault, reached: 6, now: now + .seconds(5000)) != nil)
-        #expect(waits.wait(after: TransientSearchError("busy"), reached: 0, now: now + .seconds(5100)) != nil)
-        #expect(waits.wait(after: TransientSearchError("busy"), reached: 0, now: now + .seconds(5160)) == nil)
+        let fault = ScenesUnlisted(description: "away", nodes: [], listed: 0)
+        func keepsWaiting(after error: any Error, reached: Int, at seconds: Int) -> Bool {
+            let now = NodeClock.Instant(sinceBoot: .seconds(seconds))
+            return waits.wait(after: error, reached: reached, now: now, date: Date()) != nil
+        }
+        #expect(keepsWaiting(after: fault, reached: 5, at: 0))
+        #expect(keepsWaiting(after: fault, reached: 5, at: 899))
+        #expect(!keepsWaiting(after: fault, reached: 5, at: 900))
+        #expect(keepsWaiting(after: fault, reached: 6, at: 5000))
+        #expect(keepsWaiting(after: TransientSearchError("busy"), reached: 0, at: 5100))
+        #expect(!keepsWaiting(after: TransientSearchError("busy"), reached: 0, at: 5160))
     }
 
     @Test func aSearchWaitsForANodeThatStillReadsItsFolders() throws {
@@ -200,6 +203,6 @@ import Testing
         let error = try #require(throws: ScenesUnlisted.self) { try locator.checkLists(since: .zero) }
         #expect(
             error.nodes == [bench.id]
-                && locator.isTransient(error, asking: locator.localProviders, since: .now))
+                && locator.isTransient(error, asking: locator.localProviders, since: locator.clock.now))
     }
 }

@@ -1,5 +1,6 @@
 import Cluster
 import Testing
+import Threads
 import Transport
 
 @testable import NodeRuntime
@@ -21,11 +22,13 @@ import Transport
 
     @Test func aKeyMismatchMeansLockedOutOnlyAtASeed() throws {
         let (missed, address) = (MissedDials(), Address("vm2:7480"))
-        missed.failed(address, .handshake(.noCommonKey), at: .now - MissedDials.timeout)
-        let alone = try #require(missed.isolationReason(seeking: [.member(NodeID(short: 2), address)]))
+        let now = NodeClock.Instant(sinceBoot: .zero)
+        missed.failed(address, .handshake(.noCommonKey), at: now - MissedDials.timeout)
+        let alone = try #require(
+            missed.isolationReason(seeking: [.member(NodeID(short: 2), address)], at: now))
         #expect(!alone.isShutOut && !alone.reason.contains("Copy the key"))
-        #expect(missed.isolationReason(seeking: [.seed(address)])?.isShutOut == true)
-        #expect(missed.isolationReason(seeking: []) == nil)
+        #expect(missed.isolationReason(seeking: [.seed(address)], at: now)?.isShutOut == true)
+        #expect(missed.isolationReason(seeking: [], at: now) == nil)
     }
 
     @Test func theAddressOfAMachineIsOneThatOthersReach() {

@@ -24,7 +24,7 @@ import Threads
         let effects = Mutex<[Effect]>([])
         let isReady = AsyncStream<Void>.makeStream()
         let reference = LateReference<NodeLoop>()
-        let loop = NodeLoop { effect in
+        let loop = NodeLoop(clock: .system) { effect in
             effects.withLock { $0.append(effect) }
             switch effect {
             case .persist(_, let ticket): if ticket != 0 { reference.target?.post(.persisted(ticket)) }
@@ -54,7 +54,7 @@ import Threads
 
     @Test func stoppingEndsTheThread() throws {
         let thread = Mutex<String?>(nil)
-        let loop = NodeLoop { _ in
+        let loop = NodeLoop(clock: .system) { _ in
             // Without the link, the test fails below.
             thread.withLock {
                 $0 = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/thread-self")
@@ -68,13 +68,13 @@ import Threads
     }
 
     @Test func theClockAdvancesWithTheSystemsClock() throws {
-        let clock = MonotonicClock()
+        let clock = NodeClock.system
         let before = ContinuousClock.now
-        let first = clock.now
+        let first = clock.protocolTime
         let start = ContinuousClock.now
-        try eventually("the clock advances") { clock.now > first }
+        try eventually("the clock advances") { clock.protocolTime > first }
         let atLeast = start.duration(to: .now)
-        let passed = Duration.nanoseconds((clock.now - first).nanoseconds)
+        let passed = Duration.nanoseconds((clock.protocolTime - first).nanoseconds)
         #expect(atLeast <= passed && passed <= before.duration(to: .now))
     }
 }

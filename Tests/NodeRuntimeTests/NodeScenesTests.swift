@@ -10,8 +10,10 @@ import Platform
 import Requests
 import Sample
 import Synchronization
+import TestClock
 import TestSupport
 import Testing
+import Threads
 import Wire
 
 @testable import NodeRuntime
@@ -115,8 +117,8 @@ import Wire
 
     private func disk(_ folder: String) throws -> DiskScenes {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        let walk = try SceneScanner(roots: [], data: folder, passingOver: [])
-        return DiskScenes(walk, name: "own", logger: Logger(label: "test"))
+        let walk = try SceneScanner(roots: [], data: folder, passingOver: [], clock: .system)
+        return DiskScenes(walk, name: "own", clock: .system, logger: Logger(label: "test"))
     }
 
     @Test func nodesThatCannotListTheirScenesAreNamed() throws {
@@ -124,7 +126,9 @@ import Wire
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let (localID, other) = (NodeID(short: 1), NodeID(short: 2))
         func all(_ answer: @escaping @Sendable (BulkRequest) throws -> [UInt8]) throws -> NodesScenes {
-            ClusterScenes(localID: localID, disk: try disk(folder), peers: Peer(answer: answer)) {
+            ClusterScenes(
+                localID: localID, disk: try disk(folder), peers: Peer(answer: answer), clock: .system
+            ) {
                 [localID, other]
             }.all()
         }
@@ -150,11 +154,15 @@ import Wire
                 return answers[asked.count - 1]
             }
         }
-        let scenes = ClusterScenes(localID: NodeID(short: 1), disk: try disk(folder), peers: peer) {
+        let time = TestClock()
+        let scenes = ClusterScenes(
+            localID: NodeID(short: 1), disk: try disk(folder), peers: peer, clock: time.clock
+        ) {
             [NodeID(short: 2)]
         }
         #expect(scenes.all().scenes.map(\.id) == ["S2"])
-        #expect(scenes.all(now: .now + .seconds(3)).scenes.map(\.id) == ["S2"])
+        time.advance(by: .seconds(3))
+        #expect(scenes.all().scenes.map(\.id) == ["S2"])
         #expect(asked.withLock { $0 } == [.question(.scenes(after: nil)), .question(.scenes(after: 9))])
     }
 }
@@ -172,9 +180,12 @@ import Wire
     }
 
     private func walk() throws -> SceneScanner {
+        // Files that have just been written would be read again in each round.
+        let time = TestClock(isRunning: true)
+        time.advance(by: .seconds(10))
         let walk = try SceneScanner(
             roots: [folder + "/scenes/", folder + "/scenes/a"], data: folder + "/node",
-            passingOver: [folder + "/scenes/out"], clock: { Date().timeIntervalSince1970 + 10 })
+            passingOver: [folder + "/scenes/out"], clock: time.clock)
         try walk.loadIndex()
         return walk
     }

@@ -4,6 +4,7 @@ import Journals
 import Requests
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeDisk
 @testable import NodeRuntime
@@ -111,18 +112,18 @@ import Testing
     @Test func aFolderThatIsInUseIsRefused() throws {
         let folder = NSTemporaryDirectory() + "arbutus-lock-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let first = try DataFolder(folder)
+        let first = try DataFolder(folder, clock: .system)
         var warnings: [String] = []
         let refusal = #expect(throws: RuntimeError.self) {
-            try DataFolder(folder, timeout: .milliseconds(200)) { warnings.append($0) }
+            try DataFolder(folder, clock: .system, timeout: .milliseconds(200)) { warnings.append($0) }
         }
         #expect(warnings.count == 1)
         #expect(refusal?.description.contains("another node uses the data folder") == true)
         first.release()
-        let second = try DataFolder(folder, timeout: .milliseconds(200))
+        let second = try DataFolder(folder, clock: .system, timeout: .milliseconds(200))
         // The second lock has the descriptor that the first one had.
         first.release()
-        #expect(throws: RuntimeError.self) { try DataFolder(folder, timeout: .zero) }
+        #expect(throws: RuntimeError.self) { try DataFolder(folder, clock: .system, timeout: .zero) }
         second.release()
     }
 
@@ -146,7 +147,7 @@ import Testing
         let group = try NodeGroup()
         for isOldNode in [false, true] {
             let path = group.folder + "/journal.sqlite"
-            try NodeStorage.journal(path, isOldNode: isOldNode, group.log.logger("a")).close()
+            try NodeStorage.journal(path, isOldNode: isOldNode, clock: .system, group.log.logger("a")).close()
         }
         #expect(group.log.count("a", "the journal of this node is missing") == 0)
     }

@@ -9,7 +9,7 @@ import Threads
 @Suite struct PlanningThreadsTests {
     /// The long plans end only after the short one.
     @Test func longPlansDoNotBlockAShortOne() {
-        let (threads, ended) = (PlanningThreads(turn: .milliseconds(1)), Monitor<[Int]>([]))
+        let (threads, ended) = (PlanningThreads(turn: .milliseconds(1), clock: .system), Monitor<[Int]>([]))
         for job in 1...8 {
             threads.start(JobID(high: 0, low: UInt64(job))) {
                 ended.wait { $0.isEmpty ? nil : () }
@@ -22,7 +22,7 @@ import Threads
     }
 
     @Test func attemptsAtOneJobComeOneAfterTheOther() {
-        let (threads, events) = (PlanningThreads(turn: .zero), Monitor<[Int]>([]))
+        let (threads, events) = (PlanningThreads(turn: .zero, clock: .system), Monitor<[Int]>([]))
         for attempt in 0..<20 {
             threads.start(JobID(high: 0, low: 0)) {
                 for _ in 0..<2 { events.change { $0.append(attempt) } }

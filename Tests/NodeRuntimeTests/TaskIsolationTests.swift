@@ -5,6 +5,7 @@ import Foundation
 import Journals
 import Requests
 import Synchronization
+import TestClock
 import TestSupport
 import Testing
 
@@ -173,7 +174,7 @@ import Testing
 @Suite(.tags(.sockets)) struct LinkMeterTests {
     @Test func averagesWhatTransfersGet() {
         let reports = Mutex<[LinkMeasure]>([])
-        let meter = LinkMeter { measure in reports.withLock { $0.append(measure) } }
+        let meter = LinkMeter(clock: TestClock().clock) { measure in reports.withLock { $0.append(measure) } }
         // This transfer is too small to measure the bandwidth.
         meter.answered(firstAfter: .seconds(0.004), bytes: 1000, in: .seconds(0.005))
         #expect(reports.withLock { $0 }.isEmpty)

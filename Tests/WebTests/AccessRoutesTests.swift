@@ -8,6 +8,7 @@ import NIOEmbedded
 import NodeRuntime
 import TestSupport
 import Testing
+import Threads
 
 @testable import Web
 
@@ -103,7 +104,8 @@ import Testing
                 try await server.node.keys.decide(.issue(NamedToken(hash: hash, name: "\(role)", role: role)))
             }
             let gate = AccessMiddleware<BasicRequestContext>(
-                rules: server.access, pages: server.files.paths, keys: server.node.keys)
+                rules: server.access, pages: server.files.paths, keys: server.node.keys,
+                clock: server.node.clock)
             for (known, route) in zip(server.router().routes, routes(server))
             where !server.files.paths.contains(route.path) {
                 let methods = described.first { plain($0.key) == plain("\(known.path)") }?.value
@@ -139,7 +141,7 @@ import Testing
     }
 
     @Test func wrongTokensWaitInLine() {
-        let (guesses, now) = (GuessDelay(), ContinuousClock.now)
+        let (guesses, now) = (GuessDelay(), NodeClock.Instant(sinceBoot: .zero))
         let delays = [true, true, true, false].map { guesses.delay(for: "a", isWrong: $0, now: now) }
         #expect(delays == [100, 300, 600, 600].map { .milliseconds($0) })
         #expect(guesses.delay(for: "b", isWrong: false, now: now) == .zero)

@@ -1,6 +1,7 @@
 import Foundation
 import TestSupport
 import Testing
+import Threads
 
 @testable import Web
 
@@ -71,7 +72,7 @@ import Testing
     }
 
     @Test func aSearchEndsWhenItsTimeIsUsedUp() async {
-        var (time, tested) = (SearchTime(limit: .milliseconds(1)), 0)
+        var (time, tested) = (SearchTime(limit: .milliseconds(1), clock: .system), 0)
         await #expect(throws: Problem.self) {
             try await time.filter(Array(0..<1000)) { _ in
                 tested += 1

@@ -2,6 +2,7 @@ import Foundation
 import Hummingbird
 import TestSupport
 import Testing
+import Threads
 
 @testable import Web
 
@@ -18,14 +19,14 @@ import Testing
     }
 
     @Test func fewClientsGetEachEventAtOnce() async {
-        let broadcaster = EventBroadcaster()
+        let broadcaster = EventBroadcaster(clock: .system)
         let client = broadcaster.join(ByteBuffer(string: "begin;"))
         for text in ["a;", "b;", "c;"] { broadcaster.publish(ByteBuffer(string: text)) }
         #expect(await received(client, until: "c;") == ["begin;", "a;", "b;", "c;"])
     }
 
     @Test(.timeLimit(.minutes(1))) func manyClientsGetBatchesInOrder() async {
-        let broadcaster = EventBroadcaster()
+        let broadcaster = EventBroadcaster(clock: .system)
         let clients = (0..<EventBroadcaster.batchingThreshold).map { _ in broadcaster.join(nil) }
         for text in ["a;", "b;", "c;"] { broadcaster.publish(ByteBuffer(string: text)) }
         #expect(await received(clients[7], until: "c;") == ["a;b;c;"])

@@ -3,6 +3,7 @@ import Foundation
 import Hummingbird
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeState
 @testable import Web
@@ -30,7 +31,7 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func aReconnectingClientGetsEachEventOnce() async {
-        let watch = JobStreams.Watch()
+        let watch = JobStreams.Watch(clock: .system)
         let first = watch.join(job, after: nil, events(1...2))
         let reading = Task { for await _ in first.stream {} }
         reading.cancel()

@@ -2,6 +2,7 @@ import API
 import Foundation
 import TestSupport
 import Testing
+import Threads
 import Transport
 
 @testable import Cluster
@@ -51,7 +52,7 @@ import Transport
         }
         let list = MembersReport(
             node: "x", unordered: members,
-            warnings: [ClusterWarning(SuspectedPartition(silent: 2, expected: 4))])
+            warnings: [ClusterWarning(SuspectedPartition(silent: 2, expected: 4))], now: 0)
         #expect(list.members.map(\.name) == ["VM1", "vm2", "vm10", nil])
         #expect(list.warnings?.count == 1)
         #expect(list.warnings?[0].contains("2 of 4 nodes") == true)
@@ -87,12 +88,12 @@ import Transport
         #expect(try await readiness().0 == 200, "keys may just be changing")
         let missed = testNode.node.network.links.missed
         missed.reached(seed)
-        missed.failed(seed, .handshake(.noCommonKey), at: .now - MissedDials.timeout)
+        missed.failed(seed, .handshake(.noCommonKey), at: testNode.node.clock.now - MissedDials.timeout)
         let answer = try await readiness()
         #expect(answer.0 == 503)
         #expect(answer.1.contains("cluster key"))
         try await eventually("the node reports the ban") {
-            missed.failed(seed, .rejected)
+            missed.failed(seed, .rejected, at: testNode.node.clock.now)
             return try await readiness().1.contains("it was banned")
         }
         try await testNode.stop()

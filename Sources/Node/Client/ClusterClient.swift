@@ -2,6 +2,7 @@ import API
 public import Foundation
 public import HTTP
 import Synchronization
+public import Threads
 
 /// An HTTP client for a cluster, with failover. Any node can serve every job, so the client moves to the next
 /// node when one refuses the connection, times out, or responds with 503.
@@ -80,6 +81,8 @@ public final class ClusterClient: Sendable {
     /// The nodes, in the order in which they are first tried.
     public let nodes: [NodeURL]
     private let timeouts: Timeouts
+    /// The source of time for all retries and polls of the client.
+    let clock: NodeClock
     private let token: String?
     /// The version of the calling program; nil if unknown.
     let version: String?
@@ -95,7 +98,8 @@ public final class ClusterClient: Sendable {
     ///   - nodes: at least one.
     ///   - token: the access token that is sent with every request, if any.
     public init(
-        _ nodes: [NodeURL], token: String? = nil, timeouts: Timeouts = Timeouts(), version: String? = nil,
+        _ nodes: [NodeURL], clock: NodeClock, token: String? = nil, timeouts: Timeouts = Timeouts(),
+        version: String? = nil,
         warn: @escaping @Sendable (String) -> Void = { _ in }
     ) {
         self.warn = warn
@@ -103,6 +107,7 @@ public final class ClusterClient: Sendable {
         self.nodes = nodes
         self.token = token
         self.timeouts = timeouts
+        self.clock = clock
         self.version = version
     }
 
@@ -121,7 +126,7 @@ public final class ClusterClient: Sendable {
         guard let page = member.facts?.pages, page.hasPrefix(scheme), let url = try? NodeURL(page) else {
             return nil
         }
-        return ClusterClient([url], token: token, timeouts: timeouts, version: version)
+        return ClusterClient([url], clock: clock, token: token, timeouts: timeouts, version: version)
     }
 
     // MARK: Asking
@@ -130,7 +135,7 @@ public final class ClusterClient: Sendable {
     ///
     /// - Throws: `ClientError` if no node responds or a node returns an error; `CancellationError`.
     public func send(_ call: Call) async throws -> Answer {
-        let deadline = ContinuousClock.now + .seconds(call.retriesUntilConfirmed ? timeouts.confirmation : 0)
+        let deadline = clock.now + .seconds(call.retriesUntilConfirmed ? timeouts.confirmation : 0)
         while true {
             var reasons: [String] = []
             var refusals: [ClientError] = []
@@ -154,7 +159,7 @@ public final class ClusterClient: Sendable {
                 }
                 skip(node)
             }
-            guard isUnconfirmed, ContinuousClock.now < deadline else {
+            guard isUnconfirmed, clock.now < deadline else {
                 // One node's 404 is less informative than the error of another node that may have the data.
                 let first = refusals.first { !$0.isNotFound } ?? refusals.first
                 guard let first else { throw ClientError.noNode(reasons) }
@@ -165,7 +170,7 @@ public final class ClusterClient: Sendable {
                 let isUnanimous = !first.isNotFound && refusals.count { $0 == first } == reasons.count
                 throw isUnanimous ? first : first.joined(with: reasons)
             }
-            try await Task.sleep(for: .seconds(1))
+            try await clock.sleep(for: .seconds(1))
         }
     }
 

@@ -1,6 +1,7 @@
 public import API
 import Foundation
 import HTTP
+import Threads
 
 /// Follows a job until it ends by reading a node's event stream, and fails over when that node dies. If a
 /// node has no such stream, the job is polled every second.
@@ -37,22 +38,22 @@ public struct JobWatch: Sendable {
         var last = try await client.job(job).job
         report(.status(last))
         var events = ServerSentEvents()
-        var lastResponse = ContinuousClock.now
+        var lastResponse = client.clock.now
         var reported = ReportedWarnings()
         await reportWarnings(of: last, &reported, report)
         while last.ending == nil {
             do {
                 try await follow(&last, &events, &reported, report)
                 await reportWarnings(of: last, &reported, report)
-                lastResponse = .now
-                if last.ending == nil { try await Task.sleep(for: .seconds(period)) }
+                lastResponse = client.clock.now
+                if last.ending == nil { try await client.clock.sleep(for: .seconds(period)) }
             } catch let error as ClientError {
-                guard Self.isTransient(error), ContinuousClock.now - lastResponse < .seconds(timeout) else {
+                guard Self.isTransient(error), client.clock.now - lastResponse < .seconds(timeout) else {
                     throw error
                 }
                 report(.unreachable("\(error)"))
                 client.skip(client.node)
-                try await Task.sleep(for: .seconds(period))
+                try await client.clock.sleep(for: .seconds(period))
             }
         }
         return last
@@ -99,7 +100,7 @@ public struct JobWatch: Sendable {
         } catch ClientError.refused(404, _) {
             return try await poll(&last, report)
         }
-        var lastPoll = ContinuousClock.now
+        var lastPoll = client.clock.now
         var pieces = answer.body.makeAsyncIterator()
         while last.ending == nil {
             do {
@@ -117,9 +118,9 @@ public struct JobWatch: Sendable {
             }
             await reportWarnings(of: last, &reported, report)
             // The stream reports progress; only the job's report has the outcome and the replica nodes.
-            if last.state != "running" || ContinuousClock.now - lastPoll > .seconds(5 * period) {
+            if last.state != "running" || client.clock.now - lastPoll > .seconds(5 * period) {
                 try await poll(&last, report)
-                lastPoll = .now
+                lastPoll = client.clock.now
             }
         }
     }

@@ -1,5 +1,6 @@
 public import API
 import Foundation
+import Threads
 
 /// Ensures that a finished job's mosaic is on a live node before it is fetched. It waits for a replica node
 /// first, and then resumes the job with its plan. If that run fails, the files return with their nodes.
@@ -29,9 +30,9 @@ public struct OutputRecovery: Sendable {
         guard report.lacksReplicas else { return report }
         notify("arbutus: no reachable node has the mosaic of job \(job); waiting for one")
         let deadline =
-            ContinuousClock.now + .seconds(await isReplicaExpected(report) ? restartTimeout : timeout)
-        while report.lacksReplicas, ContinuousClock.now < deadline {
-            try await Task.sleep(for: .seconds(period))
+            client.clock.now + .seconds(await isReplicaExpected(report) ? restartTimeout : timeout)
+        while report.lacksReplicas, client.clock.now < deadline {
+            try await client.clock.sleep(for: .seconds(period))
             report = try await poll()
         }
         guard report.lacksReplicas else { return report }
@@ -81,9 +82,9 @@ public struct OutputRecovery: Sendable {
             return try await download()
         } catch ClientError.refused(let status, let detail) where [502, 503].contains(status) {
             notify("arbutus: \(detail); waiting before a retry")
-            let deadline = ContinuousClock.now + .seconds(detectionTimeout)
-            while ContinuousClock.now < deadline, try await !poll().lacksReplicas {
-                try await Task.sleep(for: .seconds(period))
+            let deadline = client.clock.now + .seconds(detectionTimeout)
+            while client.clock.now < deadline, try await !poll().lacksReplicas {
+                try await client.clock.sleep(for: .seconds(period))
             }
             _ = try await run(notifying: notify)
             return try await download()

@@ -1,6 +1,7 @@
 import Foundation
 import GRDB
 import Synchronization
+public import Threads
 
 /// The durable state of a node in one SQLite file: its epoch, keys and peers, and its jobs with their
 /// requests, plans and results (Jobs.md, The record). A write is on disk when it returns.
@@ -39,21 +40,23 @@ public final class Journal: Sendable {
     let database: DatabaseQueue
     private let commits: JournalCommits
     private let reserve: DiskReserve
-    private let failure = Mutex<(error: JournalError, time: ContinuousClock.Instant)?>(nil)
+    private let clock: NodeClock
+    private let failure = Mutex<(error: JournalError, time: NodeClock.Instant)?>(nil)
 
     /// Opens or creates the journal. A damaged file is renamed, and its readable rows are copied to a new
     /// one.
     ///
     /// - Throws: `JournalError` when the file can be neither opened nor made.
-    public init(path: String) throws {
+    public init(path: String, clock: NodeClock) throws {
         exposed = JournalFiles(path: path).restrictPermissions()
         let reserve = DiskReserve(path: URL(filePath: path).deletingPathExtension().path + ".reserve")
         self.reserve = reserve
+        self.clock = clock
         do {
             database = try reserve.spending { try Self.open(path) }
             recovery = nil
         } catch let error as DatabaseError where Self.isDamage(error) {
-            (database, recovery) = try Self.rescue(path, error)
+            (database, recovery) = try Self.rescue(path, error, at: clock.unixTime)
         } catch {
             throw JournalError("cannot open the journal \(path)", error)
         }
@@ -61,7 +64,7 @@ public final class Journal: Sendable {
     }
 
     /// Returns the error of the latest write that has failed since a time.
-    public func failure(since time: ContinuousClock.Instant) -> JournalError? {
+    public func failure(since time: NodeClock.Instant) -> JournalError? {
         failure.withLock { $0.flatMap { $0.time >= time ? $0.error : nil } }
     }
 
@@ -104,8 +107,10 @@ public final class Journal: Sendable {
     }
 
     /// Sets a damaged journal aside and copies what can be read.
-    private static func rescue(_ path: String, _ damage: DatabaseError) throws -> (DatabaseQueue, String) {
-        let aside = "\(path).damaged-\(Int(Date().timeIntervalSince1970))"
+    private static func rescue(_ path: String, _ damage: DatabaseError, at time: Double) throws -> (
+        DatabaseQueue, String
+    ) {
+        let aside = "\(path).damaged-\(Int(time))"
         do {
             for ending in ["", "-wal", "-shm"] where FileManager.default.fileExists(atPath: path + ending) {
                 try FileManager.default.moveItem(atPath: path + ending, toPath: aside + ending)
@@ -357,7 +362,7 @@ public final class Journal: Sendable {
             reserve.refill()
         } catch {
             let error = JournalError("cannot write the journal \(database.path)", error)
-            failure.withLock { $0 = (error, .now) }
+            failure.withLock { $0 = (error, clock.now) }
             throw error
         }
     }

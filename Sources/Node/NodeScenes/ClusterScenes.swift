@@ -6,6 +6,7 @@ import Foundation
 import Requests
 import Scenes
 import Synchronization
+package import Threads
 package import Transfers
 import Wire
 
@@ -17,7 +18,7 @@ package final class ClusterScenes: Sendable {
         var note: String?
         /// Whether the peer did not respond, and may send its list later.
         var isSilent = false
-        var fetched: ContinuousClock.Instant
+        var fetched: NodeClock.Instant
     }
 
     private struct State {
@@ -34,16 +35,19 @@ package final class ClusterScenes: Sendable {
     private let localID: NodeID
     package let disk: DiskScenes
     private let peers: any PeerFiles
+    private let clock: NodeClock
     /// The other members that are alive, or nil if this node is too busy to list them.
     private let members: @Sendable () -> [NodeID]?
     private let state = Mutex(State())
 
     package init(
-        localID: NodeID, disk: DiskScenes, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID]?
+        localID: NodeID, disk: DiskScenes, peers: any PeerFiles, clock: NodeClock,
+        members: @escaping @Sendable () -> [NodeID]?
     ) {
         self.localID = localID
         self.disk = disk
         self.peers = peers
+        self.clock = clock
         self.members = members
     }
 
@@ -58,7 +62,7 @@ package final class ClusterScenes: Sendable {
     }
 
     /// Returns the scenes of all reachable nodes. It may wait for the network.
-    package func all(now: ContinuousClock.Instant = .now) -> NodesScenes {
+    package func all() -> NodesScenes {
         guard let others = members()?.filter({ $0 != localID }).sorted() else {
             var own = NodesScenes()
             own.isWhole = false
@@ -66,7 +70,7 @@ package final class ClusterScenes: Sendable {
             own.notes = ["node \(localID) is too busy to list the scenes of the cluster; try again"]
             return own
         }
-        refresh(others, now: now)
+        refresh(others)
         let cachedLists = state.withLock { state in
             state.cachedLists = state.cachedLists.filter { others.contains($0.key) }
             return state.cachedLists
@@ -94,7 +98,8 @@ package final class ClusterScenes: Sendable {
 
     // MARK: Other nodes
 
-    private func refresh(_ others: [NodeID], now: ContinuousClock.Instant) {
+    private func refresh(_ others: [NodeID]) {
+        let now = clock.now
         let cachedLists = state.withLock { $0.cachedLists }
         let due = others.filter { cachedLists[$0].map { now - $0.fetched > Self.cacheLifetime } ?? true }
         guard !due.isEmpty else { return }
@@ -110,10 +115,10 @@ package final class ClusterScenes: Sendable {
             let bytes = try peers.bytes(question, from: node, limit: Self.listLimit)
             var list = try JSONDecoder().decode(SceneList.self, from: Data(bytes))
             if list.scenes == nil { (list.scenes, list.problems) = (before?.scenes, before?.problems) }
-            return CachedList(list: list, fetched: .now)
+            return CachedList(list: list, fetched: clock.now)
         } catch {
             return CachedList(
-                note: "the scenes of node \(node) are missing: \(error)", isSilent: true, fetched: .now)
+                note: "the scenes of node \(node) are missing: \(error)", isSilent: true, fetched: clock.now)
         }
     }
 

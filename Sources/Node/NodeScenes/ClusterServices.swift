@@ -6,6 +6,7 @@ import Foundation
 package import Requests
 package import Scenes
 import Synchronization
+package import Threads
 package import Transfers
 import Wire
 
@@ -16,6 +17,7 @@ import Wire
 package final class ClusterServices: FileSigner {
     private let localID: NodeID
     private let peers: any PeerFiles
+    private let clock: NodeClock
     /// The other members that are alive.
     let members: @Sendable () -> [NodeID]
     /// Asks catalogues with this node's own services and credentials.
@@ -26,17 +28,18 @@ package final class ClusterServices: FileSigner {
     let catalogues: (any SceneCatalogues)?
     /// The names of the services in this node's settings.
     private let names: Set<String>
-    private let lastCredentialFailure = Mutex<ContinuousClock.Instant?>(nil)
+    private let lastCredentialFailure = Mutex<NodeClock.Instant?>(nil)
 
     /// The size limit of a response in bytes. Ten thousand scenes take a tenth of it.
     private static let answerLimit = 64 << 20
 
     package init(
-        localID: NodeID, peers: any PeerFiles, members: @escaping @Sendable () -> [NodeID],
+        localID: NodeID, peers: any PeerFiles, clock: NodeClock, members: @escaping @Sendable () -> [NodeID],
         search: SceneSearching?, signer: (any FileSigner)?, catalogues: (any SceneCatalogues)? = nil
     ) {
         self.localID = localID
         self.peers = peers
+        self.clock = clock
         self.members = members
         self.signer = signer
         self.catalogues = catalogues
@@ -49,7 +52,7 @@ package final class ClusterServices: FileSigner {
 
     /// Returns whether a request has failed since `began` because no live node had the credentials. A node
     /// with them may still join.
-    package func lackedCredentials(since began: ContinuousClock.Instant) -> Bool {
+    package func lackedCredentials(since began: NodeClock.Instant) -> Bool {
         lastCredentialFailure.withLock { $0.map { $0 >= began } ?? false }
     }
 
@@ -119,7 +122,7 @@ package final class ClusterServices: FileSigner {
     }
 
     private func noteMissingCredentials(_ missing: CredentialsMissing) -> String {
-        lastCredentialFailure.withLock { $0 = .now }
+        lastCredentialFailure.withLock { $0 = clock.now }
         return "\(missing) (no other reachable node has them either)"
     }
 

@@ -3,7 +3,7 @@ import Foundation
 package import Logging
 import Requests
 import Synchronization
-import Threads
+package import Threads
 
 /// Maintains the list of the scenes in a node's shared folders (scene roots). A low-priority thread rescans
 /// the folders periodically.
@@ -20,15 +20,17 @@ package final class DiskScenes: Sendable {
     private let name: String?
     /// The scanning thread holds this lock for its whole lifetime.
     private let scanner: Mutex<SceneScanner>
+    private let clock: NodeClock
     private let logger: Logger
     private let list: Mutex<SceneList>
     private let isStopped = Monitor(false)
     private let ended = DispatchGroup()
 
     /// - Parameter name: the node's display name.
-    package init(_ scanner: consuming sending SceneScanner, name: String?, logger: Logger) {
+    package init(_ scanner: consuming sending SceneScanner, name: String?, clock: NodeClock, logger: Logger) {
         self.scanner = Mutex(scanner)
         self.name = name
+        self.clock = clock
         self.logger = logger
         list = Mutex(SceneList(number: 2, name: name, scenes: [], problems: [], isWhole: false))
     }
@@ -66,15 +68,15 @@ package final class DiskScenes: Sendable {
         do { try scanner.loadIndex() } catch { logger.warning("\(error); reading all scenes again") }
         publish(scanner, isWhole: false)
         while true {
-            var published = ContinuousClock.now
+            var published = clock.now
             var last = SceneScanner.processorSeconds
             var checkingSeconds = 0.0
             let isDone = scanner.round { seconds in
                 if seconds == nil { checkingSeconds += SceneScanner.processorSeconds - last }
                 defer { last = SceneScanner.processorSeconds }
-                if ContinuousClock.now - published > .seconds(Self.publishInterval) {
+                if clock.now - published > .seconds(Self.publishInterval) {
                     if scanner.hasChanges { publish(scanner, isWhole: current.isWhole) }
-                    published = .now
+                    published = clock.now
                 }
                 let sleepSeconds = isBusy() ? (seconds ?? 0) * Self.busySleepFactor : 0
                 return shouldContinue(after: .seconds(min(sleepSeconds, 5)))
@@ -90,7 +92,7 @@ package final class DiskScenes: Sendable {
     /// Sleeps for `span`, and returns false if the node shuts down meanwhile.
     private func shouldContinue(after span: Duration) -> Bool {
         guard span > .zero else { return !isStopped.withLock { $0 } }
-        return isStopped.wait(atMost: span) { $0 ? true : nil } == nil
+        return clock.wait(on: isStopped, atMost: span) { $0 ? true : nil } == nil
     }
 
     /// Publishes the scenes found so far as a new version of the list, and saves the index.
@@ -101,7 +103,7 @@ package final class DiskScenes: Sendable {
             scenes += place.scenes
             if let reason = place.problem { problems.append(SceneProblem(path: path, reason: reason)) }
         }
-        let time = UInt64(max(0, Date().timeIntervalSince1970) * 1e6)
+        let time = UInt64(max(0, clock.unixTime) * 1e6)
         let (old, new) = list.withLock { list in
             let old = list
             list = SceneList(

@@ -1,6 +1,7 @@
 import Catalogues
 import Foundation
 import Journals
+package import Threads
 
 /// Scans a node's shared folders (scene roots) for scenes, and keeps an index on disk so that only changed
 /// paths are read again. It is not thread-safe.
@@ -24,13 +25,12 @@ package final class SceneScanner {
     /// - Parameters:
     ///   - roots: absolute paths.
     ///   - data: the node's data folder, in which the index is stored.
-    ///   - clock: returns the time in seconds since 1970.
     /// - Throws: an error if the index cannot be created.
     package init(
         roots: [String], data: String, passingOver folders: [String],
-        clock: @escaping () -> Double = { Date().timeIntervalSince1970 }
+        clock: NodeClock
     ) throws {
-        reader = ListingReader(clock: clock)
+        reader = ListingReader(clock: { clock.unixTime })
         let trimmed = Set(roots.filter { $0.hasPrefix("/") }.map(Self.trimmed))
         self.roots = trimmed.filter { root in
             !trimmed.contains { $0 != root && root.hasPrefix($0 == "/" ? "/" : $0 + "/") }

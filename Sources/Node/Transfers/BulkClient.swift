@@ -2,7 +2,7 @@ import Basics
 package import Cluster
 import Foundation
 import Synchronization
-import Threads
+package import Threads
 package import Transport
 package import Wire
 
@@ -13,6 +13,7 @@ package final class BulkClient: PeerFiles, Sendable {
     let dial: @Sendable (NodeID) -> Void
     private let tally: NodeCounters
     private let connectTimeout: Duration
+    private let clock: NodeClock
     private let frames = FrameBufferPool()
     private let state = Mutex(State())
 
@@ -20,14 +21,14 @@ package final class BulkClient: PeerFiles, Sendable {
         var links: [NodeID: BulkMultiplexer] = [:]
         var dialling: [NodeID: BlockingFuture<BulkMultiplexer>] = [:]
         /// Records when nodes timed out or were declared dead, so that they do not delay other requests.
-        var unresponsive: [NodeID: ContinuousClock.Instant] = [:]
+        var unresponsive: [NodeID: NodeClock.Instant] = [:]
         /// The nodes that the failure detector suspects.
         var suspected: Set<NodeID> = []
         var isClosed = false
 
         /// Returns whether a request to the node would be futile.
-        func isGone(_ node: NodeID) -> Bool {
-            isClosed || unresponsive[node].map { .now - $0 < BulkClient.redialDelay } ?? false
+        func isGone(_ node: NodeID, at now: NodeClock.Instant) -> Bool {
+            isClosed || unresponsive[node].map { now - $0 < BulkClient.redialDelay } ?? false
         }
     }
 
@@ -43,12 +44,13 @@ package final class BulkClient: PeerFiles, Sendable {
 
     /// - Parameter connectTimeout: the timeout for connecting.
     package init(
-        tally: NodeCounters, meter: LinkMeter, connectTimeout: Duration = .seconds(10),
+        tally: NodeCounters, meter: LinkMeter, clock: NodeClock, connectTimeout: Duration = .seconds(10),
         dial: @escaping @Sendable (NodeID) -> Void
     ) {
         self.tally = tally
         self.meter = meter
         self.connectTimeout = connectTimeout
+        self.clock = clock
         self.dial = dial
     }
 
@@ -59,7 +61,7 @@ package final class BulkClient: PeerFiles, Sendable {
         precondition(!nodes.isEmpty, "no node is known to have \(request)")
         var download = ResumableDownload(request, limit: limit)
         var providers = nodes
-        var lastProgress = ContinuousClock.now
+        var lastProgress = clock.now
         while true {
             let node = providers[0]
             let before = download.position
@@ -68,13 +70,13 @@ package final class BulkClient: PeerFiles, Sendable {
                 tally.received(request, bytes: download.position - download.start)
                 return download.senders
             } catch is LostLink where download.canResume && download.position > before {
-                lastProgress = .now
+                lastProgress = clock.now
             } catch is LostLink
-                where download.canResume && .now - lastProgress < Self.stallTimeout && !isGone(node)
+                where download.canResume && clock.now - lastProgress < Self.stallTimeout && !isGone(node)
             {
                 // Try the other nodes first.
                 providers.append(providers.removeFirst())
-                Thread.sleep(forTimeInterval: Self.pause.inSeconds)
+                clock.block(for: Self.pause)
             } catch let failure where failure is LostLink || failure is BulkFailure {
                 providers.removeFirst()
                 if providers.isEmpty { throw failure as? BulkFailure ?? .unreachable(node) }
@@ -90,7 +92,7 @@ package final class BulkClient: PeerFiles, Sendable {
         _ take: (UnsafeRawBufferPointer) throws -> Void
     ) throws {
         let multiplexer = try multiplexer(with: node, retries: isLast)
-        let asked = ContinuousClock.now
+        let asked = clock.now
         let before = download.position
         let request = download.next
         let stream = try multiplexer.ask(request)
@@ -103,10 +105,10 @@ package final class BulkClient: PeerFiles, Sendable {
             switch part {
             case .reply(.follows(let length)):
                 try download.answered(length, from: 0, by: node)
-                answered = .now
+                answered = clock.now
             case .reply(.restFollows(let length, let offset)):
                 try download.answered(length, from: offset, by: node)
-                answered = .now
+                answered = clock.now
             case .reply(.absent): throw BulkFailure.absent(node)
             case .reply(.refused(let reason)): throw BulkFailure.refused(node, reason)
             case .reply: throw BulkFailure.refused(node, "its reply does not match the request")
@@ -121,11 +123,11 @@ package final class BulkClient: PeerFiles, Sendable {
         if case .question(.planning) = request { return }
         meter.answered(
             firstAfter: answered - asked, bytes: download.position - before,
-            in: ContinuousClock.now - asked)
+            in: clock.now - asked)
     }
 
     package func reply(_ request: BulkRequest, from node: NodeID) throws -> BulkReply {
-        let begin = ContinuousClock.now
+        let begin = clock.now
         while true {
             do {
                 let multiplexer = try multiplexer(with: node, retries: true)
@@ -137,10 +139,10 @@ package final class BulkClient: PeerFiles, Sendable {
                 throw multiplexer.isOver ? LostLink() : BulkFailure.unreachable(node)
             } catch is LostLink {
                 // A metadata request is safe to repeat.
-                guard !isGone(node), .now - begin < Self.stallTimeout else {
+                guard !isGone(node), clock.now - begin < Self.stallTimeout else {
                     throw BulkFailure.unreachable(node)
                 }
-                Thread.sleep(forTimeInterval: Self.pause.inSeconds)
+                clock.block(for: Self.pause)
             }
         }
     }
@@ -151,15 +153,15 @@ package final class BulkClient: PeerFiles, Sendable {
     ///
     /// - Parameter retries: whether to retry an unanswered dial while the node counts as alive.
     private func multiplexer(with node: NodeID, retries: Bool) throws -> BulkMultiplexer {
-        let end = ContinuousClock.now + connectTimeout
+        let end = clock.now + connectTimeout
         while true {
             do {
                 return try connect(node)
             } catch let lost as LostLink {
                 let isSuspected = state.withLock { $0.suspected.contains(node) }
                 guard !isSuspected else { throw BulkFailure.unreachable(node) }
-                guard retries, .now < end else { throw lost }
-                Thread.sleep(forTimeInterval: Self.pause.inSeconds)
+                guard retries, clock.now < end else { throw lost }
+                clock.block(for: Self.pause)
             }
         }
     }
@@ -170,7 +172,7 @@ package final class BulkClient: PeerFiles, Sendable {
             if let existing = state.links[node], !existing.isOver {
                 return (existing, BlockingFuture(), false)
             }
-            if state.isGone(node) { throw BulkFailure.unreachable(node) }
+            if state.isGone(node, at: clock.now) { throw BulkFailure.unreachable(node) }
             if let pendingDial = state.dialling[node] { return (nil, pendingDial, false) }
             let pendingDial = BlockingFuture<BulkMultiplexer>()
             state.dialling[node] = pendingDial
@@ -178,7 +180,7 @@ package final class BulkClient: PeerFiles, Sendable {
         }
         if let existing { return existing }
         if isNew { dial(node) }
-        guard let multiplexer = try pendingDial.wait(atMost: connectTimeout) else {
+        guard let multiplexer = try clock.wait(for: pendingDial, atMost: connectTimeout) else {
             markUnresponsive(of: node)
             linkFailed(node)
             throw BulkFailure.unreachable(node)
@@ -189,7 +191,7 @@ package final class BulkClient: PeerFiles, Sendable {
     /// Registers an established outgoing link, and returns the receiver of its frames. A second link to the
     /// same node is closed, because a node accepts only a few from each peer.
     package func linkEstablished(_ link: BulkLink) -> BulkMultiplexer {
-        let multiplexer = BulkMultiplexer(link, frames: frames)
+        let multiplexer = BulkMultiplexer(link, frames: frames, clock: clock)
         let (kept, pendingDial) = state.withLock { state in
             let existing = state.links[link.peer.id]
             let kept = if let existing, !existing.isOver { existing } else { multiplexer }
@@ -223,12 +225,12 @@ package final class BulkClient: PeerFiles, Sendable {
         linkFailed(node)
     }
 
-    private func isGone(_ node: NodeID) -> Bool { state.withLock { $0.isGone(node) } }
+    private func isGone(_ node: NodeID) -> Bool { state.withLock { $0.isGone(node, at: clock.now) } }
 
     private func markUnresponsive(of node: NodeID) {
         state.withLock { state in
-            state.unresponsive = state.unresponsive.filter { .now - $0.value < Self.redialDelay }
-            state.unresponsive[node] = .now
+            state.unresponsive = state.unresponsive.filter { clock.now - $0.value < Self.redialDelay }
+            state.unresponsive[node] = clock.now
         }
     }
 

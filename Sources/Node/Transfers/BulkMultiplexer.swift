@@ -16,7 +16,8 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
 
     private let link: BulkLink
     private let frames: FrameBufferPool
-    private let state = Monitor(State())
+    private let clock: NodeClock
+    private let state: Monitor<State>
 
     private struct State {
         var streams: [UInt32: [Part]] = [:]
@@ -27,7 +28,7 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
         var isPaused = false
         var hasEnded = false
         /// The arrival time of the latest frame of any stream.
-        var lastHeard = ContinuousClock.now
+        var lastHeard: NodeClock.Instant
 
         /// Queues a part, and returns whether its reader is to be woken. Waking it for every frame would
         /// cost more than copying the frames does.
@@ -57,9 +58,11 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     /// Backpressure starts at this many buffered bytes.
     private static let maxWaiting = 16 << 20
 
-    init(_ link: BulkLink, frames: FrameBufferPool) {
+    init(_ link: BulkLink, frames: FrameBufferPool, clock: NodeClock) {
         self.link = link
         self.frames = frames
+        self.clock = clock
+        state = Monitor(State(lastHeard: clock.now))
     }
 
     var isOver: Bool { state.withLock { $0.hasEnded } }
@@ -85,13 +88,13 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     /// Returns the next part of a response, or nil if the link ended or was idle for `span`. Frames of any
     /// stream reset the timeout, because a slow link may be busy with other responses.
     func next(of stream: UInt32, within span: Duration) -> Part? {
-        let begin = ContinuousClock.now
+        let begin = clock.now
         while true {
             let left = state.withLock { state in
-                span - (ContinuousClock.now - max(begin, state.lastHeard))
+                span - (clock.now - max(begin, state.lastHeard))
             }
             guard left > .zero else { return nil }
-            let part = state.wait(atMost: left) { state -> Part?? in
+            let part = clock.wait(on: state, atMost: left) { state -> Part?? in
                 guard state.streams[stream]?.isEmpty != true else { return state.hasEnded ? .some(nil) : nil }
                 guard let part = state.streams[stream]?.first else { return .some(nil) }
                 state.streams[stream]?.removeFirst()
@@ -133,7 +136,7 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
         default: return
         }
         let wakesReaders = state.withLock { state in
-            state.lastHeard = .now
+            state.lastHeard = clock.now
             guard state.streams[stream] != nil else { return false }
             let isDue = state.add(part, to: stream)
             if state.waitingBytes > Self.maxWaiting, !state.isPaused {

@@ -1,6 +1,7 @@
 package import Cluster
 import NodeState
 import Synchronization
+package import Threads
 
 /// Estimates the latency and the throughput of each concurrent download from peers. Work stealing uses them
 /// to decide whether tasks are worth transferring their inputs (Stealing.md, What a victim gives).
@@ -15,15 +16,18 @@ package final class LinkMeter: Sendable {
     private static let reportInterval = Span.milliseconds(400)
 
     private let state = Mutex(State())
-    private let clock = MonotonicClock()
+    private let clock: NodeClock
     private let report: @Sendable (LinkMeasure) -> Void
 
     /// - Parameter report: receives each changed or repeated estimate, on any thread.
-    package init(report: @escaping @Sendable (LinkMeasure) -> Void) { self.report = report }
+    package init(clock: NodeClock, report: @escaping @Sendable (LinkMeasure) -> Void) {
+        self.clock = clock
+        self.report = report
+    }
 
     /// Records a response with its time to the first byte, its size and its total duration.
     func answered(firstAfter: Duration, bytes: Int, in span: Duration) {
-        let now = clock.now
+        let now = clock.protocolTime
         if let estimate = state.withLock({
             $0.answered(firstAfter / .seconds(1), bytes, span / .seconds(1), now)
         }

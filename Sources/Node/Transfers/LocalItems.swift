@@ -18,7 +18,7 @@ package struct LocalItems: Sendable {
     /// Answers a peer's query, or returns nil if the answer is unknown.
     package let answer: @Sendable (PeerQuestion) throws -> [UInt8]?
     /// Finds a file of the `NodeExtension`. Peers request such files in the same way as outputs.
-    package var extensionFile: @Sendable (ContentHash) -> String? = { _ in nil }
+    package let extensionFile: @Sendable (ContentHash) -> String?
 
     package init(
         journal: Journal, store: BlobStore, outputs: OutputStore, roots: SceneRoots,

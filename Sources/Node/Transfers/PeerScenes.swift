@@ -4,6 +4,7 @@ package import Files
 import Foundation
 import NodeState
 import Synchronization
+package import Threads
 package import Transport
 import Wire
 
@@ -19,7 +20,7 @@ package final class PeerScenes: PeerFileSource {
 
     private struct CachedStatus {
         let status: PeerFileStatus?
-        let lastRequested: ContinuousClock.Instant
+        let lastRequested: NodeClock.Instant
     }
 
     /// A recent failure to read from a provider.
@@ -28,9 +29,9 @@ package final class PeerScenes: PeerFileSource {
         /// Whether the failure is transient, because the provider is unreachable.
         package let isTransient: Bool
         /// The time of the last request to the provider.
-        let lastRequested: ContinuousClock.Instant
+        let lastRequested: NodeClock.Instant
         /// The time at which a caller last got this error.
-        var lastReported: ContinuousClock.Instant
+        var lastReported: NodeClock.Instant
     }
 
     private struct State {
@@ -50,17 +51,19 @@ package final class PeerScenes: PeerFileSource {
     private let localID: NodeID
     private let roots: SceneRoots
     private let peers: any PeerFiles
+    private let clock: NodeClock
     private let state = Mutex(State())
 
     /// - Parameter roots: the local scene roots, for paths whose provider is this node.
-    package init(localID: NodeID, roots: SceneRoots, peers: any PeerFiles) {
+    package init(localID: NodeID, roots: SceneRoots, peers: any PeerFiles, clock: NodeClock) {
         self.localID = localID
         self.roots = roots
         self.peers = peers
+        self.clock = clock
     }
 
     /// Returns a failure of one of the nodes since `start`, with its original message rather than GDAL's.
-    package func recentFailure(with nodes: Set<NodeID>, since start: ContinuousClock.Instant)
+    package func recentFailure(with nodes: Set<NodeID>, since start: NodeClock.Instant)
         -> ProviderFailure?
     {
         state.withLock { state in
@@ -75,7 +78,7 @@ package final class PeerScenes: PeerFileSource {
 
     package func status(node: String, path: String) throws -> PeerFileStatus? {
         let remote = RemotePath(node: try provider(node), path: path)
-        let now = ContinuousClock.now
+        let now = clock.now
         if let cached = state.withLock({ $0.cache[remote] }),
             now - cached.lastRequested
                 < (cached.status?.isFolder == false && ReadWatch.current == nil
@@ -169,7 +172,7 @@ package final class PeerScenes: PeerFileSource {
     private func trackingFailures<T>(_ remote: RemotePath, version: UInt64? = nil, _ body: () throws -> T)
         throws -> T
     {
-        let now = ContinuousClock.now
+        let now = clock.now
         let recentError = state.withLock { state in
             guard let failure = state.failures[remote.node], failure.isTransient,
                 now - failure.lastRequested < Self.retryDelay
@@ -202,7 +205,7 @@ package final class PeerScenes: PeerFileSource {
 
     private func note(_ sentence: String, _ remote: RemotePath, _ failure: ReadFailure) -> RasterError {
         state.withLock { state in
-            let now = ContinuousClock.now
+            let now = clock.now
             state.failures[remote.node] = ProviderFailure(
                 message: sentence, isTransient: failure.isTransient, lastRequested: now, lastReported: now)
             state.cache = state.cache.filter { $0.key.node != remote.node }

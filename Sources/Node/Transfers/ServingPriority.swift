@@ -1,7 +1,7 @@
 import Cluster
 import Foundation
 import Synchronization
-import Threads
+package import Threads
 
 /// Pauses a node's own tasks while serving scenes to other nodes can use all of its CPU time.
 ///
@@ -40,23 +40,28 @@ package final class ServingPriority: Sendable {
         }
     }
 
-    private let start = ContinuousClock.now
+    private let clock: NodeClock
+    private let start: NodeClock.Instant
     private let rule = Mutex(Rule())
     private let served: @Sendable () -> Int
 
     /// - Parameter served: returns the bytes of scenes that this node has sent so far.
-    package init(served: @escaping @Sendable () -> Int) { self.served = served }
+    package init(clock: NodeClock, served: @escaping @Sendable () -> Int) {
+        self.clock = clock
+        self.served = served
+        start = clock.now
+    }
 
     /// Pauses a task between two steps, if necessary. It returns after a second at most, so that the task
     /// does not count as stuck.
     package func giveWay() {
         for _ in 0..<4 {
-            let time = (.now - start) / .seconds(1)
+            let time = (clock.now - start) / .seconds(1)
             let bytes = served()
             guard bytes > 0,
                 rule.withLock({ $0.pauses(at: time, cpu: TaskMeter.processSeconds, served: bytes) })
             else { return }
-            Thread.sleep(forTimeInterval: 0.25)
+            clock.block(for: .seconds(0.25))
         }
     }
 }

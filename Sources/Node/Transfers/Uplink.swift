@@ -3,6 +3,7 @@ import Cluster
 import Foundation
 package import Logging
 import Synchronization
+package import Threads
 import Transport
 
 /// Detects whether this node's uplink is saturated. A saturated provider of scenes lets no more tasks be
@@ -47,6 +48,7 @@ package final class UplinkWatch: Sendable {
     /// Smaller answers, such as those about the node itself, do not fill a link.
     static let minBytes = 8 << 10
     private let pause: Duration
+    private let clock: NodeClock
     private let logger: Logger
     private let tell: @Sendable (Bool) -> Void
     private let state = Mutex(State())
@@ -54,7 +56,7 @@ package final class UplinkWatch: Sendable {
     private struct State {
         var links: [ObjectIdentifier: BulkLink] = [:]
         /// When each link last had bytes to send.
-        var used: [ObjectIdentifier: ContinuousClock.Instant] = [:]
+        var used: [ObjectIdentifier: NodeClock.Instant] = [:]
         var sampler: Task<Void, Never>?
         var isOver = false
         var reportedFull = false
@@ -62,9 +64,11 @@ package final class UplinkWatch: Sendable {
 
     /// Samples at intervals of `pause`, and calls `tell` when saturation begins or ends.
     package init(
-        pause: Duration = .milliseconds(500), logger: Logger, tell: @escaping @Sendable (Bool) -> Void
+        pause: Duration = .milliseconds(500), clock: NodeClock, logger: Logger,
+        tell: @escaping @Sendable (Bool) -> Void
     ) {
         self.pause = pause
+        self.clock = clock
         self.logger = logger
         self.tell = tell
     }
@@ -76,7 +80,7 @@ package final class UplinkWatch: Sendable {
         state.withLock { state in
             guard !state.isOver else { return }
             state.links[ObjectIdentifier(link)] = link
-            state.used[ObjectIdentifier(link)] = .now
+            state.used[ObjectIdentifier(link)] = clock.now
             if state.sampler == nil { state.sampler = Task { await sample() } }
         }
     }
@@ -96,22 +100,22 @@ package final class UplinkWatch: Sendable {
 
     private func sample() async {
         var load = UplinkLoad()
-        var last = ContinuousClock.now
+        var last = clock.now
         while let active = remaining() {
             var readings: [UplinkLoad.Reading] = []
             for (name, link) in active {
                 guard let sample = await link.sendStatistics() else { continue }
-                if sample.isWaiting { state.withLock { $0.used[name] = .now } }
+                if sample.isWaiting { state.withLock { $0.used[name] = clock.now } }
                 readings.append(
                     UplinkLoad.Reading(
                         link: name, peer: link.peer.id, held: sample.networkLimitedSeconds,
                         isWaiting: sample.isWaiting))
             }
-            let now = ContinuousClock.now
+            let now = clock.now
             load.update(readings, after: (now - last).inSeconds)
             last = now
             note(load.isFull)
-            do { try await Task.sleep(for: pause) } catch { return }
+            do { try await clock.sleep(for: pause) } catch { return }
         }
         note(false)
     }
@@ -119,7 +123,7 @@ package final class UplinkWatch: Sendable {
     /// Returns the active links, or nil if there are none, which ends the sampling.
     private func remaining() -> [ObjectIdentifier: BulkLink]? {
         state.withLock { state in
-            let used = state.used.filter { .now - $0.value < pause * 4 }
+            let used = state.used.filter { clock.now - $0.value < pause * 4 }
             (state.used, state.links) = (used, state.links.filter { used[$0.key] != nil })
             if state.links.isEmpty { state.sampler = nil }
             return state.links.isEmpty ? nil : state.links

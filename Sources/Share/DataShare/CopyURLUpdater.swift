@@ -1,6 +1,7 @@
 public import Cluster
 import Foundation
 import Logging
+import Threads
 
 /// The location of the copy of a job's output files in object storage.
 public struct StoredCopy: Equatable, Sendable {
@@ -59,7 +60,7 @@ struct CopyURLUpdater: Sendable {
                 }
                 lastError = reason
             }
-            do { try await Task.sleep(for: Self.interval) } catch { return }
+            do { try await database.clock.sleep(for: Self.interval) } catch { return }
         }
     }
 

@@ -2,6 +2,7 @@ import Cluster
 import Foundation
 public import Logging
 public import NodeState
+public import Threads
 
 /// Processes the mosaic requests in a team's database: claims them, submits their jobs and writes the
 /// results.
@@ -42,15 +43,16 @@ public actor ShareService {
     private let options: Options
     private let jobService: any JobService
     private let entries: (any EntryStore)?
+    private let clock: NodeClock
     private let logger: Logger
     private let queue: RequestQueue
     private let database: DatabaseThread
     /// The tasks that process this node's claimed requests.
     private var requestTasks: [UUID: Task<Void, Never>] = [:]
-    private var nextPoll = ContinuousClock.now
+    private var nextPoll: NodeClock.Instant
     /// The time of the next follow-up poll after a notification, and its delay.
-    private var followUp: (due: ContinuousClock.Instant, pause: Duration)?
-    private var nextExchange = ContinuousClock.now
+    private var followUp: (due: NodeClock.Instant, pause: Duration)?
+    private var nextExchange: NodeClock.Instant
     private var wasDisconnected: Bool?
     /// The last logged error of each operation.
     private var lastErrors: [String: String] = [:]
@@ -65,14 +67,18 @@ public actor ShareService {
     ///
     /// - Parameter entries: the cluster's map entries; nil disables their synchronisation.
     public init(
-        _ options: Options, jobService: any JobService, entries: (any EntryStore)? = nil, logger: Logger
+        _ options: Options, jobService: any JobService, entries: (any EntryStore)? = nil, clock: NodeClock,
+        logger: Logger
     ) {
         self.options = options
         self.jobService = jobService
         self.entries = entries
+        self.clock = clock
         self.logger = logger
+        nextPoll = clock.now
+        nextExchange = clock.now
         queue = RequestQueue(node: options.node, name: options.name)
-        database = DatabaseThread(options.address, name: "arbutus \(options.name)") { session in
+        database = DatabaseThread(options.address, name: "arbutus \(options.name)", clock: clock) { session in
             try ShareSchema.migrate(session)
             // Listening starts before the first poll, so that no insert is missed in between.
             try session.run("LISTEN mosaic_request")
@@ -80,7 +86,7 @@ public actor ShareService {
     }
 
     /// Since when the database cannot be reached; nil while it can, or has not been asked yet.
-    public nonisolated var disconnectedSince: ContinuousClock.Instant? {
+    public nonisolated var disconnectedSince: NodeClock.Instant? {
         if case .disconnected(_, let since) = database.connectionState { since } else { nil }
     }
 
@@ -105,8 +111,8 @@ public actor ShareService {
         }
         for await _ in database.wakeUps {
             logChange(database.connectionState)
-            if let exchange, database.connectionState == .connected, .now >= nextExchange {
-                nextExchange = .now + Self.interval
+            if let exchange, database.connectionState == .connected, clock.now >= nextExchange {
+                nextExchange = clock.now + Self.interval
                 Task { await exchange.synchronize() }
             }
             for request in await newRequests() {
@@ -125,8 +131,8 @@ public actor ShareService {
     /// Claims new requests if a poll is due.
     private func newRequests() async -> [ClaimedRequest] {
         let isNotified = !database.takeNotices().isEmpty
-        let isFollowUp = followUp.map { .now >= $0.due } ?? false
-        guard database.connectionState == .connected, isNotified || isFollowUp || .now >= nextPoll else {
+        let isFollowUp = followUp.map { clock.now >= $0.due } ?? false
+        guard database.connectionState == .connected, isNotified || isFollowUp || clock.now >= nextPoll else {
             return []
         }
         if isNotified || isFollowUp {
@@ -135,8 +141,8 @@ public actor ShareService {
         let activeIDs = Array(requestTasks.keys)
         let queue = queue
         let catalogue = options.overlayCatalogue
-        let isRegular = .now >= nextPoll
-        if isRegular { nextPoll = .now + Self.interval }
+        let isRegular = clock.now >= nextPoll
+        if isRegular { nextPoll = clock.now + Self.interval }
         do {
             if isRegular {
                 try await database.perform { try queue.renew($0) }
@@ -159,7 +165,7 @@ public actor ShareService {
             followUp = nil
             return
         }
-        followUp = (due: ContinuousClock.now + pause, pause: pause)
+        followUp = (due: clock.now + pause, pause: pause)
         database.scheduleWakeUp(after: pause)
     }
 
@@ -273,7 +279,7 @@ public actor ShareService {
                     return await giveUp(request, "\(error)")
                 }
             }
-            do { try await Task.sleep(for: .milliseconds(500)) } catch { return false }
+            do { try await clock.sleep(for: .milliseconds(500)) } catch { return false }
         }
         return false
     }
@@ -306,7 +312,7 @@ public actor ShareService {
         case .connecting: return
         case .connected:
             if wasDisconnected != false { logger.notice("connected to the data share") }
-            if wasDisconnected != false { nextPoll = .now }
+            if wasDisconnected != false { nextPoll = clock.now }
             wasDisconnected = false
         case .disconnected(let reason, _):
             if wasDisconnected != true { logger.warning("lost the data share; reconnecting: \(reason)") }

@@ -69,7 +69,7 @@ extension ClusterEntries {
     ) {
         let known = again ? [] : contents(called: Set(entries.map(\.name)))
         let new = entries.filter { !known.contains(Content($0)) }
-        let now = Self.now
+        let now = unixMilliseconds
         var records: [EntryRecord] = []
         for var entry in new {
             var idExists = state.withLock { $0.known[entry.id] != nil }
@@ -131,7 +131,7 @@ extension ClusterEntries {
             let current = state.index.versions[id] ?? []
             let latest = current.map(\.record.updated).max() ?? 0
             // A version is always later than its predecessors, even if the nodes' clocks differ.
-            let now = max(Self.now, latest + 1)
+            let now = max(unixMilliseconds, latest + 1)
             return EntryRecord(
                 id: id, follows: state.index.follows(of: id, named: versions),
                 created: current.map(\.record.created).min() ?? now, updated: now, entry: entry)

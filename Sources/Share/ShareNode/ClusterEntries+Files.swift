@@ -8,6 +8,7 @@ import NodeState
 import Platform
 import Sodium
 import Synchronization
+import Threads
 import Transfers
 import Wire
 
@@ -75,8 +76,8 @@ extension ClusterEntries {
     /// - Returns: whether one has each of them.
     func awaitCopies(of digests: [ContentHash], atMost span: Duration) -> Bool {
         var unconfirmed = Set(digests)
-        let end = ContinuousClock.now + span
-        while !unconfirmed.isEmpty, .now < end, !stopSignal.isSet {
+        let end = clock.now + span
+        while !unconfirmed.isEmpty, clock.now < end, !stopSignal.isSet {
             let others = members()
             guard !others.isEmpty else { return false }
             for node in others where !unconfirmed.isEmpty {
@@ -85,7 +86,7 @@ extension ClusterEntries {
                 unconfirmed.subtract(
                     EntryPeerRequest.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
             }
-            if !unconfirmed.isEmpty { Thread.sleep(forTimeInterval: 0.1) }
+            if !unconfirmed.isEmpty { clock.block(for: .seconds(0.1)) }
         }
         return unconfirmed.isEmpty
     }
@@ -108,10 +109,11 @@ extension ClusterEntries {
     func clean() {
         let referenced = referencedFiles()
         for file in files.all() {
+            let age = Duration.seconds(clock.unixTime - file.modified)
             if referenced.contains(file.digest) {
                 // The modification time records when the file was last referenced.
-                if file.age > .seconds(86_400) { utimes(files.path(of: file.digest), nil) }
-            } else if file.age > Self.orphanRetention {
+                if age > .seconds(86_400) { utimes(files.path(of: file.digest), nil) }
+            } else if age > Self.orphanRetention {
                 files.remove(file.digest)
             }
         }

@@ -74,7 +74,7 @@ extension ClusterEntries {
             }
             if !isQueued { outcome.ended(false) }
         }
-        return 1 + outcome.wait(atMost: Self.timeout)
+        return 1 + outcome.count(within: Self.timeout, on: clock)
     }
 
     private func send(_ lines: [EntryLine], to node: NodeID) throws {
@@ -127,21 +127,15 @@ extension ClusterEntries {
     // MARK: Upkeep
 
     package func start() {
-        reconciliation.withLock { reconciliation in
-            let timer = DispatchSource.makeTimerSource(queue: upkeep)
-            timer.schedule(
-                deadline: .now() + Self.memberCheckInterval.inSeconds,
-                repeating: Self.memberCheckInterval.inSeconds,
-                leeway: .milliseconds(200))
-            timer.setEventHandler { [weak self] in self?.maintain() }
-            timer.resume()
-            reconciliation.timer = timer
+        clock.after(Self.memberCheckInterval, on: upkeep) { [weak self] in
+            guard let self, !stopSignal.isSet else { return }
+            maintain()
+            start()
         }
     }
 
     package func shutDown() {
         stopSignal.set()
-        reconciliation.withLock { $0.timer?.cancel() }
         replicationQueue.shutDown()
         upkeep.sync {}
     }
@@ -157,7 +151,7 @@ extension ClusterEntries {
             state.missingVersionsByPeer = state.missingVersionsByPeer.filter { liveNodes.contains($0.key) }
             return liveNodes.first { state.missingVersionsByPeer[$0] == nil && !unresponsive.contains($0) }
         }
-        let isDue = .now - last >= Self.comparisonInterval
+        let isDue = clock.now - last >= Self.comparisonInterval
         guard newMember != nil || isDue else { return }
         do {
             if let node = newMember ?? liveNodes.randomElement() { try compare(with: node) }
@@ -167,7 +161,7 @@ extension ClusterEntries {
         fetchMissingReplicas()
         guard isDue else { return }
         reconciliation.withLock {
-            $0.last = .now
+            $0.last = clock.now
             $0.unresponsive = []
         }
         do { try compactJournal() } catch { logger.warning("\(error)") }

@@ -6,6 +6,7 @@ import Logging
 public import NodeRuntime
 import Platform
 import Synchronization
+import Threads
 import Transfers
 import Transport
 
@@ -84,9 +85,8 @@ public final class ClusterEntries: NodeExtension {
 
     /// Comparisons with other nodes.
     struct Reconciliation {
-        var timer: (any DispatchSourceTimer)?
         /// When this node last compared with any other.
-        var last = ContinuousClock.now
+        var last: NodeClock.Instant
         /// The nodes that have not answered since then.
         var unresponsive: Set<NodeID> = []
     }
@@ -96,6 +96,7 @@ public final class ClusterEntries: NodeExtension {
     /// The other members that are alive.
     let members: @Sendable () -> [NodeID]
     let limits: Limits
+    let clock: NodeClock
     let logger: Logger
     let files: EntryFiles
     /// The unprocessed uploads.
@@ -106,7 +107,7 @@ public final class ClusterEntries: NodeExtension {
     let replicationQueue = TransferQueue(atOnce: 8)
     /// The serial queue for reconciling with peers, fetching replicas and cleaning up.
     let upkeep = DispatchQueue(label: "arbutus entries")
-    let reconciliation = Mutex(Reconciliation())
+    let reconciliation: Mutex<Reconciliation>
     let stopSignal = StopSignal()
 
     /// How long deletions are remembered, in milliseconds. A node that is away longer restores the entries.
@@ -123,9 +124,11 @@ public final class ClusterEntries: NodeExtension {
         self.limits = limits
         peers = node.peers
         logger = node.logger
+        clock = node.clock
+        reconciliation = Mutex(Reconciliation(last: node.clock.now))
         self.members = { members().filter { $0 != nodeID } }
         files = try EntryFiles(folder)
-        uploads = try UploadStore(folder + "/uploads", beside: files, limits: limits)
+        uploads = try UploadStore(folder + "/uploads", beside: files, limits: limits, clock: node.clock)
         let journal = try EntryJournal(folder + "/entries.log")
         let found = try journal.read()
         self.journal = Mutex(journal)
@@ -179,7 +182,7 @@ public final class ClusterEntries: NodeExtension {
     /// - Parameter sender: the node that sent them, if any.
     func store(_ lines: [EntryLine], from sender: NodeID? = nil) throws {
         try journal.withLock { journal in
-            let oldestTombstone = Self.now - Self.tombstoneRetention
+            let oldestTombstone = unixMilliseconds - Self.tombstoneRetention
             let new = state.withLock { state in
                 lines.filter { line in
                     let record = line.version.record
@@ -204,7 +207,7 @@ public final class ClusterEntries: NodeExtension {
     func compactJournal() throws {
         try journal.withLock { journal in
             let lines = state.withLock { state in
-                for name in state.index.forgetDeleted(before: Self.now - Self.tombstoneRetention) {
+                for name in state.index.forgetDeleted(before: unixMilliseconds - Self.tombstoneRetention) {
                     state.lines[name] = nil
                 }
                 return Array(state.lines.values)
@@ -213,6 +216,6 @@ public final class ClusterEntries: NodeExtension {
         }
     }
 
-    /// Milliseconds since 1970.
-    static var now: Int { Int(Date().timeIntervalSince1970 * 1000) }
+    /// The present time in milliseconds since 1970.
+    var unixMilliseconds: Int { Int(clock.unixTime * 1000) }
 }

@@ -47,19 +47,18 @@ struct EntryFiles: Sendable {
         try Self.syncFolder(of: path(of: digest))
     }
 
-    /// Returns the digest and size of each file, and the time since it was last modified.
-    func all() -> [(digest: ContentHash, size: Int, age: Duration)] {
+    /// Returns the digest and size of each file, and when it was last modified, in seconds since 1970.
+    func all() -> [(digest: ContentHash, size: Int, modified: Double)] {
         let names: [String]
         do { names = try FileManager.default.contentsOfDirectory(atPath: "\(folder)/files") } catch {
             return []
         }
-        let now = Date().timeIntervalSince1970
         return names.compactMap { name in
             var status = stat()
             guard let digest = ContentHash(hexadecimal: name), stat(path(of: digest), &status) == 0 else {
                 return nil
             }
-            return (digest, Int(status.st_size), .seconds(now - Double(status.st_mtim.tv_sec)))
+            return (digest, Int(status.st_size), Double(status.st_mtim.tv_sec))
         }
     }
 

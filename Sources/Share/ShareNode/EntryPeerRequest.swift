@@ -67,8 +67,8 @@ final class FirstSuccess: Sendable {
         }
     }
 
-    /// - Returns: the number of operations that have succeeded, or 0 on timeout.
-    func wait(atMost span: Duration) -> Int {
-        state.wait(atMost: span) { $0.successes > 0 || $0.pending == 0 ? $0.successes : nil } ?? 0
+    /// Waits, and returns the number of operations that have succeeded, or 0 on timeout.
+    func count(within span: Duration, on clock: NodeClock) -> Int {
+        clock.wait(on: state, atMost: span) { $0.successes > 0 || $0.pending == 0 ? $0.successes : nil } ?? 0
     }
 }

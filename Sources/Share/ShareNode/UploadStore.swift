@@ -3,6 +3,7 @@ import Foundation
 import NodeDisk
 import NodeState
 import Synchronization
+import Threads
 
 /// Stores resumable uploads of photos and overlays. Received data survives broken connections and restarts.
 public final class UploadStore: Sendable {
@@ -20,6 +21,7 @@ public final class UploadStore: Sendable {
     private let folder: String
     private let attached: EntryFiles
     private let limits: ClusterEntries.Limits
+    private let clock: NodeClock
     /// The completed uploads that belong to no entry yet.
     let received: EntryFiles
     /// The number of each upload's latest writer. An earlier one may hang on a broken connection, and must
@@ -30,10 +32,13 @@ public final class UploadStore: Sendable {
     private static let retention = Duration.seconds(7 * 86_400)
 
     /// - Parameter attached: the files attached to entries, which count against the same quota.
-    init(_ folder: String, beside attached: EntryFiles, limits: ClusterEntries.Limits) throws {
+    init(_ folder: String, beside attached: EntryFiles, limits: ClusterEntries.Limits, clock: NodeClock)
+        throws
+    {
         self.folder = folder
         self.attached = attached
         self.limits = limits
+        self.clock = clock
         received = try EntryFiles(folder)
     }
 
@@ -124,12 +129,14 @@ public final class UploadStore: Sendable {
     }
 
     func clean() {
-        let now = Date().timeIntervalSince1970
+        let now = clock.unixTime
         for (id, _, changed) in uploads(withFinished: true) where .seconds(now - changed) > Self.retention {
             unlink(path(id))
             unlink(path(id) + ".json")
         }
-        for file in received.all() where file.age > Self.retention { received.remove(file.digest) }
+        for file in received.all() where .seconds(now - file.modified) > Self.retention {
+            received.remove(file.digest)
+        }
     }
 
     // MARK: Files

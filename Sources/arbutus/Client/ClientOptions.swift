@@ -53,7 +53,8 @@ struct ClientOptions: ParsableArguments {
     ) throws -> T {
         let environment = ProcessInfo.processInfo.environment
         let client = ClusterClient(
-            try addresses(environment), token: try token(environment), version: ArbutusVersion.string,
+            try addresses(environment), clock: .system, token: try token(environment),
+            version: ArbutusVersion.string,
             warn: { Terminal.say("warning: " + Terminal.printable($0)) })
         return try AsyncWork.run(stopping: stopping) { try await body(client) }
     }

@@ -193,7 +193,7 @@ struct NodeCommand: ParsableCommand {
     private func makeRunner(
         _ settings: NodeSettings, _ setup: NodeSetup, token: String?
     ) throws -> NodeRunner {
-        let tls = try Self.tls(settings, setup.logger)
+        let tls = try Self.tls(settings, setup.clock, setup.logger)
         let node = try ClusterNode(setup)
         let logger = setup.logger
         // Silence the web framework's start and stop messages, because the node logs the relevant ones.
@@ -232,7 +232,7 @@ struct NodeCommand: ParsableCommand {
             _ = check.attempt { try settings.pythonSetup(config: config) }
             let secret = check.attempt { try Self.secret(settings) }
             let logger = Logger(label: settings.name) { _ in SwiftLogNoOpLogHandler() }
-            check.warn(check.attempt { try Self.tls(settings, logger)?.warnings ?? [] } ?? [])
+            check.warn(check.attempt { try Self.tls(settings, .system, logger)?.warnings ?? [] } ?? [])
             // An invalid key file is already reported, so a dummy key of the right length will do.
             let setup = check.attempt {
                 try Self.setup(settings, logger, secret: secret ?? Array(repeating: 0, count: 32))
@@ -255,12 +255,16 @@ struct NodeCommand: ParsableCommand {
         return token
     }
 
-    private static func tls(_ settings: NodeSettings, _ logger: Logger) throws -> TLSFiles? {
+    private static func tls(_ settings: NodeSettings, _ clock: NodeClock, _ logger: Logger) throws
+        -> TLSFiles?
+    {
         let paths = settings.tlsFiles
         do {
             return paths.isEmpty
                 ? nil
-                : try TLSFiles(certificate: paths[0], key: paths[1], hosts: settings.webHosts, logger: logger)
+                : try TLSFiles(
+                    certificate: paths[0], key: paths[1], hosts: settings.webHosts, clock: clock,
+                    logger: logger)
         } catch { throw SettingsError("\(error)") }
     }
 

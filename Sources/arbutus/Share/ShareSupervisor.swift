@@ -9,6 +9,7 @@ import NodeRuntime
 import NodeState
 import ObjectStorage
 import Services
+import Threads
 
 /// Starts and stops this node's service for the team's PostgreSQL database. Small servers allow few
 /// connections, so only the first two nodes that can reach the database serve it, and the others stand by.
@@ -27,7 +28,7 @@ struct ShareSupervisor: Sendable {
 
     /// Serves, or waits for its turn, until the task is cancelled.
     func run() async {
-        var election = ShareElection(localID: node.id)
+        var election = ShareElection(localID: node.id, clock: node.clock)
         var service: (value: ShareService, task: Task<Void, Never>)?
         while !Task.isCancelled {
             let shouldServe = await election.shouldServe(among: livingNodes()) { id in
@@ -38,7 +39,8 @@ struct ShareSupervisor: Sendable {
             }
             if shouldServe, service == nil {
                 let value = ShareService(
-                    options, jobService: node, entries: NodeEntryAdapter(node: node), logger: logger)
+                    options, jobService: node, entries: NodeEntryAdapter(node: node), clock: node.clock,
+                    logger: logger)
                 service = (value, Task { await value.run() })
             } else if !shouldServe, let former = service {
                 logger.info("another node serves the data share; this one is on standby")
@@ -46,18 +48,18 @@ struct ShareSupervisor: Sendable {
                 await former.task.value
                 service = nil
             }
-            let outage = service?.value.disconnectedSince.map { .now - $0 }
+            let outage = service?.value.disconnectedSince.map { node.clock.now - $0 }
             node.serveShare(
                 service != nil && outage ?? .zero < Self.timeout,
-                outage.map { Self.state(outage: $0, because: service?.value.disconnectionReason) })
-            do { try await Task.sleep(for: Self.interval) } catch { break }
+                outage.map { state(outage: $0, because: service?.value.disconnectionReason) })
+            do { try await node.clock.sleep(for: Self.interval) } catch { break }
         }
         service?.task.cancel()
         await service?.task.value
     }
 
-    private static func state(outage: Duration, because reason: String?) -> ShareState {
-        let since = Date().timeIntervalSince1970 - outage / .seconds(1)
+    private func state(outage: Duration, because reason: String?) -> ShareState {
+        let since = node.clock.unixTime - outage / .seconds(1)
         return ShareState(.away, since: Timestamp.text(since), message: reason)
     }
 
@@ -88,12 +90,16 @@ struct ShareSupervisor: Sendable {
 /// Decides whether this node serves the database. It does if too few nodes with lower ids do.
 struct ShareElection {
     let localID: NodeID
+    private let clock: NodeClock
     /// Records when nodes reported having no data share, so that they are not asked every time.
-    private var unconfigured: [NodeID: ContinuousClock.Instant] = [:]
+    private var unconfigured: [NodeID: NodeClock.Instant] = [:]
 
     private static let recheckInterval = Duration.seconds(300)
 
-    init(localID: NodeID) { self.localID = localID }
+    init(localID: NodeID, clock: NodeClock) {
+        self.localID = localID
+        self.clock = clock
+    }
 
     /// - Parameters:
     ///   - nodes: all live nodes.
@@ -101,9 +107,11 @@ struct ShareElection {
     mutating func shouldServe(among nodes: [NodeID], serves: (NodeID) async -> Bool?) async -> Bool {
         var servingCount = 0
         for node in nodes.sorted() where node < localID {
-            if let reportedAt = unconfigured[node], .now - reportedAt < Self.recheckInterval { continue }
+            if let reportedAt = unconfigured[node], clock.now - reportedAt < Self.recheckInterval {
+                continue
+            }
             let answer = await serves(node)
-            unconfigured[node] = answer == nil ? .now : nil
+            unconfigured[node] = answer == nil ? clock.now : nil
             if answer == true { servingCount += 1 }
             if servingCount == ShareSupervisor.maxServingNodes { return false }
         }

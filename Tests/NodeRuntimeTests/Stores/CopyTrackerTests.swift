@@ -1,5 +1,6 @@
 import Cluster
 import Testing
+import Threads
 
 @testable import NodeDisk
 
@@ -8,7 +9,7 @@ import Testing
     private let a = NodeID(short: 1)
     private let b = NodeID(short: 2)
     private let c = NodeID(short: 3)
-    private let begin = ContinuousClock.now
+    private let begin = NodeClock.Instant(sinceBoot: .zero)
 
     private func status(_ state: StorageCopyStatus.State, because reason: String? = nil) -> StorageCopyStatus
     {

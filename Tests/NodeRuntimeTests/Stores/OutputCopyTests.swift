@@ -6,6 +6,7 @@ import Foundation
 import FoundationNetworking
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeDisk
 @testable import ObjectStorage
@@ -65,7 +66,9 @@ final class SampleOutputs {
         try outputs.check(store)
         let names = try FileManager.default.contentsOfDirectory(atPath: folder + "/1/2")
         #expect(Set(names) == Set(outputs.manifest.files.map(\.name)))
-        #expect(throws: StoreFailure.self) { try store.signedLink(to: ["1", "2", "ndvi.tif"], seconds: 60) }
+        #expect(throws: StoreFailure.self) {
+            try store.signedLink(to: ["1", "2", "ndvi.tif"], from: Date(), seconds: 60)
+        }
     }
 
     /// A copy that was damaged on the way, or there, is found when it is read back.
@@ -122,7 +125,7 @@ final class SampleOutputs {
         let address = try server.bucket("copies", "s3")
         try resumes(
             server, address, refusing: "partNumber=2", small: "PUT /copies/mosaics/1/2/provenance.json")
-        let link = try StoreFolder(address).signedLink(to: ["1", "2", "ndvi.png"], seconds: 60)
+        let link = try StoreFolder(address).signedLink(to: ["1", "2", "ndvi.png"], from: Date(), seconds: 60)
         #expect(link.hasPrefix("http://127.0.0.1:\(server.port)/copies/mosaics/1/2/ndvi.png?"))
         try await opens(link)
     }
@@ -148,7 +151,8 @@ final class SampleOutputs {
         try resumes(
             server, address, refusing: "comp=blocklist",
             small: "PUT /devstoreaccount1/copies/mosaics/1/2/provenance.json")
-        try await opens(try StoreFolder(address).signedLink(to: ["1", "2", "ndvi.png"], seconds: 60))
+        try await opens(
+            try StoreFolder(address).signedLink(to: ["1", "2", "ndvi.png"], from: Date(), seconds: 60))
         VSISetPathSpecificOption(
             "/vsiaz/refused", "AZURE_STORAGE_CONNECTION_STRING", server.connection(key: "d3Jvbmc="))
         let refused = #expect(throws: StoreFailure.self) {

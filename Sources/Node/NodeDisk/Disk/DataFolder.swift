@@ -1,6 +1,7 @@
 import Foundation
 import NodeState
 import Synchronization
+package import Threads
 
 /// The folder with a node's journal, key and blob store, accessible only to the node's user. A lock limits it
 /// to one process, and is released however that process ends.
@@ -19,7 +20,7 @@ package final class DataFolder: Sendable {
     ///   - say: receives notices for the operator.
     /// - Throws: `RuntimeError` when another process keeps the folder, or it cannot be made.
     package init(
-        _ path: String, timeout: Duration = .seconds(30), isTemporary: Bool = false,
+        _ path: String, clock: NodeClock, timeout: Duration = .seconds(30), isTemporary: Bool = false,
         say: (String) -> Void = { _ in }
     ) throws {
         self.path = path
@@ -38,7 +39,7 @@ package final class DataFolder: Sendable {
                 "cannot write to the data folder \(path): \(String(cString: strerror(errno))); set "
                     + "node.data to another folder")
         }
-        let end = ContinuousClock.now + timeout
+        let end = clock.now + timeout
         var isWaiting = false
         while !isTemporary, flock(lock, LOCK_EX | LOCK_NB) != 0 {
             guard errno == EWOULDBLOCK || errno == EINTR else {
@@ -46,7 +47,7 @@ package final class DataFolder: Sendable {
                 close(lock)
                 throw error
             }
-            guard .now < end else {
+            guard clock.now < end else {
                 close(lock)
                 throw RuntimeError(
                     "another node uses the data folder \(path); stop that node, or set node.data to another "
@@ -59,7 +60,7 @@ package final class DataFolder: Sendable {
                         + "\(timeout.components.seconds) s for it to exit")
                 isWaiting = true
             }
-            Thread.sleep(forTimeInterval: 0.1)
+            clock.block(for: .seconds(0.1))
         }
     }
 

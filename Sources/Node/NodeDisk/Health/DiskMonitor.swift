@@ -4,6 +4,7 @@ import Foundation
 import Journals
 package import Logging
 import Synchronization
+package import Threads
 
 /// Watches the folders of a node, and reports and logs each change of their states (Jobs.md, Disks). Each
 /// folder is probed on a thread of its own, so a hung disk blocks nothing else.
@@ -29,11 +30,12 @@ package final class DiskMonitor: Sendable {
 
     private let probes: [DiskFolder: FolderProbe]
     private let store: BlobStore
+    private let clock: NodeClock
     private let logger: Logger
     private let report: @Sendable (Report) -> Void
     private let replaced: @Sendable (DiskFolder) -> Void
     private let state: Mutex<State>
-    private let clockQueue = DispatchQueue(label: "arbutus disks")
+    private let tickQueue = DispatchQueue(label: "arbutus disks")
     private let probeQueues = Dictionary(
         uniqueKeysWithValues: DiskFolder.allCases.map { ($0, DispatchQueue(label: "arbutus probe \($0)")) })
     private let running = DispatchGroup()
@@ -43,11 +45,12 @@ package final class DiskMonitor: Sendable {
     ///   - report: receives each change, before anything else reacts to it. It must not block.
     ///   - replaced: is called when a folder may have other files than before, and before it counts as ok.
     package init(
-        probes: [DiskFolder: FolderProbe], store: BlobStore, first: Report, logger: Logger,
+        probes: [DiskFolder: FolderProbe], store: BlobStore, first: Report, clock: NodeClock, logger: Logger,
         report: @escaping @Sendable (Report) -> Void, replaced: @escaping @Sendable (DiskFolder) -> Void
     ) {
         self.probes = probes
         self.store = store
+        self.clock = clock
         self.logger = logger
         self.report = report
         self.replaced = replaced
@@ -62,7 +65,7 @@ package final class DiskMonitor: Sendable {
     /// - Parameter probesWhenOK: false for a short-lived node, which probes only after an operation has
     ///   failed.
     package func start(probesWhenOK: Bool) {
-        clockQueue.asyncAfter(deadline: .now() + 1) { [weak self] in
+        clock.after(.seconds(1), on: tickQueue) { [weak self] in
             guard let self, !state.withLock({ $0.isStopped }) else { return }
             tick(probesWhenOK: probesWhenOK)
             start(probesWhenOK: probesWhenOK)

@@ -2,13 +2,15 @@ package import API
 package import Blobs
 import Foundation
 import Synchronization
+package import Threads
 
 /// Measures the node's disk usage on demand, in the background. It scans at most every 15 s, and less often
 /// if scans are slow.
 package final class DiskSurvey: Sendable {
     private struct State {
         var diskUsage: NodeDiskUsage?
-        var next = ContinuousClock.now
+        /// When the next scan is due, or nil before the first.
+        var next: NodeClock.Instant?
     }
 
     /// The limit of listed jobs, which suffices for a node's tiles of a country-wide mosaic.
@@ -17,26 +19,28 @@ package final class DiskSurvey: Sendable {
     private let data: String
     private let outputs: OutputStore
     private let store: BlobStore
+    private let clock: NodeClock
     private let state = Mutex(State())
     private let queue = DispatchQueue(label: "arbutus survey", qos: .utility)
 
-    package init(data: String, outputs: OutputStore, store: BlobStore) {
+    package init(data: String, outputs: OutputStore, store: BlobStore, clock: NodeClock) {
         self.data = data
         self.outputs = outputs
         self.store = store
+        self.clock = clock
     }
 
     /// The result of the latest scan, or nil before the first one finishes.
     package var diskUsage: NodeDiskUsage? {
         state.withLock { state in
-            if state.next <= .now {
+            if state.next.map({ $0 <= clock.now }) ?? true {
                 // No other scan starts until this one ends and sets the real time.
-                state.next = .now + .seconds(86_400)
+                state.next = clock.now + .seconds(86_400)
                 queue.async { [self] in
-                    let began = ContinuousClock.now
+                    let began = clock.now
                     let usage = scan()
-                    let pause = max(.seconds(15), (.now - began) * 20)
-                    self.state.withLock { $0 = State(diskUsage: usage, next: .now + pause) }
+                    let pause = max(.seconds(15), (clock.now - began) * 20)
+                    self.state.withLock { $0 = State(diskUsage: usage, next: clock.now + pause) }
                 }
             }
             return state.diskUsage

@@ -1,4 +1,4 @@
-import Foundation
+package import Foundation
 import ObjectStorage
 import Sodium
 
@@ -7,7 +7,7 @@ extension StoreFolder {
     /// Returns a URL that lets anyone read one file for the given time.
     ///
     /// - Throws: `StoreFailure` when the credentials cannot sign.
-    package func signedLink(to file: [String], seconds: Int) throws -> String {
+    package func signedLink(to file: [String], from now: Date, seconds: Int) throws -> String {
         let link = try link(to: file, seconds: seconds)
         guard isAzure else { return link }
         guard let (account, text) = azureKey, let key = Data(base64Encoded: text) else {
@@ -15,7 +15,7 @@ extension StoreFolder {
                 "signed download links need the Azure account key; include AccountKey in "
                     + "AZURE_STORAGE_CONNECTION_STRING, or set outputs.url to use unsigned links")
         }
-        return AzureLink(account: account, key: Array(key)).signed(link, from: Date(), seconds: seconds)
+        return AzureLink(account: account, key: Array(key)).signed(link, from: now, seconds: seconds)
     }
 }
 

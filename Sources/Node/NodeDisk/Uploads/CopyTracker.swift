@@ -1,5 +1,6 @@
 public import API
 package import Cluster
+package import Threads
 
 /// The status of copying a job's outputs to object storage.
 public struct StorageCopyStatus: Codable, Equatable, Sendable {
@@ -19,7 +20,7 @@ public struct StorageCopyStatus: Codable, Equatable, Sendable {
 /// Tracks the copies of all jobs in object storage, and schedules their checks and retries. One replica node
 /// uploads a job's outputs, and another takes over if it fails or disappears.
 package struct CopyTracker {
-    package typealias Time = ContinuousClock.Instant
+    package typealias Time = NodeClock.Instant
 
     /// The action to take after querying the other replica nodes.
     package enum CopyDecision: Equatable {

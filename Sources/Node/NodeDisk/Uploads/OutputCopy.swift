@@ -16,7 +16,7 @@ package struct OutputCopy {
     /// Whether to verify each uploaded file by reading it back, rather than only by its size.
     package let readsBack: Bool
     /// Fetches a file that other nodes store but have not uploaded, and returns its local path.
-    var download: ((WrittenFile) throws -> String)?
+    let download: ((WrittenFile) throws -> String)?
 
     package init(
         store: StoreFolder, folder: [String], mark: String, readsBack: Bool,

@@ -19,7 +19,7 @@ struct JobDirectory: Sendable {
             return ([], 0)
         }
         let found = query.select(
-            from: jobTable, now: clock.protocolTime, clock: clock.timestamp)
+            from: jobTable, now: clock.protocolTime, clock: clock.unixTime)
         return (found.jobs.map { JobView($0.seen(in: view)) }, found.matched)
     }
 

@@ -3,6 +3,7 @@ public import Cluster
 import Foundation
 public import NodeState
 import NodeWork
+import Threads
 import Transfers
 
 /// Looks up the start and end times of jobs and the sizes of their outputs.
@@ -16,11 +17,11 @@ public struct JobFacts: Sendable {
 
     /// Returns when each job was created, started and finished.
     public func times(of jobs: [JobView]) async -> [JobID: JobTimes] {
-        let now = Date().timeIntervalSince1970
-        let clock = MonotonicClock().now
+        let now = loop.clock.unixTime
+        let protocolTime = loop.clock.protocolTime
         let ids = jobs.map(\.id)
         let ages = await loop.readState { node in
-            ids.map { id in node.jobs?.jobTable.age(ofEnded: id, now: clock).map(\.seconds) }
+            ids.map { id in node.jobs?.jobTable.age(ofEnded: id, now: protocolTime).map(\.seconds) }
         }
         var known: [JobID: JobTimes] = [:]
         for (job, age) in zip(jobs, ages) {
@@ -67,7 +68,7 @@ public struct JobFacts: Sendable {
         }
         let questions = cache.assignQueries(about: jobs + sheets.values.joined())
         if !questions.isEmpty {
-            let timeout = Task { try await Task.sleep(for: .seconds(1)) }
+            let timeout = Task { try await loop.clock.sleep(for: .seconds(1)) }
             Task {
                 await withTaskGroup { group in
                     for (node, outputs) in questions {

@@ -88,7 +88,7 @@ struct JobSubmitter: Sendable {
         async throws -> Int
     {
         let time = resources.clock.timestamp
-        let start = ContinuousClock.now
+        let start = resources.clock.now
         let content = try request.jobContent()
         let owner = CurrentClient.token?.name ?? ""
         // A known job's request is already stored, and a different request with its id is refused.

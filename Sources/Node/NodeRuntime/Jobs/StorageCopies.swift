@@ -3,6 +3,7 @@ import Foundation
 public import NodeDisk
 public import NodeState
 import ObjectStorage
+import Threads
 import Wire
 
 /// Reports the status of outputs in object storage, and creates download links for them.
@@ -11,6 +12,7 @@ public struct StorageCopies: Sendable {
     /// This node's uploader, or nil without object storage.
     let uploader: OutputUploader?
     let peerQueries: PeerQuestions
+    let clock: NodeClock
 
     /// The settings of this node's object storage, if it has any.
     public var store: StoreSettings? { uploader?.settings }
@@ -63,7 +65,9 @@ public struct StorageCopies: Sendable {
                     + "/artifacts/\(names[0])/\(names[2])")
         }
         return try await peerQueries.blocking {
-            do { return try uploader.store.signedLink(to: names, seconds: Self.linkSeconds) } catch {
+            do {
+                return try uploader.store.signedLink(to: names, from: clock.date, seconds: Self.linkSeconds)
+            } catch {
                 throw RuntimeError("cannot sign a link to \(uploader.settings.address): \(error)")
             }
         }

@@ -2,6 +2,7 @@ import Cluster
 import NodeState
 import NodeWork
 import Synchronization
+import Threads
 
 /// Logs membership changes together with details from the member table.
 extension NodeLog {
@@ -16,7 +17,7 @@ extension NodeLog {
     func signed(_ claim: AliveClaim) {
         let state = ClusterTimeline.MemberState(
             status: .alive, start: claim.start, isDraining: claim.engine?.isDraining == true)
-        timeline.withLock { $0.note(claim.id, name: claim.name, state, isLocal: true, at: JobHistories.now) }
+        timeline.withLock { $0.note(claim.id, name: claim.name, state, isLocal: true, at: clock.timestamp) }
     }
 
     /// Logs a change of a member's state, on the protocol's thread.
@@ -30,7 +31,7 @@ extension NodeLog {
                 isDraining: record?.claim.engine?.isDraining == true, hasShutDown: member?.hasShutDown == true
             )
             timeline.withLock {
-                $0.note(change.id, name: record?.claim.name ?? "", state, at: JobHistories.now)
+                $0.note(change.id, name: record?.claim.name ?? "", state, at: clock.timestamp)
             }
             self.member(
                 change, at: record?.claim.address,

@@ -4,6 +4,7 @@ import Logging
 import NodeState
 import NodeWork
 import Synchronization
+import Threads
 import Transport
 
 /// Logs cluster events, with one line and a reason for each change. Repeated warnings are suppressed.
@@ -17,12 +18,13 @@ final class NodeLog: Sendable {
         /// Ended jobs are numerous, so only their titles are kept, until they are deleted.
         var titles: [JobID: String] = [:]
         /// The time at which each warning was last logged.
-        var lastWarned: [String: ContinuousClock.Instant] = [:]
+        var lastWarned: [String: NodeClock.Instant] = [:]
         /// The number of unanswered connection attempts to each seed.
         var failedDials: [Address: Int] = [:]
     }
 
     private let logger: Logger
+    let clock: NodeClock
     private let state = Mutex(State())
     /// The events that the cluster page shows.
     let timeline = Mutex(ClusterTimeline())
@@ -31,7 +33,10 @@ final class NodeLog: Sendable {
     private static let repeatInterval = Duration.seconds(600)
     private static let maxWarnings = 1000
 
-    init(_ logger: Logger) { self.logger = logger }
+    init(_ logger: Logger, clock: NodeClock) {
+        self.logger = logger
+        self.clock = clock
+    }
 
     // MARK: Members
 
@@ -120,7 +125,7 @@ final class NodeLog: Sendable {
                 metadata: metadata.merging(["given_up": "\(old.title)", "title": "\(header.title)"]) { $1 })
         }
         if header.term.node != old.term.node {
-            timeline.withLock { $0.noteTakeover(of: header, from: old.term.node, at: JobHistories.now) }
+            timeline.withLock { $0.noteTakeover(of: header, from: old.term.node, at: clock.timestamp) }
             metadata["was"] = "\(old.term.node)"
             logger.notice("job moved to another coordinator", metadata: metadata)
         }
@@ -201,7 +206,7 @@ final class NodeLog: Sendable {
     func warn(_ warning: ClusterWarning) { warnThrottled(warning.text, [warning.text], [:]) }
 
     private func warnThrottled(_ message: String, _ what: [String], _ metadata: Logger.Metadata) {
-        let now = ContinuousClock.now
+        let now = clock.now
         let isDue = state.withLock { state in
             let name = what.joined(separator: " ")
             if let last = state.lastWarned[name], now - last < Self.repeatInterval { return false }

@@ -2,7 +2,7 @@ public import Cluster
 import Foundation
 import NodeState
 import NodeWork
-import Threads
+public import Threads
 import Transfers
 import Wire
 
@@ -16,7 +16,8 @@ public final class NodeLoop: Sendable {
     /// tolerates like packet loss.
     static let maxWaiting = 65_536
 
-    private let clock = MonotonicClock()
+    /// The node's clock, whose `protocolTime` the state machine gets.
+    let clock: NodeClock
     private let state = Monitor(State())
     private let ended = DispatchSemaphore(value: 0)
     private let perform: @Sendable (Effect) -> Void
@@ -32,7 +33,10 @@ public final class NodeLoop: Sendable {
 
     /// - Parameter perform: carries out one effect; called on the loop's thread, so it must not wait for
     ///   anything. Answers come back through `post`.
-    public init(perform: @escaping @Sendable (Effect) -> Void) { self.perform = perform }
+    public init(clock: NodeClock, perform: @escaping @Sendable (Effect) -> Void) {
+        self.clock = clock
+        self.perform = perform
+    }
 
     /// Starts the thread. The node's first input is `.start`; what was posted before comes after it.
     ///
@@ -88,7 +92,7 @@ public final class NodeLoop: Sendable {
         for input in state.withLock({ exchange(&$0.startupInputs, with: []) }) { step(&node, input) }
         while let (inputs, readers) = next(before: node.nextDeadline) {
             for input in inputs { step(&node, input) }
-            if let deadline = node.nextDeadline, deadline <= clock.now { step(&node, .timer) }
+            if let deadline = node.nextDeadline, deadline <= clock.protocolTime { step(&node, .timer) }
             for reader in readers { reader(node) }
         }
     }
@@ -106,13 +110,12 @@ public final class NodeLoop: Sendable {
             return (state.waiting, state.readers)
         }
         guard let deadline else { return state.wait { take(&$0) } }
-        return state.wait(atMost: .nanoseconds(max(0, (deadline - clock.now).nanoseconds))) { take(&$0) } ?? (
-            [], []
-        )
+        let span = Duration.nanoseconds(max(0, (deadline - clock.protocolTime).nanoseconds))
+        return clock.wait(on: state, atMost: span) { take(&$0) } ?? ([], [])
     }
 
     private func step(_ node: inout Node, _ input: Input) {
-        for effect in node.step(input, at: clock.now) { perform(effect) }
+        for effect in node.step(input, at: clock.protocolTime) { perform(effect) }
     }
 }
 
@@ -141,6 +144,8 @@ extension NodeLoop {
     }
 
     /// Blocks to read the protocol's state between two of its steps. Returns nil on a timeout.
+    ///
+    /// The timeout is in real time, because it only guards against a thread that hangs or has stopped.
     func readStateBlocking<T: Sendable>(
         within span: Duration = .seconds(1), _ reader: @escaping @Sendable (Node) -> T
     ) -> T? {

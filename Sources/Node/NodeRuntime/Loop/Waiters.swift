@@ -2,6 +2,7 @@ import Cluster
 import Foundation
 import NodeState
 import Synchronization
+import Threads
 
 /// Suspends callers until the cluster protocol acknowledges their job, answers their request, or exits.
 final class Waiters: Sendable {
@@ -29,7 +30,10 @@ final class Waiters: Sendable {
         var keyRefusal: KeyRefusal?
     }
 
+    private let clock: NodeClock
     private let state = Mutex(State())
+
+    init(clock: NodeClock) { self.clock = clock }
 
     // MARK: Waiting
 
@@ -49,7 +53,7 @@ final class Waiters: Sendable {
                 return state.lastNumber
             }
             begin()
-            DispatchQueue.global().asyncAfter(deadline: .now() + span / .seconds(1)) {
+            clock.after(span) {
                 let timedOut = self.state.withLock { $0.submissions.removeValue(forKey: number) }
                 timedOut?.continuation.resume(returning: .failure(.unconfirmed(submission.job)))
             }
@@ -65,7 +69,7 @@ final class Waiters: Sendable {
                 return state.lastNumber
             }
             begin(number)
-            DispatchQueue.global().asyncAfter(deadline: .now() + span / .seconds(1)) {
+            clock.after(span) {
                 self.answered(number, nil)
             }
         }
@@ -79,7 +83,7 @@ final class Waiters: Sendable {
                 return state.exit != nil
             }
             if isOver { return continuation.resume() }
-            DispatchQueue.global().asyncAfter(deadline: .now() + span / .seconds(1)) {
+            clock.after(span) {
                 self.resumeExitWaiters()
             }
         }

@@ -64,7 +64,7 @@ public struct ChangeConfirmations: Sendable {
     }
 
     private func wait(for change: @escaping @Sendable () -> StateChange?) throws -> [UnconfirmedNode] {
-        let start = ContinuousClock.now
+        let start = resources.clock.now
         let local = resources.localID
         let expected = loop.readStateBlocking(within: Self.diskTimeout) { node in
             node.membership.expectedMembers.filter {
@@ -84,15 +84,15 @@ public struct ChangeConfirmations: Sendable {
                     let status = change().map { self.status(of: $0, on: node) } ?? .pending
                     statuses.withLock { $0[node] = status }
                     if status == .stored { return }
-                    Thread.sleep(forTimeInterval: pause)
+                    resources.clock.block(for: .seconds(pause))
                     pause = min(2 * pause, 0.2)
                 }
             }
         }
         while true {
-            Thread.sleep(forTimeInterval: 0.005)
+            resources.clock.block(for: .seconds(0.005))
             let latest = statuses.withLock { $0 }
-            let elapsed = ContinuousClock.now - start
+            let elapsed = resources.clock.now - start
             let hasConfirmed = { (node: NodeID) in [.stored, .known].contains(latest[node]) }
             if hasConfirmed(local), latest.values.contains(.stored) {
                 guard asked.allSatisfy(hasConfirmed) || elapsed > Self.peerTimeout else { continue }

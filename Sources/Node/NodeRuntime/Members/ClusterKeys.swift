@@ -3,6 +3,7 @@ public import Cluster
 import Foundation
 import Logging
 import NodeState
+import Threads
 import Transport
 
 /// Lists and changes the cluster's encryption keys and access tokens (LinksAndKeys.md, Keys).
@@ -58,12 +59,12 @@ public struct ClusterKeys: Sendable {
     public func decide(_ request: KeyRequest, within span: Duration = .seconds(15)) async throws
         -> [UnconfirmedNode]
     {
-        let end = ContinuousClock.now + span
+        let end = loop.clock.now + span
         while let refusal = await ask(request) {
-            guard case .notHeldBy = refusal, ContinuousClock.now < end else {
+            guard case .notHeldBy = refusal, loop.clock.now < end else {
                 throw RuntimeError("\(refusal)")
             }
-            try await Task.sleep(for: .milliseconds(200))
+            try await loop.clock.sleep(for: .milliseconds(200))
         }
         logger.notice("keys: \(request.summary)\(CurrentClient.logSuffix)")
         do { return try await confirmations.ofKeys() } catch {

@@ -2,6 +2,7 @@ public import API
 public import Cluster
 public import NodeState
 import Synchronization
+import Threads
 
 /// Reports the cluster's members and health from this node's point of view.
 public struct ClusterMembers: Sendable {
@@ -20,23 +21,25 @@ public struct ClusterMembers: Sendable {
     /// Returns whether this node is being drained, and other nodes have confirmed that they have all its
     /// data.
     public func isHandedOver() async -> Bool {
-        await loop.readState { $0.isDraining && $0.jobs?.duties(now: MonotonicClock().now).isEmpty == true }
+        await loop.readState {
+            $0.isDraining && $0.jobs?.duties(now: loop.clock.protocolTime).isEmpty == true
+        }
     }
 
     /// Returns the members and the cluster-wide warnings.
     public func view() async -> ClusterView {
-        let now = MonotonicClock().now
+        let now = loop.clock.now
         let missed = links.missed
         return await loop.readState { node in
             let membership = node.membership
             let replaced = membership.replaced
             let others = membership.table.rows.filter { !replaced.contains($0.id) }.map {
-                MemberView($0, isDenied: membership.keys.table.isDenied($0.id), at: now)
+                MemberView($0, isDenied: membership.keys.table.isDenied($0.id), at: now.protocolTime)
             }
             let local = membership.record.map { [MemberView(local: $0)] } ?? []
             return ClusterView(
                 members: (others + local).sorted { $0.id < $1.id },
-                warnings: Self.warnings(of: membership, missed))
+                warnings: Self.warnings(of: membership, missed, at: now))
         }
     }
 
@@ -46,12 +49,14 @@ public struct ClusterMembers: Sendable {
     /// Returns why this node is isolated, or nil if it has peers or expects none.
     func isolationReason() async -> IsolationReason? {
         let missed = links.missed
-        return await loop.readState { Self.isolationReason(of: $0.membership, missed) }
+        return await loop.readState { Self.isolationReason(of: $0.membership, missed, at: loop.clock.now) }
     }
 
     /// Returns the warnings about isolation, network partitions, addresses, disks and releases.
-    static func warnings(of membership: Membership, _ missed: MissedDials) -> [ClusterWarning] {
-        let alone = isolationReason(of: membership, missed).map {
+    static func warnings(of membership: Membership, _ missed: MissedDials, at now: NodeClock.Instant)
+        -> [ClusterWarning]
+    {
+        let alone = isolationReason(of: membership, missed, at: now).map {
             ClusterWarning(kind: .alone, text: $0.reason)
         }
         let partition = membership.suspectedPartition.map { ClusterWarning($0) }
@@ -59,11 +64,12 @@ public struct ClusterMembers: Sendable {
             + ClusterWarning.disks(membership) + membership.outdatedNodes.map { ClusterWarning(outdated: $0) }
     }
 
-    private static func isolationReason(of membership: Membership, _ missed: MissedDials) -> IsolationReason?
-    {
+    private static func isolationReason(
+        of membership: Membership, _ missed: MissedDials, at now: NodeClock.Instant
+    ) -> IsolationReason? {
         let others = membership.table.rows
         if others.contains(where: \.status.isPresent) { return nil }
-        return missed.isolationReason(seeking: membership.missingPeers)
+        return missed.isolationReason(seeking: membership.missingPeers, at: now)
             ?? (membership.seeksOutdatedNode ? .outdatedPeers : nil)
             ?? (others.allSatisfy(\.record.isGuest) ? nil : .silence)
     }

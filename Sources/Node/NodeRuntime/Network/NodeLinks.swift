@@ -4,6 +4,7 @@ import Logging
 import NodeState
 import Sodium
 import Synchronization
+import Threads
 import Transfers
 import Transport
 import Wire
@@ -15,6 +16,7 @@ final class NodeLinks: Sendable {
     private let transport: Transport
     private let tally: NodeCounters
     private let nodeLog: NodeLog
+    private let clock: NodeClock
     private let logger: Logger
     /// The failed connection attempts.
     let missed = MissedDials()
@@ -35,12 +37,14 @@ final class NodeLinks: Sendable {
     }
 
     init(
-        identity: NodeIdentity, transport: Transport, tally: NodeCounters, nodeLog: NodeLog, logger: Logger
+        identity: NodeIdentity, transport: Transport, tally: NodeCounters, nodeLog: NodeLog, clock: NodeClock,
+        logger: Logger
     ) {
         self.identity = identity
         self.transport = transport
         self.tally = tally
         self.nodeLog = nodeLog
+        self.clock = clock
         self.logger = logger
     }
 
@@ -132,7 +136,7 @@ final class NodeLinks: Sendable {
         switch takePendingDial(number) {
         case .control(let target)?:
             nodeLog.dialFailed(target, failure)
-            missed.failed(target.address, failure)
+            missed.failed(target.address, failure, at: clock.now)
             if failure == .handshake(.ourselves) {
                 selfAddresses.withLock { $0 = $0.suffix(15) + [target.address] }
             }

@@ -42,9 +42,9 @@ final class NodeNetwork: Sendable {
         clock = setup.clock
         logger = setup.logger
         let network = LateReference<NodeNetwork>()
-        let meter = LinkMeter { loop.post(.job(.linkMeasured($0))) }
-        bulk = BulkClient(tally: tally, meter: meter) { network.target?.dialBulk($0) }
-        uplink = UplinkWatch(logger: logger) { loop.post(.job(.saturated($0))) }
+        let meter = LinkMeter(clock: clock) { loop.post(.job(.linkMeasured($0))) }
+        bulk = BulkClient(tally: tally, meter: meter, clock: clock) { network.target?.dialBulk($0) }
+        uplink = UplinkWatch(clock: clock, logger: logger) { loop.post(.job(.saturated($0))) }
         let members = Set(storage.persisted.peers.map(\.id))
         knownMembers = Mutex(members)
         let sealing = SealingKeys(storage.persisted.keys, members: members)
@@ -54,7 +54,8 @@ final class NodeNetwork: Sendable {
         transport = Transport(
             options, bulk: { network.target?.receiver(of: $0) }, report: { network.target?.handle($0) })
         links = NodeLinks(
-            identity: storage.identity, transport: transport, tally: tally, nodeLog: nodeLog, logger: logger)
+            identity: storage.identity, transport: transport, tally: tally, nodeLog: nodeLog, clock: clock,
+            logger: logger)
         network.set(self)
     }
 

@@ -5,13 +5,18 @@ public import NodeState
 import NodeWork
 public import Requests
 import Synchronization
+public import Threads
 
 /// Exposes the node's operations to the web server and the commands, grouped into one type per topic.
 extension ClusterNode {
+    /// The source of all time in the node and its web server.
+    public var clock: NodeClock { setup.clock }
+
     /// Sends queries to this node and its peers.
     public var peerQueries: PeerQuestions {
         PeerQuestions(
-            id: id, peers: resources.peers, queryHandler: queryHandler, threads: threads.questions)
+            id: id, peers: resources.peers, queryHandler: queryHandler, threads: threads.questions,
+            clock: clock)
     }
 
     /// Lists and changes the cluster's keys and tokens.
@@ -28,7 +33,7 @@ extension ClusterNode {
 
     /// The copies of outputs in object storage.
     public var copies: StorageCopies {
-        StorageCopies(id: id, uploader: queryHandler.copies, peerQueries: peerQueries)
+        StorageCopies(id: id, uploader: queryHandler.copies, peerQueries: peerQueries, clock: clock)
     }
 
     /// Renders tasks again, and compares them.
@@ -87,7 +92,7 @@ extension ClusterNode {
 
     /// The operations of a node that a command embeds.
     public var singleJob: SingleJobNode {
-        SingleJobNode(loop: loop, contents: shell.contents, tally: tally, clock: setup.clock)
+        SingleJobNode(loop: loop, contents: shell.contents, tally: tally, clock: clock)
     }
 
     /// The node's extension, if it has one.

@@ -60,11 +60,11 @@ public final class ClusterNode: Sendable {
         let storage = try NodeStorage(setup)
         self.storage = storage
         id = storage.identity.id
-        nodeLog = NodeLog(setup.logger)
-        waiters = Waiters()
+        nodeLog = NodeLog(setup.logger, clock: setup.clock)
+        waiters = Waiters(clock: setup.clock)
         // The parts call back only after `start`, when the node is fully initialised.
         let node = LateReference<ClusterNode>()
-        let loop = NodeLoop { node.target?.router.perform($0) }
+        let loop = NodeLoop(clock: setup.clock) { node.target?.router.perform($0) }
         self.loop = loop
         network = NodeNetwork(setup, storage, start: startID, loop: loop, tally: tally, nodeLog: nodeLog) {
             node.target.map {
@@ -73,7 +73,7 @@ public final class ClusterNode: Sendable {
         }
         lifecycle = NodeLifecycle(storage: storage, waiters: waiters, logger: setup.logger)
         directory = JobDirectory(loop: loop, clock: setup.clock)
-        startTimes = JobStartTimes(localID: id) { loop.post(.job($0)) }
+        startTimes = JobStartTimes(localID: id, clock: setup.clock) { loop.post(.job($0)) }
         let roots = setup.roots()
         engine = setup.engine(storage, roots)
         let (scenes, services) = try setup.sceneServices(localID: id, network.bulk, loop)
@@ -84,7 +84,7 @@ public final class ClusterNode: Sendable {
         ) { try node.target?.queryHandler.images.pixels(of: $0, output: $1, in: $2, level: $3) }
         source = resources.scenes.source
         computedTasks = ComputedTaskLog(
-            journal: resources.journal, disks: resources.disks, logger: setup.logger)
+            journal: resources.journal, disks: resources.disks, clock: setup.clock, logger: setup.logger)
         shell = JobShell(resources, name: setup.name, cluster: Self.clusterCalls(node)) {
             [tally, computedTasks] in
             tally.note($0)

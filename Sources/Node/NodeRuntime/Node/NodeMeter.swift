@@ -8,6 +8,7 @@ import NodeState
 import NodeWork
 import Platform
 import Synchronization
+import Threads
 import Transfers
 import Transport
 
@@ -60,9 +61,10 @@ public struct NodeMeter: Sendable {
         async let usage = node.caches.storeUsage.value { cache.usage() }
         let isolation = await node.cluster.isolationReason()
         let warnings = await node.loop.readState { [missed = node.network.links.missed] in
-            ClusterMembers.warnings(of: $0.membership, missed)
+            ClusterMembers.warnings(of: $0.membership, missed, at: node.clock.now)
         }
-        let expiring = ClusterWarning(certificateOf: "this node", expiry: node.certificateExpiry)
+        let expiring = ClusterWarning(
+            certificateOf: "this node", expiry: node.certificateExpiry, now: node.clock.unixTime)
         func list(_ traffic: [String: NodeCounters.Traffic]) -> [NodeFigures.Traffic] {
             traffic.sorted { $0.key < $1.key }.map {
                 NodeFigures.Traffic(kind: $0.key, messages: $0.value.messages, bytes: $0.value.bytes)

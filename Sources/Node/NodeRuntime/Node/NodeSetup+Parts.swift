@@ -35,11 +35,14 @@ extension NodeSetup {
     func sceneServices(
         localID: NodeID, _ peers: any PeerFiles, _ loop: NodeLoop
     ) throws -> (ClusterScenes, ClusterServices) {
-        let scanner = try SceneScanner(roots: sceneRoots, data: data, passingOver: [data, outputs])
-        let disk = DiskScenes(scanner, name: name.isEmpty ? nil : name, logger: logger)
-        let scenes = ClusterScenes(localID: localID, disk: disk, peers: peers, members: loop.knownLiveMembers)
+        let scanner = try SceneScanner(
+            roots: sceneRoots, data: data, passingOver: [data, outputs], clock: clock)
+        let disk = DiskScenes(scanner, name: name.isEmpty ? nil : name, clock: clock, logger: logger)
+        let scenes = ClusterScenes(
+            localID: localID, disk: disk, peers: peers, clock: clock, members: loop.knownLiveMembers)
         let services = ClusterServices(
-            localID: localID, peers: peers, members: loop.liveMembers, search: scenes.searching(search),
+            localID: localID, peers: peers, clock: clock, members: loop.liveMembers,
+            search: scenes.searching(search),
             signer: signer,
             catalogues: DiskCatalogue(disk: disk, services: catalogues))
         return (scenes, services)
@@ -92,7 +95,8 @@ extension NodeSetup {
                 .journal: .journal(storage.journal.journal, in: data),
             ], store: storage.store,
             first: DiskMonitor.Report(
-                disks: engine.disks ?? DiskStates(folderID: 0), freeBytes: engine.freeBytes), logger: logger,
+                disks: engine.disks ?? DiskStates(folderID: 0), freeBytes: engine.freeBytes), clock: clock,
+            logger: logger,
             report: { report in
                 var new = engine
                 new.hasRoom = report.disks.faulty.isEmpty
@@ -113,20 +117,20 @@ extension NodeSetup {
     ) throws -> NodeResources {
         let localID = storage.identity.id
         let crashLog = try TaskCrashLog(folder: data)
-        let files = PeerScenes(localID: localID, roots: roots, peers: peers)
+        let files = PeerScenes(localID: localID, roots: roots, peers: peers, clock: clock)
         let locator = SceneLocator(
             localID: localID, roots: roots, sees: sees, peers: peers, members: loop.liveMembers,
             missing: loop.missingMembers, files: files, source: PeerFileSystem.begin(files),
-            services: services,
-            lists: { scenes.all() }, cluster: { [name] in loop.outline(localName: name) })
+            services: services, clock: clock, lists: { scenes.all() },
+            cluster: { [name] in loop.outline(localName: name) })
         return NodeResources(
             localID: localID, journal: storage.journal.journal, store: storage.store,
             outputs: storage.outputs,
             peers: peers, limits: limits, fingerprint: storage.fingerprint, scenes: locator,
             isolation: TaskIsolation(
-                command: childCommand, store: storage.store, files: files, python: python),
+                command: childCommand, store: storage.store, files: files, clock: clock, python: python),
             crashLog: crashLog, disks: disks, clock: clock, logger: logger, delegate: delegate,
-            serving: ServingPriority { tally.counts.sent["scene"]?.bytes ?? 0 },
+            serving: ServingPriority(clock: clock) { tally.counts.sent["scene"]?.bytes ?? 0 },
             functions: functions(localID: localID, peers, loop, pixels: pixels))
     }
 
@@ -139,7 +143,7 @@ extension NodeSetup {
         let nodeExtension = try makeExtension?(
             ExtensionContext(
                 localID: resources.localID, folder: data, peers: resources.peers, members: loop.liveMembers,
-                logger: logger))
+                clock: clock, logger: logger))
         let live = LiveJobs(
             localID: resources.localID, contents: shell.contents, histories: shell.histories, clock: clock)
         let images = MosaicImages(

@@ -4,6 +4,7 @@ import Foundation
 import NodeDisk
 public import NodeState
 import NodeWork
+import Threads
 import Wire
 
 /// Makes the replica nodes of a job verify their output files and repair any damage.
@@ -63,7 +64,7 @@ public struct ReplicaChecker: Sendable {
                     : try JSONDecoder().decode(
                         CheckedCopy.self, from: await node.orders.instruct(peer.id, .check(job)))
                 guard copy.state == .checking else { return copy }
-                try await Task.sleep(for: pause)
+                try await node.clock.sleep(for: pause)
                 pause = min(pause * 2, .milliseconds(500))
             }
         } catch { return CheckedCopy(node: "\(peer.id)", .unchecked, reason: "\(error)") }

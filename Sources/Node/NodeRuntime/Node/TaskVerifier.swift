@@ -4,6 +4,7 @@ import Foundation
 import Logging
 public import NodeState
 import NodeWork
+import Threads
 import Wire
 
 /// Implements `verify`, which recomputes a sample of a finished job's tasks on different nodes, and compares
@@ -119,12 +120,12 @@ public struct TaskVerifier: Sendable {
     }
 
     private func check(_ task: Int, of verification: Verification, on checker: NodeID) async -> VerifiedTask {
-        let end = ContinuousClock.now + .seconds(900)
+        let end = node.clock.now + .seconds(900)
         do {
-            while ContinuousClock.now < end {
+            while node.clock.now < end {
                 let status = try await render(verification, task, on: checker)
                 switch status {
-                case .running: try await Task.sleep(for: .milliseconds(200))
+                case .running: try await node.clock.sleep(for: .milliseconds(200))
                 case .failed(let reason): return verification.failed(task, reason, checker)
                 case .done(let digest):
                     let isEqual = verification.digests[task] == digest

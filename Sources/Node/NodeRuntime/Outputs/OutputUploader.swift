@@ -39,6 +39,7 @@ final class OutputUploader: Sendable {
     private let journal: Journal
     private let disk: OutputStore
     private let peerOutputs: PeerOutputs
+    private let clock: NodeClock
     private let logger: Logger
     private let tracker: Mutex<CopyTracker>
     /// The store, if it is a mounted folder.
@@ -65,6 +66,7 @@ final class OutputUploader: Sendable {
         localID = resources.localID
         journal = resources.journal
         disk = resources.outputs
+        clock = resources.clock
         logger = resources.logger
         self.name = name.isEmpty ? "\(resources.localID)" : name
         var copied: Set<String> = []
@@ -103,7 +105,7 @@ final class OutputUploader: Sendable {
             while !Task.isCancelled {
                 let count = await poll(cluster)
                 // The cost of a poll grows with the number of jobs.
-                do { try await Task.sleep(for: Self.interval * (1 + count / 2000)) } catch { return }
+                do { try await clock.sleep(for: Self.interval * (1 + count / 2000)) } catch { return }
             }
         }
         pollTask.withLock { $0 = task }
@@ -132,7 +134,7 @@ final class OutputUploader: Sendable {
         let place = { @Sendable (job: JobHeader) in parent(job).flatMap { self.place(of: job, in: $0) } }
         let (due, before) = tracker.withLock { tracker in
             let before = tracker.copied
-            return (tracker.due(jobs, now: .now, place), before)
+            return (tracker.due(jobs, now: clock.now, place), before)
         }
         for job in due where !isClosing.isSet {
             guard let parent = parent(job), let address = place(job)?.address else { continue }
@@ -142,7 +144,7 @@ final class OutputUploader: Sendable {
             if turn == .copy, await mustWaitForPartitions(ownPartitions, of: job, at: address, cluster) {
                 turn = .wait
             }
-            if tracker.withLock({ [turn] in $0.take(turn, job.id, now: .now) }) {
+            if tracker.withLock({ [turn] in $0.take(turn, job.id, now: clock.now) }) {
                 threads.add { self.copy(job, of: parent, partitions: ownPartitions, cluster) }
             }
         }
@@ -247,11 +249,11 @@ final class OutputUploader: Sendable {
         } catch let failure as StoreFailure {
             guard !isClosing.isSet else { return }
             let reason = "node \(name) cannot copy to \(settings.address): \(failure)"
-            if let backOff = tracker.withLock({ $0.storeFailed(job.id, reason, now: .now) }) {
+            if let backOff = tracker.withLock({ $0.storeFailed(job.id, reason, now: clock.now) }) {
                 logger.warning("\(reason); next attempt in \(backOff.components.seconds) s")
             }
         } catch {
-            tracker.withLock { $0.jobFailed(job.id, "\(error)", now: .now) }
+            tracker.withLock { $0.jobFailed(job.id, "\(error)", now: clock.now) }
             logger.warning("\(error)")
         }
     }

@@ -25,11 +25,11 @@ final class Scrubber: Sendable {
         var isStopped = false
         /// Jobs whose check somebody has asked for, and that have no result yet.
         var requested: Set<JobID> = []
-        var results: [JobID: (copy: CheckedCopy, at: ContinuousClock.Instant)] = [:]
+        var results: [JobID: (copy: CheckedCopy, at: NodeClock.Instant)] = [:]
         /// The questions of other nodes that are being answered, by job and asker.
         var questions: [JobID: [NodeID: ReplicaQuestion]] = [:]
         /// When each replica was last read for such a question, and found intact.
-        var verified: [Digest: ContinuousClock.Instant] = [:]
+        var verified: [Digest: NodeClock.Instant] = [:]
         var findings = Findings()
     }
 
@@ -72,7 +72,7 @@ final class Scrubber: Sendable {
     /// Returns the result of a check that has just ended. Otherwise it ensures that one runs, for polling.
     func status(of job: JobID) -> CheckedCopy {
         let (result, isNew) = state.withLock { state -> (CheckedCopy?, Bool) in
-            state.results = state.results.filter { .now - $0.value.at < Self.resultLife }
+            state.results = state.results.filter { resources.clock.now - $0.value.at < Self.resultLife }
             if let result = state.results.removeValue(forKey: job) { return (result.copy, false) }
             return (nil, state.requested.insert(job).inserted)
         }
@@ -83,7 +83,7 @@ final class Scrubber: Sendable {
                 let copy = check(job, isThrottled: false)
                 state.withLock { state in
                     state.requested.remove(job)
-                    state.results[job] = (copy, .now)
+                    state.results[job] = (copy, resources.clock.now)
                 }
             }
         }
@@ -93,7 +93,7 @@ final class Scrubber: Sendable {
     /// Checks the local replica for a node that wants to rely on it, and tells the protocol if it is intact.
     func check(_ question: ReplicaQuestion, about job: JobID) {
         let needsReading = state.withLock { state in
-            state.verified = state.verified.filter { .now - $0.value < Self.verificationLife }
+            state.verified = state.verified.filter { resources.clock.now - $0.value < Self.verificationLife }
             guard case .trim = question.purpose else { return false }
             return state.verified[question.name] == nil
         }
@@ -110,7 +110,7 @@ final class Scrubber: Sendable {
                 running.enter()
                 defer { running.leave() }
                 isIntact = [.whole, .repaired].contains(check(job, isThrottled: false).state)
-                if isIntact { state.withLock { $0.verified[question.name] = .now } }
+                if isIntact { state.withLock { $0.verified[question.name] = resources.clock.now } }
             }
             let latest = state.withLock { state in
                 defer { if state.questions[job]?.isEmpty == true { state.questions[job] = nil } }
@@ -129,8 +129,9 @@ final class Scrubber: Sendable {
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
             var pause = Self.firstPause
             while shouldContinue(after: pause) {
-                let took = ContinuousClock().measure { round() }
-                pause = max(Self.shortestPause, took * 9)
+                let began = resources.clock.now
+                round()
+                pause = max(Self.shortestPause, (resources.clock.now - began) * 9)
             }
             running.leave()
         }
@@ -169,12 +170,12 @@ final class Scrubber: Sendable {
         // Without a saved cursor, a round begins with the first job.
         let last = (try? journal.value(Self.cursor)).flatMap { JobID(bytes: $0) }
         let begin = last.flatMap { last in owned.firstIndex { $0.key > last } } ?? 0
-        var cursorSaved = ContinuousClock.now
+        var cursorSaved = resources.clock.now
         for (job, _) in owned[begin...] + owned[..<begin] {
             _ = check(job, isThrottled: true)
             guard shouldContinue(after: .milliseconds(10)) else { return }
-            guard .now - cursorSaved > .seconds(60) else { continue }
-            cursorSaved = .now
+            guard resources.clock.now - cursorSaved > .seconds(60) else { continue }
+            cursorSaved = resources.clock.now
             try? journal.setValue(Self.cursor, job.bytes)
         }
     }
@@ -215,6 +216,6 @@ final class Scrubber: Sendable {
     /// Sleeps for `span`, and returns false if the node shuts down meanwhile.
     private func shouldContinue(after span: Duration) -> Bool {
         guard span > .zero else { return !state.withLock { $0.isStopped } }
-        return state.wait(atMost: span) { $0.isStopped ? true : nil } == nil
+        return resources.clock.wait(on: state, atMost: span) { $0.isStopped ? true : nil } == nil
     }
 }

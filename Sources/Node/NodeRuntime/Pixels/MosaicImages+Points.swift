@@ -9,6 +9,7 @@ import Plans
 import Projection
 import Render
 import Requests
+import Threads
 import Writers
 
 /// Reads the values of a single pixel, and explains which scene they came from or why they are nodata.
@@ -38,7 +39,7 @@ extension MosaicImages {
                 return value
             }
             let digest = header.termState.plan.map { "\($0.hash)" } ?? ""
-            let verdicts = Self.verdicts(pixel, plan, values) { isQuick in
+            let verdicts = self.verdicts(pixel, plan, values) { isQuick in
                 try context.probe(digest, plan, from: try scenes.opener(of: loaded), isQuick: isQuick)
             }
             return PointAnswer(
@@ -70,7 +71,7 @@ extension MosaicImages {
     ///
     /// With several periods, only the nodata values are explained, within a few seconds. Whole blocks are
     /// rendered only to explain nodata in a single mosaic.
-    private static func verdicts(
+    private func verdicts(
         _ pixel: PixelWindow, _ plan: MosaicPlan, _ values: [Float],
         by makeProbe: (_ isQuick: Bool) throws -> PixelProbe
     ) -> (found: [PixelVerdict?], doubt: String?) {
@@ -78,14 +79,14 @@ extension MosaicImages {
         // Only the function could explain its result, and showing a result never runs it.
         guard !plan.hasFunction, plan.layers.first?.result == nil else { return (found, nil) }
         var doubt: String?
-        let end = ContinuousClock.now + timeout
+        let end = scenes.clock.now + Self.timeout
         do {
             let isQuick = plan.isSeries || !values.contains(where: \.isNaN)
             let probe = try makeProbe(isQuick)
             for mosaic in 0..<plan.mosaicCount {
                 let outputs = mosaic * plan.layers.count..<(mosaic + 1) * plan.layers.count
                 if plan.isSeries, !outputs.contains(where: { values[$0].isNaN }) { continue }
-                guard mosaic == 0 || .now < end else { break }
+                guard mosaic == 0 || scenes.clock.now < end else { break }
                 let verdicts = probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)
                 guard verdicts.allSatisfy({ $0.reason != "\(Reason.readFailed)" }) else {
                     doubt =
@@ -135,10 +136,10 @@ extension MosaicImages {
         return try pool.run { [scenes] context in
             let (pixel, _) = try Self.pixel(longitude, latitude, plan.grid)
             let probe = try context.probe(digest, plan, from: try scenes.opener(of: loaded), isQuick: true)
-            let end = ContinuousClock.now + Self.timeout * 3
+            let end = scenes.clock.now + Self.timeout * 3
             var isWhole = true
             let findings = try probe.findings(column: pixel.x, row: pixel.y) {
-                isWhole = .now < end
+                isWhole = scenes.clock.now < end
                 return isWhole
             }
             // After a timeout, there is no time to compare the scenes either.

@@ -9,7 +9,7 @@ import Transfers
 final class ActivityLog: Sendable {
     /// The totals of the process at one moment.
     struct Totals {
-        var time = ContinuousClock.now
+        var time: NodeClock.Instant
         var cpuSeconds = TaskMeter.processSeconds
         var received = 0
         var sent = 0
@@ -19,18 +19,21 @@ final class ActivityLog: Sendable {
     private static let maxSamples = 60
     private let state: Mutex<(last: Totals, activity: NodeFacts.Activity)>
 
-    init(from start: Totals = Totals()) {
+    init(from start: Totals) {
         state = Mutex((start, NodeFacts.Activity(interval: Self.interval)))
     }
 
     var activity: NodeFacts.Activity { state.withLock { $0.activity } }
 
     /// Takes samples for as long as the log exists.
-    func follow(_ tally: NodeCounters) {
-        DispatchQueue.global().asyncAfter(deadline: .now() + Self.interval) { [weak self] in
+    func follow(_ tally: NodeCounters, clock: NodeClock) {
+        clock.after(.seconds(Self.interval)) { [weak self] in
             let counts = tally.counts
-            self?.add(Totals(received: counts.bytesIn + Downloads.bytesReceived, sent: counts.bytesOut))
-            self?.follow(tally)
+            self?.add(
+                Totals(
+                    time: clock.now, received: counts.bytesIn + Downloads.bytesReceived, sent: counts.bytesOut
+                ))
+            self?.follow(tally, clock: clock)
         }
     }
 

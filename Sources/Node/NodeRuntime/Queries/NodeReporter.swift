@@ -18,7 +18,7 @@ struct NodeReporter: Sendable {
     private let endpoints: NodeEndpoints
     private let live: LiveJobs
     private let begin: NodeClock.Instant
-    private let log = ActivityLog()
+    private let log: ActivityLog
     private let survey: DiskSurvey
 
     init(
@@ -31,8 +31,10 @@ struct NodeReporter: Sendable {
         self.live = live
         name = setup.name
         begin = resources.clock.now
-        survey = DiskSurvey(data: setup.data, outputs: resources.outputs, store: resources.store)
-        log.follow(tally)
+        survey = DiskSurvey(
+            data: setup.data, outputs: resources.outputs, store: resources.store, clock: resources.clock)
+        log = ActivityLog(from: ActivityLog.Totals(time: begin))
+        log.follow(tally, clock: resources.clock)
     }
 
     /// Returns the present facts, or nil if the protocol's thread does not answer. It may block.
@@ -40,12 +42,8 @@ struct NodeReporter: Sendable {
         let localID = resources.localID
         let clock = resources.clock
         let diskUsage = survey.diskUsage
-        guard
-            let work = loop.readStateBlocking({ node in WorkSnapshot(node, diskUsage, now: clock.protocolTime)
-            })
-        else {
-            return nil
-        }
+        let snapshot = loop.readStateBlocking { WorkSnapshot($0, diskUsage, now: clock.protocolTime) }
+        guard let work = snapshot else { return nil }
         let web = endpoints.web.withLock { $0 }
         return NodeFacts(
             node: "\(localID)", name: name.isEmpty ? nil : name, version: ArbutusVersion.string,
@@ -60,7 +58,7 @@ struct NodeReporter: Sendable {
             drain: work.duties?.sentence(on: localID), activity: log.activity,
             hungReads: NodeFacts.hungSources,
             certificateExpiry: endpoints.certificateExpiry.withLock { $0 },
-            time: clock.timestamp,
+            time: clock.unixTime,
             steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
                 thieves.sorted { $0.key < $1.key }.map {
                     NodeFacts.Steals(victim: "\(victim)", thief: "\($0.key)", count: $0.value)

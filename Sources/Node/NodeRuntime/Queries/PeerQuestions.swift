@@ -11,12 +11,12 @@ public struct PeerQuestions: Sendable {
     let peers: any PeerFiles
     let queryHandler: NodeQueryHandler
     let threads: TransferQueue
+    let clock: NodeClock
 
     /// Returns a node's status report and the response time in seconds.
     ///
     /// - Throws: `BulkFailure` when it cannot be reached.
     public func facts(of node: NodeID) async throws -> (facts: NodeFacts, seconds: Double)? {
-        let clock = ContinuousClock()
         let begin = clock.now
         guard let bytes = try await ask(.node, of: [node]) else { return nil }
         let took = (clock.now - begin) / .seconds(1)

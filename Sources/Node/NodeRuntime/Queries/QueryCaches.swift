@@ -14,10 +14,12 @@ final class QueryCaches: Sendable {
     let partitionLists = Mutex<[Digest: [String]]>([:])
     let sizes: OutputSizes
     /// The measurements of the disks for the metrics.
-    let storeUsage = DiskMeasurement<BlobStore.Usage>(life: .seconds(15))
-    let diskFigures = DiskMeasurement<[DiskFigures]>(life: .zero)
+    let storeUsage: DiskMeasurement<BlobStore.Usage>
+    let diskFigures: DiskMeasurement<[DiskFigures]>
 
     init(_ resources: NodeResources) {
         sizes = OutputSizes(localID: resources.localID, outputs: resources.outputs, peers: resources.peers)
+        storeUsage = DiskMeasurement(life: .seconds(15), clock: resources.clock)
+        diskFigures = DiskMeasurement(life: .zero, clock: resources.clock)
     }
 }

@@ -32,7 +32,7 @@ enum StateChange: Codable, Sendable {
                 keys.digest == digest
             else { return .pending }
             guard keys.isWriting else { return .stored }
-            return journal.failure(since: .now - .seconds(8)).map {
+            return journal.failure(since: loop.clock.now - .seconds(8)).map {
                 .failed(reason: "\($0)")
             }
                 ?? .pending
@@ -44,7 +44,8 @@ enum StateChange: Codable, Sendable {
             let isStored = BlockingFuture<Bool>()
             records.queue(of: job).async { isStored.resolve(Result { try records.confirmStored(header) }) }
             do {
-                return try isStored.wait(atMost: .seconds(5)).map { $0 ? .stored : .known } ?? .pending
+                return try loop.clock.wait(for: isStored, atMost: .seconds(5)).map { $0 ? .stored : .known }
+                    ?? .pending
             } catch {
                 return .failed(reason: "\(error)")
             }

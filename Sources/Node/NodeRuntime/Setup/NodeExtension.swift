@@ -1,6 +1,7 @@
 package import Blobs
 package import Cluster
 package import Logging
+package import Threads
 package import Transfers
 
 /// A plug-in that runs in a node and communicates with its counterparts on other nodes. The data share (the
@@ -28,5 +29,6 @@ package struct ExtensionContext: Sendable {
     package let peers: any PeerFiles
     /// Members that are alive.
     package let members: @Sendable () -> [NodeID]
+    package let clock: NodeClock
     package let logger: Logger
 }

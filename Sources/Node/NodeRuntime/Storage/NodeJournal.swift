@@ -4,11 +4,13 @@ import Journals
 import Logging
 import NodeState
 import NodeWork
+import Threads
 import Wire
 
 /// Saves and loads the cluster protocol's durable state in the journal, the node's SQLite database.
 struct NodeJournal: Sendable {
     let journal: Journal
+    let clock: NodeClock
     let logger: Logger
 
     /// The plan of a job that ended over this many seconds ago is read only when the job is resumed.
@@ -39,7 +41,7 @@ struct NodeJournal: Sendable {
         case .keys(let keys): try journal.setValue("keys", WireKeys.encode(keys), isEssential: true)
         case .peer(let record):
             try journal.setPeer(
-                record.id.bytes, WireRecord.encode(record), now: Date().timeIntervalSince1970)
+                record.id.bytes, WireRecord.encode(record), now: clock.unixTime)
         case .gone(let id): try journal.removePeer(id.bytes)
         }
     }
@@ -62,7 +64,7 @@ struct NodeJournal: Sendable {
         return try ordered.map { job, stored in
             var header = stored
             if !header.isDeleted { header.dates = .merged(header.dates, dates[header.id]) }
-            let age = job.finished.map { max(0, Date().timeIntervalSince1970 - $0) } ?? 0
+            let age = job.finished.map { max(0, clock.unixTime - $0) } ?? 0
             // A complete job needs only its header, so its plan, which is slow to read, is skipped.
             let found =
                 header.isComplete || age > Self.lazyPlanAge

@@ -7,6 +7,7 @@ import Logging
 import NodeDisk
 import NodeState
 import Synchronization
+import Threads
 import Transport
 import Wire
 
@@ -29,13 +30,15 @@ final class NodeStorage: Sendable {
     /// - Throws: an error if the folder is in use or cannot be written, or the key file is damaged.
     init(_ setup: NodeSetup) throws {
         let logger = setup.logger
-        folder = try DataFolder(setup.data, isTemporary: setup.isTemporary) { logger.notice("\($0)") }
+        folder = try DataFolder(setup.data, clock: setup.clock, isTemporary: setup.isTemporary) {
+            logger.notice("\($0)")
+        }
         keyFile = NodeKeyFile(path: folder.path("node.key"), machine: NodeKeyFile.machineName())
         let (identity, origin) = try keyFile.load()
         logger.info("\(origin)", metadata: ["id": "\(identity.id)"])
         self.identity = identity
         let opened = try Self.journal(
-            folder.path("journal.sqlite"), isOldNode: origin == .kept, logger)
+            folder.path("journal.sqlite"), isOldNode: origin == .kept, clock: setup.clock, logger)
         if folder.wasOpen, let file = opened.exposed.first, try opened.value("keys") != nil {
             logger.warning(
                 """
@@ -43,14 +46,15 @@ final class NodeStorage: Sendable {
                 the file's permissions. If you do not trust them, change the key; see arbutus key
                 """)
         }
-        journal = NodeJournal(journal: opened, logger: logger)
+        journal = NodeJournal(journal: opened, clock: setup.clock, logger: logger)
         store = try BlobStore(folder: setup.blobs ?? folder.path("store"), limit: setup.storeLimit)
         Downloads.cache(in: store.folder)
         outputs = try Self.outputs(setup, node: identity.id, opened)
         // A data folder with a new key may be a clone, whose mosaics are not in the folder of the original.
         if origin != .kept, setup.namedOutputs == nil { outputs.forgetFolderID() }
         let found = try OrphanedOutputs(
-            outputs: outputs, journal: opened, localID: identity.id, logger: logger, content: setup.found
+            outputs: outputs, journal: opened, localID: identity.id, clock: setup.clock, logger: logger,
+            content: setup.found
         ).restore()
         fingerprint = try setup.fingerprint()
         keys = KeyTable(first: SealingKeys.name(of: setup.secret), secret: setup.secret)
@@ -77,10 +81,11 @@ final class NodeStorage: Sendable {
     /// Opens the journal, and says in the log what is wrong with it.
     ///
     /// - Parameter isOldNode: the node's key is not new.
-    static func journal(_ path: String, isOldNode: Bool, _ logger: Logger) throws -> Journal {
+    static func journal(_ path: String, isOldNode: Bool, clock: NodeClock, _ logger: Logger) throws -> Journal
+    {
         // The file's existence is tested, because a failed first start (a port in use) leaves it empty.
         let isGone = isOldNode && !FileManager.default.fileExists(atPath: path)
-        let journal = try Journal(path: path)
+        let journal = try Journal(path: path, clock: clock)
         if let recovery = journal.recovery { logger.warning("\(recovery)") }
         if isGone {
             logger.warning(

@@ -10,6 +10,7 @@ import NodeState
 import NodeWork
 import Plans
 import Requests
+import Threads
 import Wire
 
 /// Recovers the jobs of finished mosaics that are on disk but not in the journal. That happens if the journal
@@ -18,6 +19,7 @@ struct OrphanedOutputs {
     let outputs: OutputStore
     let journal: Journal
     let localID: NodeID
+    let clock: NodeClock
     let logger: Logger
     /// The request and the plan, if known, for outputs that were stored without them.
     var content: JobContent?
@@ -62,7 +64,7 @@ struct OrphanedOutputs {
                 var (header, contents) = try record(of: job, digest)
                 let end = JobDates(created: nil, run: header.state.run, finished: UInt32(seconds: time))
                 header.dates = .merged(.merged(header.dates, dates[job]), end)
-                let now = Date().timeIntervalSince1970
+                let now = clock.unixTime
                 rows.append(
                     (Journal.Job(id: job.bytes, header: WireHeader.encode(header), finished: now), contents))
                 count += 1

@@ -53,13 +53,13 @@ extension ClusterWarning {
 
     /// Warns of a certificate that expires within 30 days, or has expired.
     ///
-    /// - Parameter expiry: in seconds since 1970.
-    public init?(certificateOf node: String, expiry: Int?) {
-        guard let expiry, expiry - time(nil) <= 30 * 86_400 else { return nil }
+    /// `expiry` and `now` are in seconds since 1970.
+    public init?(certificateOf node: String, expiry: Int?, now: Double) {
+        guard let expiry, expiry - Int(now) <= 30 * 86_400 else { return nil }
         let date = Date(timeIntervalSince1970: Double(expiry)).formatted(.iso8601)
         self.init(
             kind: .certificate,
-            text: "The TLS certificate of \(node) \(expiry > time(nil) ? "expires" : "expired") at \(date). "
+            text: "The TLS certificate of \(node) \(expiry > Int(now) ? "expires" : "expired") at \(date). "
                 + "Renew it and replace the files named in the setting web.tls; no restart is needed. "
                 + "To create a certificate, you can run: arbutus certificates")
     }

@@ -1,5 +1,6 @@
 package import Cluster
 import Synchronization
+package import Threads
 package import Transport
 
 /// Explains why a node has no peers, although it knows the addresses of some.
@@ -25,7 +26,7 @@ package final class MissedDials: Sendable {
     private struct Miss {
         var failure: FailedDial
         /// The time of the first of these consecutive failures.
-        var since: ContinuousClock.Instant
+        var since: NodeClock.Instant
     }
 
     private let misses = Mutex<[Address: Miss]>([:])
@@ -38,7 +39,7 @@ package final class MissedDials: Sendable {
 
     package init() {}
 
-    package func failed(_ address: Address, _ failure: FailedDial, at now: ContinuousClock.Instant = .now) {
+    package func failed(_ address: Address, _ failure: FailedDial, at now: NodeClock.Instant) {
         misses.withLock { misses in
             if misses.count >= Self.maxKept {
                 misses = misses.filter { now - $0.value.since < .seconds(600) }
@@ -56,7 +57,7 @@ package final class MissedDials: Sendable {
     package func reached(_ address: Address) { misses.withLock { $0[address] = nil } }
 
     /// Explains the failures to reach `sought`, the current dial targets, or returns nil if there are none.
-    package func isolationReason(seeking sought: [DialTarget], at now: ContinuousClock.Instant = .now)
+    package func isolationReason(seeking sought: [DialTarget], at now: NodeClock.Instant)
         -> IsolationReason?
     {
         let addresses = Set(sought.map(\.address))

@@ -7,7 +7,7 @@ import Foundation
 package import Functions
 import NodeState
 import Scenes
-import Threads
+package import Threads
 
 /// Runs rendering, planning or assembly in a child process after that work has crashed nodes. Another crash
 /// then fails only the work (Jobs.md, Jobs that kill nodes).
@@ -17,12 +17,17 @@ package struct TaskIsolation: Sendable {
     let store: BlobStore
     /// Answers the child's questions about peers' files; the child has no link of its own.
     let files: any PeerFileSource
+    let clock: NodeClock
     let python: PythonSetup?
 
-    package init(command: [String], store: BlobStore, files: any PeerFileSource, python: PythonSetup? = nil) {
+    package init(
+        command: [String], store: BlobStore, files: any PeerFileSource, clock: NodeClock,
+        python: PythonSetup? = nil
+    ) {
         self.command = command
         self.store = store
         self.files = files
+        self.clock = clock
         self.python = python
     }
 
@@ -39,7 +44,7 @@ package struct TaskIsolation: Sendable {
         isStopped: () -> Bool
     ) throws -> TaskPool.Outcome {
         let key = job.job.keys[number]
-        let started = ContinuousClock.now
+        let started = clock.now
         // Pin the result against eviction here, because the child's pin ends when it exits.
         store.pin(key)
         defer { store.unpin(key) }
@@ -58,7 +63,7 @@ package struct TaskIsolation: Sendable {
                         return .failed("the process that rendered the task left no valid result")
                     }
                     store.pin(key)
-                    return .finished(entry, seconds: (ContinuousClock.now - started).inSeconds)
+                    return .finished(entry, seconds: (clock.now - started).inSeconds)
                 case .unreadable(let errors): return .unreadable(errors)
                 default: throw Self.error(report)
                 }

@@ -5,6 +5,7 @@ package import Logging
 package import NodeDisk
 import NodeState
 import Synchronization
+package import Threads
 
 /// Records which tasks this node computed, so that `verify` can recompute them on other nodes. Entries reach
 /// the journal within a second, and a crash only leaves some tasks unattributed.
@@ -22,13 +23,15 @@ package final class ComputedTaskLog: Sendable {
 
     private let journal: Journal
     private let disks: DiskMonitor
+    private let clock: NodeClock
     private let logger: Logger
     private let queue = DispatchQueue(label: "arbutus made")
     private let state = Mutex(State())
 
-    package init(journal: Journal, disks: DiskMonitor, logger: Logger) {
+    package init(journal: Journal, disks: DiskMonitor, clock: NodeClock, logger: Logger) {
         self.journal = journal
         self.disks = disks
+        self.clock = clock
         self.logger = logger
     }
 
@@ -44,7 +47,7 @@ package final class ComputedTaskLog: Sendable {
                 state.changed.insert(job)
                 guard !state.isWriteScheduled else { return }
                 state.isWriteScheduled = true
-                queue.asyncAfter(deadline: .now() + 1) { self.write() }
+                clock.after(.seconds(1), on: queue) { self.write() }
             }
         }
     }

@@ -73,7 +73,7 @@ package final class JobEraser: Sendable {
             keys = Set(digests.filter { shared[$0] == nil }.flatMap { contents.keys(of: $0, job) })
             // Check again, because a job with the same request may have arrived while the plans were read.
             let heirs = registry.remainingUsers(of: digests)
-            let now = resources.clock.timestamp
+            let now = resources.clock.unixTime
             try resources.journal.eraseJob(
                 job.bytes, header: header.map { (WireHeader.encode($0), now) },
                 heirs: heirs.map { (content: $0.key.bytes, job: $0.value.bytes) },
@@ -84,7 +84,7 @@ package final class JobEraser: Sendable {
             }
             // The header alone needs little space, and keeps the job from returning at the next start. If
             // that fails too, the retry stores it.
-            if let header { try? records.store(header, finished: resources.clock.timestamp) }
+            if let header { try? records.store(header, finished: resources.clock.unixTime) }
             resources.clock.after(.seconds(5), on: records.queue(of: job)) { [self] in
                 if !registry.isClosing.isSet { erase(job, header: header) }
             }

@@ -39,6 +39,7 @@ package final class JobHistories: @unchecked Sendable {
     private let disks: DiskMonitor
     private let peers: any PeerFiles
     private let contents: JobContents
+    private let clock: NodeClock
     private let log: @Sendable (String) -> Void
     private let queue = DispatchQueue(label: "arbutus history")
     private let sending = TransferQueue(atOnce: 2)
@@ -58,6 +59,7 @@ package final class JobHistories: @unchecked Sendable {
         journal = resources.journal
         disks = resources.disks
         peers = resources.peers
+        clock = resources.clock
         self.contents = contents
         log = { [logger = resources.logger] in logger.warning("\($0)") }
         if !name.isEmpty { names["\(resources.localID)"] = name }
@@ -69,7 +71,7 @@ package final class JobHistories: @unchecked Sendable {
     /// Records a new or changed job header.
     func changed(_ header: JobHeader) {
         if header.isDeleted { return forget(header.id) }
-        let time = Self.now
+        let time = clock.timestamp
         queue.async { [self] in
             let others = [header.term.node] + header.termState.recordReplicas + header.outputReplicas
             replicaNodes[header.id] = Set(others).subtracting([localID]).sorted()
@@ -105,7 +107,7 @@ package final class JobHistories: @unchecked Sendable {
 
     /// Records the task events of a job that this node coordinates.
     func record(_ report: TaskReport) {
-        let time = Self.now
+        let time = clock.timestamp
         queue.async { [self] in
             guard open[report.job]?.writer.record(report, at: time) == true else { return }
             scheduleWrite(report.job, after: Self.writeInterval)
@@ -121,7 +123,7 @@ package final class JobHistories: @unchecked Sendable {
 
     /// Records a change of a member's state in all open histories.
     package func record(_ member: MemberUpdate) {
-        let time = Self.now
+        let time = clock.timestamp
         queue.async { [self] in
             if member.state == "alive", let node = NodeID(hexadecimal: member.node) { learnName(of: node) }
             recentLosses.removeAll { $0.member.node == member.node || time - $0.time > 60 }
@@ -134,7 +136,7 @@ package final class JobHistories: @unchecked Sendable {
     }
 
     package func note(_ action: JobAction) {
-        let time = Self.now
+        let time = clock.timestamp
         switch action {
         case .pull(let job, _, let result, _):
             queue.async { self.open[job]?.writer.recordDownloadStart(result.task, at: time) }
@@ -146,7 +148,7 @@ package final class JobHistories: @unchecked Sendable {
 
     func note(_ event: JobEvent) {
         guard case .pulled(let job, _, let result, let node, .held) = event else { return }
-        let time = Self.now
+        let time = clock.timestamp
         queue.async { self.open[job]?.writer.recordDownloadEnd(result.task, from: node, at: time) }
     }
 
@@ -182,7 +184,7 @@ package final class JobHistories: @unchecked Sendable {
             guard var recording = open[job] else { return stored(job) }
             var history = recording.history
             recording.writer.recordNames(names)
-            var chapter = recording.writer.snapshot(at: Self.now)
+            var chapter = recording.writer.snapshot(at: clock.timestamp)
             chapter.revision += 1
             history.merge(chapter)
             return history
@@ -267,7 +269,7 @@ package final class JobHistories: @unchecked Sendable {
         unsaved.insert(job)
         let bytes = open[job]?.writer.chapter.bytes ?? 0
         let pause = isUrgent ? span : max(span, .seconds(Double(bytes) / Self.bytesPerSecond))
-        queue.asyncAfter(deadline: .now() + pause.inSeconds) { [weak self] in self?.write(job) }
+        clock.after(pause, on: queue) { [weak self] in self?.write(job) }
     }
 
     /// Writes a history and sends it to the job's replica nodes.
@@ -289,7 +291,7 @@ package final class JobHistories: @unchecked Sendable {
 
     /// Closes a history after a delay, because the names of nodes may arrive after the job has ended.
     private func closeLater(_ job: JobID) {
-        queue.asyncAfter(deadline: .now() + 10) { [weak self] in
+        clock.after(.seconds(10), on: queue) { [weak self] in
             guard let self, !unsaved.contains(job), open[job]?.writer.isOver == true else { return }
             open[job] = nil
         }
@@ -304,7 +306,7 @@ package final class JobHistories: @unchecked Sendable {
                 }
                 return if case .success(Self.acknowledgement) = answer { false } else { true }
             }
-            queue.asyncAfter(deadline: .now() + Self.retryAfter.inSeconds) { [weak self] in
+            clock.after(Self.retryAfter, on: queue) { [weak self] in
                 // A pending newer revision makes the retry unnecessary.
                 guard let self, !failed.isEmpty, !isClosed, replicaNodes[job] != nil, !unsaved.contains(job)
                 else { return }
@@ -343,6 +345,5 @@ package final class JobHistories: @unchecked Sendable {
     }
 
     static func name(_ job: JobID) -> String { "history-\(job)" }
-    /// Seconds since 1970.
-    package static var now: Double { (Date().timeIntervalSince1970 * 1000).rounded() / 1000 }
+
 }

@@ -35,7 +35,7 @@ package final class JobRecordWriter: Sendable {
     ///
     /// - Parameter age: the time since the job ended.
     func persist(_ header: JobHeader, from source: NodeID?, age: Span) {
-        let finished = header.isLive ? nil : resources.clock.timestamp - age.seconds
+        let finished = header.isLive ? nil : resources.clock.unixTime - age.seconds
         queue(of: header.id).async { [self] in
             persistResults(of: header.id)
             persist(header, from: source, finished: finished)
@@ -97,7 +97,7 @@ package final class JobRecordWriter: Sendable {
         let stored = try storedHeader(of: header.id)
         if let stored, stored.state >= header.state { return true }
         guard header.isDeleted || stored != nil && !header.isLive else { return false }
-        try store(header, finished: resources.clock.timestamp)
+        try store(header, finished: resources.clock.unixTime)
         return true
     }
 

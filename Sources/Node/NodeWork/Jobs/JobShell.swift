@@ -38,7 +38,10 @@ package final class JobShell: Sendable {
         self.post = post
         let lateEraser = LateReference<JobEraser>()
         registry = JobRegistry(clock: resources.clock)
-        contents = JobContents(journal: resources.journal, peers: resources.peers, scenes: resources.scenes) {
+        contents = JobContents(
+            journal: resources.journal, peers: resources.peers, scenes: resources.scenes,
+            clock: resources.clock
+        ) {
             lateEraser.target?.eraseAgain($0)
         }
         histories = JobHistories(resources, contents: contents, name: name)

@@ -3,6 +3,7 @@ import Foundation
 package import Journals
 package import NodeState
 import Synchronization
+package import Threads
 
 /// Sets the creation and start times in job headers. They come from the clock when this node starts a run,
 /// and from the job's history if an earlier release ran the job.
@@ -18,12 +19,14 @@ package final class JobStartTimes: Sendable {
     private static let prefix = "began "
 
     private let localID: NodeID
+    private let clock: NodeClock
     private let post: @Sendable (JobEvent) -> Void
     /// The retry schedule for fetching histories, whose nodes may have been offline.
-    private let retries = Mutex<[JobID: (next: ContinuousClock.Instant, pause: Duration)]>([:])
+    private let retries = Mutex<[JobID: (next: NodeClock.Instant, pause: Duration)]>([:])
 
-    package init(localID: NodeID, post: @escaping @Sendable (JobEvent) -> Void) {
+    package init(localID: NodeID, clock: NodeClock, post: @escaping @Sendable (JobEvent) -> Void) {
         self.localID = localID
+        self.clock = clock
         self.post = post
     }
 
@@ -33,14 +36,14 @@ package final class JobStartTimes: Sendable {
         guard header.isLive, header.term.node == localID, header.dates?.run != run,
             run > .first || header.term.counter == 1
         else { return }
-        let now = UInt32(seconds: Date().timeIntervalSince1970)
+        let now = UInt32(seconds: clock.unixTime)
         let dates = JobDates(created: run == .first ? now : nil, run: run, started: now)
         post(.dated(header.id, dates))
     }
 
     /// Returns a batch of the jobs whose histories are due to be fetched.
     package func dueForFetch(_ jobs: [JobView]) -> [JobView] {
-        let now = ContinuousClock.now
+        let now = clock.now
         return retries.withLock { retries in
             let due = jobs.filter { job in retries[job.id].map { $0.next <= now } ?? true }
                 .prefix(Self.maxJobsPerBatch)
@@ -54,7 +57,7 @@ package final class JobStartTimes: Sendable {
 
     /// Sets a job's times from its history.
     package func learned(_ job: JobView, from history: JobHistory) {
-        let report = JobHistoryReport(history, of: job, now: Date().timeIntervalSince1970)
+        let report = JobHistoryReport(history, of: job, now: clock.unixTime)
         guard let created = report.begin else { return }
         retries.withLock { $0[job.id] = nil }
         let started = UInt32(seconds: report.timeline?.begin ?? created)

@@ -20,7 +20,7 @@ package final class PlanMaker: Sendable {
     private let reporter: WaitReporter
     private let cluster: ClusterCalls
     private let post: @Sendable (JobEvent) -> Void
-    private let threads = PlanningThreads()
+    private let threads: PlanningThreads
     /// Does parts of the planning for other nodes, and caches what is known of scenes.
     package let service: PlanningService
 
@@ -35,6 +35,7 @@ package final class PlanMaker: Sendable {
         self.reporter = reporter
         self.cluster = cluster
         self.post = post
+        threads = PlanningThreads(clock: resources.clock)
         service = PlanningService(resources.scenes, limits: resources.limits)
     }
 
@@ -59,9 +60,9 @@ package final class PlanMaker: Sendable {
             !self.registry.isClosing.isSet && self.registry[job]?.planning == number
         }
         guard isWanted() else { return }
-        let began = ContinuousClock.now
+        let began = resources.clock.now
         var providers = SceneProviders()
-        let reports = PlanningReports()
+        let reports = PlanningReports(clock: resources.clock)
         do {
             guard fingerprint == Digest(of: Array(resources.fingerprint.utf8)) else {
                 throw RuntimeError("this node has a different engine version than the job requires")
@@ -106,7 +107,9 @@ package final class PlanMaker: Sendable {
             guard
                 noteDiskFault(error) || error is MemoryShortage || error is ChildDeath
                     || resources.scenes.isTransient(error, asking: providers, since: began),
-                let reason = waits.wait(after: error, reached: reports.count)
+                let reason = waits.wait(
+                    after: error, reached: reports.count, now: resources.clock.now, date: resources.clock.date
+                )
             else { return post(.planFailed(job, run, reason: "\(error)")) }
             post(.planWaits(job, run, reason: reason))
             resources.clock.after(.seconds(2)) { [waits] in

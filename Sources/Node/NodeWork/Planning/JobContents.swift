@@ -46,6 +46,7 @@ package final class JobContents: Sendable {
     private let journal: Journal
     private let peers: any PeerFiles
     private let scenes: SceneLocator?
+    private let clock: NodeClock
     private let cache = Mutex(PlanCache())
     private let written: @Sendable (JobID) -> Void
 
@@ -58,7 +59,7 @@ package final class JobContents: Sendable {
 
         private var plans: [Digest: (plan: LoadedPlan, lastUse: Int)] = [:]
         private var useCounter = 0
-        private var lastAdded = ContinuousClock.now
+        private var lastAdded: NodeClock.Instant?
 
         subscript(digest: Digest) -> LoadedPlan? {
             mutating get {
@@ -69,17 +70,18 @@ package final class JobContents: Sendable {
         }
 
         /// Drops the plans that no job needs. The latest one may belong to a job that does not name it yet.
-        mutating func forget(except needed: Set<Digest>) {
+        mutating func forget(except needed: Set<Digest>, at now: NodeClock.Instant) {
+            let isRecent = lastAdded.map { now - $0 < .seconds(5) } ?? false
             plans = plans.filter {
-                needed.contains($0.key) || $0.value.lastUse == useCounter && .now - lastAdded < .seconds(5)
+                needed.contains($0.key) || $0.value.lastUse == useCounter && isRecent
             }
         }
 
         /// Adds a plan, and evicts the least recently used ones.
-        mutating func add(_ plan: LoadedPlan, _ digest: Digest) {
+        mutating func add(_ plan: LoadedPlan, _ digest: Digest, at now: NodeClock.Instant) {
             useCounter += 1
             plans[digest] = (plan, useCounter)
-            lastAdded = .now
+            lastAdded = now
             var scenes = 0
             for (rank, entry) in plans.sorted(by: { $0.value.lastUse > $1.value.lastUse }).enumerated() {
                 scenes += entry.value.plan.content.plan.scenes.count
@@ -92,12 +94,13 @@ package final class JobContents: Sendable {
 
     /// - Parameter written: is called after a request or plan has been written for a job.
     init(
-        journal: Journal, peers: any PeerFiles, scenes: SceneLocator?,
+        journal: Journal, peers: any PeerFiles, scenes: SceneLocator?, clock: NodeClock,
         written: @escaping @Sendable (JobID) -> Void
     ) {
         self.journal = journal
         self.peers = peers
         self.scenes = scenes
+        self.clock = clock
         self.written = written
     }
 
@@ -165,7 +168,9 @@ package final class JobContents: Sendable {
     }
 
     /// Frees the memory of all other plans, which stay in the journal.
-    func forgetPlans(except needed: Set<Digest>) { cache.withLock { $0.forget(except: needed) } }
+    func forgetPlans(except needed: Set<Digest>) {
+        cache.withLock { $0.forget(except: needed, at: clock.now) }
+    }
 
     /// Returns a plan for display, which also works when the journal is full or broken.
     ///
@@ -205,7 +210,7 @@ package final class JobContents: Sendable {
 
     private func remember(_ content: JobContent, _ digest: Digest, size: Int) -> LoadedPlan {
         let found = LoadedPlan(content, digest, size: size, scenes)
-        cache.withLock { $0.add(found, digest) }
+        cache.withLock { $0.add(found, digest, at: clock.now) }
         return found
     }
 }

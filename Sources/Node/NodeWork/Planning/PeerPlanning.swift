@@ -27,13 +27,13 @@ package struct PeerPlanning: PlanningPeers {
     {
         let ticket = UInt64.random(in: 0 ... .max)
         var answer = ask(.start(ticket: ticket, batch), node)
-        var lastProgress = ContinuousClock.now
+        var lastProgress = scenes.clock.now
         while answer.isRunning == true, shouldContinue(answer.progress),
-            .now - lastProgress < Self.stallTimeout
+            scenes.clock.now - lastProgress < Self.stallTimeout
         {
-            Thread.sleep(forTimeInterval: 0.05)
+            scenes.clock.block(for: .seconds(0.05))
             let before = exchange(&answer, with: ask(.poll(ticket: ticket), node))
-            if answer.progress != before.progress { lastProgress = .now }
+            if answer.progress != before.progress { lastProgress = scenes.clock.now }
         }
         return answer.batch
     }
@@ -54,7 +54,7 @@ package struct PeerPlanning: PlanningPeers {
                 answers.change { $0[node] = found }
             }
         }
-        _ = answers.wait(atMost: Self.surveyTime) { $0.count > nodes.count ? true : nil }
+        _ = scenes.clock.wait(on: answers, atMost: Self.surveyTime) { $0.count > nodes.count ? true : nil }
         let found = answers.withLock { $0 }.filter { $1.count == files.count }
         return files.indices.map { file in Set(found.compactMap { $1[file] ? NodeID($0)?.short : nil }) }
     }

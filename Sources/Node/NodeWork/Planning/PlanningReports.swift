@@ -1,15 +1,21 @@
 import Cluster
 import Scenes
 import Synchronization
+import Threads
 
 /// Throttles the progress reports of planning. The interval grows, because each report is gossiped.
 final class PlanningReports: Sendable {
     private static let firstPause = Duration.seconds(2)
     private static let longestPause = Duration.seconds(10)
 
-    private let state = Mutex((next: ContinuousClock.now + firstPause, pause: firstPause))
-
+    private let clock: NodeClock
+    private let state: Mutex<(next: NodeClock.Instant, pause: Duration)>
     private let steps = Mutex<[PlanningProgress.Step: Int]>([:])
+
+    init(clock: NodeClock) {
+        self.clock = clock
+        state = Mutex((clock.now + Self.firstPause, Self.firstPause))
+    }
 
     /// The number of files and scenes processed so far.
     var count: Int { steps.withLock { $0.values.reduce(0, +) } }
@@ -20,9 +26,9 @@ final class PlanningReports: Sendable {
 
     func isDue() -> Bool {
         state.withLock { state in
-            guard .now >= state.next else { return false }
+            guard clock.now >= state.next else { return false }
             let pause = min(Self.longestPause, state.pause * 1.5)
-            state = (.now + pause, pause)
+            state = (clock.now + pause, pause)
             return true
         }
     }

@@ -11,10 +11,10 @@ import Transport
 /// requester stops polling.
 package final class PlanningService: Sendable {
     private struct Run {
-        var lastPolled = ContinuousClock.now
+        var lastPolled: NodeClock.Instant
         var answer = PlanningAnswer(isRunning: true)
 
-        var isWanted: Bool { .now - lastPolled < .seconds(20) }
+        func isWanted(at now: NodeClock.Instant) -> Bool { now - lastPolled < .seconds(20) }
     }
 
     /// Beyond this many batches, the node accepts only those for its own files, and answers polls at once.
@@ -57,20 +57,20 @@ package final class PlanningService: Sendable {
 
     private func start(_ batch: PlanningBatch, _ ticket: UInt64) {
         let isAccepted = runs.withLock { runs in
-            runs = runs.filter(\.value.isWanted)
+            runs = runs.filter { $0.value.isWanted(at: scenes.clock.now) }
             let isBusy = runs.values.count { $0.answer.isRunning == true } >= Self.maxBatches
             guard runs[ticket] == nil,
                 batch.probe.map({ !isBusy && $0.paths.allSatisfy(scenes.sees) }) ?? true
             else { return false }
-            runs[ticket] = Run()
+            runs[ticket] = Run(lastPolled: scenes.clock.now)
             return true
         }
         guard isAccepted else { return }
         let thread = Thread { [self] in
-            var work = PlanningWork(threads: threads) { [runs] progress in
+            var work = PlanningWork(threads: threads) { [runs, clock = scenes.clock] progress in
                 let isWanted = runs.withLock {
                     $0[ticket]?.answer.progress = progress
-                    return $0[ticket]?.isWanted == true
+                    return $0[ticket]?.isWanted(at: clock.now) == true
                 }
                 if !isWanted { throw JobCancelled() }
             }
@@ -90,10 +90,10 @@ package final class PlanningService: Sendable {
 
     private func wait(for ticket: UInt64) -> PlanningAnswer {
         let count = runs.withLock { runs in
-            runs[ticket]?.lastPolled = .now
+            runs[ticket]?.lastPolled = scenes.clock.now
             return runs.values.count { $0.answer.isRunning == true }
         }
-        _ = runs.wait(atMost: .seconds(count > Self.maxBatches ? 0 : 1)) {
+        _ = scenes.clock.wait(on: runs, atMost: .seconds(count > Self.maxBatches ? 0 : 1)) {
             $0[ticket]?.answer.isRunning == true ? nil : true
         }
         return runs.withLock { runs in

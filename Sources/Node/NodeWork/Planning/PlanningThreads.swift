@@ -10,18 +10,18 @@ final class PlanningThreads: Sendable {
     private struct State {
         var waiting: [(job: JobID, plan: @Sendable () -> Void)] = []
         /// The start time of each job's current attempt. A job has only one attempt at a time.
-        var running: [JobID: ContinuousClock.Instant] = [:]
+        var running: [JobID: NodeClock.Instant] = [:]
         var isClosed = false
     }
 
     private let state = Monitor(State())
 
     /// - Parameter turn: how long a plan keeps the next one waiting.
-    init(turn: Duration = .milliseconds(250)) {
+    init(turn: Duration = .milliseconds(250), clock: NodeClock) {
         let thread = Thread { [state] in
             // Lower the priority in favour of gossip (setpriority(2)). Child threads inherit it.
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
-            while let (job, plan) = Self.next(state, turn) {
+            while let (job, plan) = Self.next(state, turn, clock) {
                 let thread = Thread {
                     plan()
                     state.change { $0.running[job] = nil }
@@ -37,17 +37,17 @@ final class PlanningThreads: Sendable {
 
     /// Waits for the next plan to start, or returns nil after shutdown.
     private static func next(
-        _ state: Monitor<State>, _ turn: Duration
+        _ state: Monitor<State>, _ turn: Duration, _ clock: NodeClock
     ) -> (job: JobID, plan: @Sendable () -> Void)? {
-        _ = state.wait(atMost: turn) { state in
-            state.isClosed || state.running.values.allSatisfy { .now - $0 >= turn } ? true : nil
+        _ = clock.wait(on: state, atMost: turn) { state in
+            state.isClosed || state.running.values.allSatisfy { clock.now - $0 >= turn } ? true : nil
         }
         return state.wait { state -> (job: JobID, plan: @Sendable () -> Void)?? in
             guard !state.isClosed else { return .some(nil) }
             guard let index = state.waiting.firstIndex(where: { state.running[$0.job] == nil }) else {
                 return nil
             }
-            state.running[state.waiting[index].job] = .now
+            state.running[state.waiting[index].job] = clock.now
             return state.waiting.remove(at: index)
         }
     }

@@ -13,13 +13,15 @@ struct PlanningWaits {
     static let forRest = Duration.seconds(60)
 
     /// The deadline of each running timeout, with its text for messages.
-    private var limits: [Duration: (end: ContinuousClock.Instant, text: String)] = [:]
+    private var limits: [Duration: (end: NodeClock.Instant, text: String)] = [:]
     private var furthest = 0
 
     /// Returns the reason to keep waiting after `error`, or nil if the timeout has expired.
     ///
-    /// - Parameter reached: how far the attempt came, as a number that grows.
-    mutating func wait(after error: any Error, reached: Int, now: ContinuousClock.Instant = .now)
+    /// - Parameters:
+    ///   - reached: how far the attempt came, as a number that grows.
+    ///   - date: the calendar time at `now`, for the message.
+    mutating func wait(after error: any Error, reached: Int, now: NodeClock.Instant, date: Date)
         -> JobReason?
     {
         if let shortage = error as? MemoryShortage {
@@ -36,7 +38,7 @@ struct PlanningWaits {
             error is SceneAbsent || error is ScenesUnlisted || error is RasterError || error is JournalError
         let span = isSlowToReturn ? Self.forScenes : Self.forRest
         if isSlowToReturn { limits[Self.forRest] = nil }
-        let time = Date(timeIntervalSinceNow: span.inSeconds)
+        let time = date + span.inSeconds
         let limit =
             limits[span] ?? (now + span, time.formatted(.iso8601.time(includingFractionalSeconds: false)))
         limits[span] = limit

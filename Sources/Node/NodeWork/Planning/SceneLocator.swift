@@ -10,7 +10,7 @@ import NodeState
 import Plans
 package import Requests
 package import Scenes
-import Threads
+package import Threads
 package import Transfers
 package import Transport
 import Vectors
@@ -34,6 +34,7 @@ package struct SceneLocator: Sendable {
     package let source: UInt64
     /// Looks for scenes in catalogues, and signs their files.
     package let services: ClusterServices
+    package let clock: NodeClock
     /// The scenes that the nodes list.
     var lists: @Sendable () -> NodesScenes
     /// Returns a summary of the members, or nil if the protocol does not respond, as during shutdown.
@@ -42,7 +43,7 @@ package struct SceneLocator: Sendable {
     package init(
         localID: NodeID, roots: SceneRoots, sees: @escaping @Sendable (String) -> Bool, peers: any PeerFiles,
         members: @escaping @Sendable () -> [NodeID], missing: @escaping @Sendable () -> OfflineProviders?,
-        files: PeerScenes, source: UInt64, services: ClusterServices,
+        files: PeerScenes, source: UInt64, services: ClusterServices, clock: NodeClock,
         lists: @escaping @Sendable () -> NodesScenes = { NodesScenes() },
         cluster: @escaping @Sendable () -> ClusterOutline? = { nil }
     ) {
@@ -55,6 +56,7 @@ package struct SceneLocator: Sendable {
         self.files = files
         self.source = source
         self.services = services
+        self.clock = clock
         self.lists = lists
         self.cluster = cluster
     }
@@ -178,7 +180,7 @@ package struct SceneLocator: Sendable {
     /// Returns whether a planning error is transient, as when a node, server or disk with the scenes or the
     /// request is unreachable.
     func isTransient(
-        _ error: any Error, asking providers: SceneProviders, since began: ContinuousClock.Instant
+        _ error: any Error, asking providers: SceneProviders, since began: NodeClock.Instant
     ) -> Bool {
         switch error {
         case let absent as SceneAbsent: absent.mayBecomeAvailable
@@ -248,7 +250,7 @@ package struct SceneLocator: Sendable {
             let found = files.allSatisfy(readsLocally)
             answer.change { $0 = found }
         }
-        return answer.wait(atMost: .milliseconds(500)) { $0 } ?? false
+        return clock.wait(on: answer, atMost: .milliseconds(500)) { $0 } ?? false
     }
 
     /// Opens the files of a plan as this node reaches them.

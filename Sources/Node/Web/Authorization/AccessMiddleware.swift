@@ -3,6 +3,7 @@ import HTTPTypes
 import Hummingbird
 import NodeRuntime
 import NodeState
+import Threads
 
 /// Enforces `AccessRules` and token roles before every route. A request that is not known to be a read counts
 /// as a write, so new routes are protected by default.
@@ -11,6 +12,7 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
     /// Paths of the web UI's files.
     let pages: Set<String>
     let keys: ClusterKeys
+    let clock: NodeClock
     let guessDelay = GuessDelay()
 
     func handle(
@@ -105,8 +107,9 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         let delay =
             credentials.isEmpty
             ? .zero
-            : guessDelay.delay(for: request.headers[.clientAddress] ?? "", isWrong: admin != nil && !isAdmin)
-        if delay > .zero { try await Task.sleep(for: delay) }
+            : guessDelay.delay(
+                for: request.headers[.clientAddress] ?? "", isWrong: admin != nil && !isAdmin, now: clock.now)
+        if delay > .zero { try await clock.sleep(for: delay) }
         try adminCheck.get()
         return isAdmin ? admin?.asAdmin() : nil
     }
@@ -125,7 +128,7 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
             let lent = LentWriter(writer: writer)
             let writing = Task { try await stream.write(lent.writer) }
             let watching = Task {
-                repeat { try await Task.sleep(for: .seconds(1)) } while await isValid(token)
+                repeat { try await clock.sleep(for: .seconds(1)) } while await isValid(token)
                 writing.cancel()
             }
             defer { watching.cancel() }

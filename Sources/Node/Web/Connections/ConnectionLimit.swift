@@ -2,6 +2,7 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 import Synchronization
+import Threads
 
 /// Limits the number of open connections, because each uses a file descriptor that jobs may need. A new
 /// connection is always accepted: it evicts the one that has been idle longest, or else the oldest request.
@@ -10,20 +11,24 @@ final class ConnectionLimit: Sendable {
         let channel: any Channel
         /// Whether a complete request has arrived and its response has not ended.
         var isBusy = false
-        var since = ContinuousClock.now
+        var since: NodeClock.Instant
     }
 
     /// An eighth of the files that the process may open, and at most 2,048.
     static var defaultLimit: Int { max(16, min(2048, sysconf(Int32(_SC_OPEN_MAX)) / 8)) }
 
     private let capacity: Int
+    private let clock: NodeClock
     private let entries = Mutex<[ObjectIdentifier: Entry]>([:])
 
-    init(capacity: Int) { self.capacity = capacity }
+    init(capacity: Int, clock: NodeClock) {
+        self.capacity = capacity
+        self.clock = clock
+    }
 
     private func admit(_ channel: any Channel) {
         let evicted = entries.withLock { entries -> Entry? in
-            defer { entries[ObjectIdentifier(channel)] = Entry(channel: channel) }
+            defer { entries[ObjectIdentifier(channel)] = Entry(channel: channel, since: clock.now) }
             guard entries.count >= capacity else { return nil }
             let first = entries.min { a, b in
                 a.value.isBusy == b.value.isBusy ? a.value.since < b.value.since : b.value.isBusy
@@ -39,7 +44,7 @@ final class ConnectionLimit: Sendable {
     private func recordActivity(_ channel: any Channel, isBusy: Bool) {
         entries.withLock { entries in
             entries[ObjectIdentifier(channel)]?.isBusy = isBusy
-            entries[ObjectIdentifier(channel)]?.since = .now
+            entries[ObjectIdentifier(channel)]?.since = clock.now
         }
     }
 

@@ -8,6 +8,7 @@ import NIOSSL
 import NodeRuntime
 import NodeState
 import Synchronization
+package import Threads
 
 /// Loads a node's TLS certificate and key, and reloads them when the files change. If the new files are
 /// invalid, connections keep using the last valid pair.
@@ -30,17 +31,19 @@ package final class TLSFiles: Sendable {
 
     /// `paths` has the certificate file, then the key file.
     private let paths, hosts: [String]
+    private let clock: NodeClock
     private let logger: Logger
     private let state: Mutex<State>
 
     /// - Parameter hosts: the names by which clients reach the node.
     /// - Throws: `RuntimeError` when they cannot be read, do not belong together, or have expired.
-    package init(certificate: String, key: String, hosts: [String], logger: Logger) throws {
+    package init(certificate: String, key: String, hosts: [String], clock: NodeClock, logger: Logger) throws {
         let paths = [certificate, key]
         let contents = paths.map(FileManager.default.contents)
-        let pair = try Self.load(contents, paths, logger)
+        let pair = try Self.load(contents, paths, at: Int(clock.unixTime), logger)
         self.paths = paths
         self.hosts = hosts
+        self.clock = clock
         self.logger = logger
         state = Mutex(State(contents: contents, current: pair))
     }
@@ -48,8 +51,9 @@ package final class TLSFiles: Sendable {
     /// Lists why clients reject the certificate in use, or soon will.
     package var warnings: [String] {
         let pair = currentPair()
-        var texts = [ClusterWarning(certificateOf: "this node", expiry: pair.expiry)?.text].compactMap(\.self)
-        if pair.start > time(nil) { texts.append(notValidYet(pair) + "; check the clocks") }
+        let expiring = ClusterWarning(certificateOf: "this node", expiry: pair.expiry, now: clock.unixTime)
+        var texts = [expiring?.text].compactMap(\.self)
+        if pair.start > Int(clock.unixTime) { texts.append(notValidYet(pair) + "; check the clocks") }
         // Without a name in the settings, clients most likely use that of the machine.
         let names = hosts.isEmpty ? [ProcessInfo.processInfo.hostName] : hosts
         return texts
@@ -62,15 +66,15 @@ package final class TLSFiles: Sendable {
 
     /// Reports the expiry to the node, and logs the warnings when they change and once a day.
     func watch(for node: ClusterNode) async throws {
-        var logged: (texts: [String], time: ContinuousClock.Instant) = ([], .now)
+        var logged: (texts: [String], time: NodeClock.Instant) = ([], clock.now)
         while true {
             let texts = warnings
             node.certificateExpiry = state.withLock { $0.current.expiry }
-            if texts != logged.texts || .now - logged.time > .seconds(86_400) {
+            if texts != logged.texts || clock.now - logged.time > .seconds(86_400) {
                 for text in texts { logger.warning("\(text)") }
-                logged = (texts, .now)
+                logged = (texts, clock.now)
             }
-            try await Task.sleep(for: .seconds(3))
+            try await clock.sleep(for: .seconds(3))
         }
     }
 
@@ -85,14 +89,14 @@ package final class TLSFiles: Sendable {
             if contents != state.contents {
                 state.contents = contents
                 state.next = nil
-                do { state.next = try Self.load(contents, paths, logger) } catch {
+                do { state.next = try Self.load(contents, paths, at: Int(clock.unixTime), logger) } catch {
                     logger.warning("keeping the previous certificate: \(error)")
                 }
-                if let next = state.next, next.start > time(nil) {
+                if let next = state.next, next.start > Int(clock.unixTime) {
                     logger.warning("\(notValidYet(next)); keeping the previous certificate until then")
                 }
             }
-            if let next = state.next, next.start <= time(nil) {
+            if let next = state.next, next.start <= Int(clock.unixTime) {
                 state.current = next
                 state.next = nil
                 logger.notice("using the renewed certificate \(paths[0])")
@@ -109,7 +113,9 @@ package final class TLSFiles: Sendable {
         .flatMap { setup(channel) }
     }
 
-    private static func load(_ contents: [Data?], _ paths: [String], _ logger: Logger) throws -> Pair {
+    private static func load(_ contents: [Data?], _ paths: [String], at now: Int, _ logger: Logger) throws
+        -> Pair
+    {
         let names = zip(["web.tls.certificate_file", "web.tls.key_file"], paths).map { "\($0) \($1)" }
         if let index = contents.firstIndex(of: nil) {
             throw RuntimeError("cannot read \(names[index]); check its path and owner")
@@ -123,7 +129,7 @@ package final class TLSFiles: Sendable {
             throw RuntimeError(
                 "\(names[1]) has no private key in PEM format; save the key without a passphrase")
         }
-        guard leaf.notValidAfter > time(nil) else {
+        guard leaf.notValidAfter > now else {
             throw RuntimeError("\(names[0]) has expired; renew it")
         }
         var configuration = TLSConfiguration.makeServerConfiguration(
@@ -139,7 +145,7 @@ package final class TLSFiles: Sendable {
             setup: { tls.setup(channel: $0, logger: logger).map { _ in } },
             certificate: Certificate(text: String(decoding: bytes[0], as: UTF8.self), key: ""),
             start: chain.map(\.notValidBefore).max() ?? 0,
-            expiry: chain.map(\.notValidAfter).filter { $0 > time(nil) }.min() ?? leaf.notValidAfter)
+            expiry: chain.map(\.notValidAfter).filter { $0 > now }.min() ?? leaf.notValidAfter)
     }
 }
 

@@ -4,6 +4,7 @@ import HTTPTypes
 import Hummingbird
 import NodeState
 import Synchronization
+import Threads
 
 /// One subscriber to a stream of server-sent events, with its queue of pending writes and the task that sends
 /// them.
@@ -81,6 +82,9 @@ final class EventBroadcaster: Sendable {
     private let state = Mutex(State())
     /// Held until a write is queued for all clients, so that the next write cannot overtake it.
     private let sendLock = Mutex(())
+    private let clock: NodeClock
+
+    init(clock: NodeClock) { self.clock = clock }
 
     var count: Int { state.withLock { $0.clients.count } }
 
@@ -117,7 +121,7 @@ final class EventBroadcaster: Sendable {
         guard let startsBatch else { return sendLock.withLock { _ in send(bytes) } }
         guard startsBatch else { return }
         Task {
-            try await Task.sleep(for: Self.batchInterval)
+            try await clock.sleep(for: Self.batchInterval)
             self.sendBatch()
         }
     }

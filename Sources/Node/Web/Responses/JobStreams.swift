@@ -5,14 +5,17 @@ import Hummingbird
 import Logging
 import NodeState
 import Synchronization
+import Threads
 
 /// Serves the event streams of the jobs that clients watch through this node. Each watched job's coordinator
 /// is polled a few times a second, however many clients there are, until the last one leaves.
 final class JobStreams: Sendable {
     /// The subscribers of one job. All get the same broadcasts, so a new one first gets the events it missed.
     final class Watch: Sendable {
-        let broadcaster = EventBroadcaster()
+        let broadcaster: EventBroadcaster
         private let last = Mutex(LiveEventID.none)
+
+        init(clock: NodeClock) { broadcaster = EventBroadcaster(clock: clock) }
 
         /// The id of the last event that was broadcast.
         var lastSent: LiveEventID { last.withLock { $0 } }
@@ -66,9 +69,13 @@ final class JobStreams: Sendable {
     private static let gracePeriod = Duration.seconds(10)
 
     private let service: any JobService
+    private let clock: NodeClock
     private let watches = Mutex<[JobID: Watch]>([:])
 
-    init(_ service: any JobService) { self.service = service }
+    init(_ service: any JobService, clock: NodeClock) {
+        self.service = service
+        self.clock = clock
+    }
 
     /// Clients on all streams.
     var count: Int { watches.withLock { $0.values.reduce(0) { $0 + $1.broadcaster.count } } }
@@ -83,7 +90,7 @@ final class JobStreams: Sendable {
     ) async -> EventClient {
         let (watch, isNew) = watches.withLock { watches -> (Watch, Bool) in
             if let watch = watches[job.id] { return (watch, false) }
-            let watch = Watch()
+            let watch = Watch(clock: clock)
             watches[job.id] = watch
             return (watch, true)
         }
@@ -119,28 +126,30 @@ final class JobStreams: Sendable {
     /// number of writes. An ended job has no new events until it is resumed.
     private func follow(_ id: JobID, _ watch: Watch, isRunning: Bool) async {
         var wasRunning = isRunning
-        var lastActive = ContinuousClock.now
-        var lastWrite = ContinuousClock.now
+        var lastActive = clock.now
+        var lastWrite = clock.now
         var idlePolls = 0
         while idlePolls < 20 {
             let clients = watch.broadcaster.count
             idlePolls = clients == 0 ? idlePolls + 1 : 0
-            do { try await Task.sleep(for: clients > 200 ? .seconds(1) : .milliseconds(300)) } catch { break }
+            do { try await clock.sleep(for: clients > 200 ? .seconds(1) : .milliseconds(300)) } catch {
+                break
+            }
             if clients == 0 { continue }
             guard let job = await service.job(id) else { break }
-            if job.state == .running { lastActive = .now }
+            if job.state == .running { lastActive = clock.now }
             defer { wasRunning = job.state == .running }
-            if .now - lastActive < Self.gracePeriod, await publishNewEvents(of: job, watch) {
-                lastActive = .now
-                lastWrite = .now
+            if clock.now - lastActive < Self.gracePeriod, await publishNewEvents(of: job, watch) {
+                lastActive = clock.now
+                lastWrite = clock.now
             } else if wasRunning, job.state != .running, watch.lastSent.number == 0 {
                 // A job that ends within a moment leaves no events.
                 let text = ServerSentEvent.text(
                     id: watch.lastSent, name: "state", data: JobStateEvent(job, hasGap: true))
                 watch.broadcaster.publish(ByteBuffer(string: text))
-            } else if .now - lastWrite > .seconds(10) {
+            } else if clock.now - lastWrite > .seconds(10) {
                 watch.broadcaster.publish(ServerSentEvent.heartbeat)
-                lastWrite = .now
+                lastWrite = clock.now
             }
         }
         watches.withLock { $0[id] = nil }

@@ -6,6 +6,7 @@ import Hummingbird
 import NodeRuntime
 import NodeState
 import Synchronization
+import Threads
 
 /// Caches the statistics of the cluster's members, and streams membership changes to clients. A member is
 /// queried only on demand, at most every two seconds.
@@ -14,7 +15,7 @@ final class MemberCache: Sendable {
         var facts: NodeFacts?
         var roundTrip: Double?
         var clockOffset: Double?
-        var requestedAt: ContinuousClock.Instant
+        var requestedAt: NodeClock.Instant
         var isPending: Bool
     }
 
@@ -29,9 +30,9 @@ final class MemberCache: Sendable {
     /// Whether the clients are local or remote, which decides the URLs that they get.
     private let location: ClientLocation
     private let state = Mutex(State())
-    private let broadcaster = EventBroadcaster()
+    private let broadcaster: EventBroadcaster
     /// Distinguishes this process's event ids from those before a restart.
-    private let term = UInt64(Date().timeIntervalSince1970)
+    private let term: UInt64
 
     private static let refreshInterval = Duration.seconds(2)
     private static let maxEvents = 256
@@ -39,6 +40,8 @@ final class MemberCache: Sendable {
     init(_ node: ClusterNode, for location: ClientLocation) {
         self.node = node
         self.location = location
+        broadcaster = EventBroadcaster(clock: node.clock)
+        term = UInt64(node.clock.unixTime)
     }
 
     /// Returns the members with statistics at most some seconds old, without waiting for unresponsive ones.
@@ -49,19 +52,19 @@ final class MemberCache: Sendable {
         let outdated = state.withLock { state in
             alive.filter { id in
                 guard let cached = state.cached[id] else { return true }
-                return !cached.isPending && .now - cached.requestedAt > Self.refreshInterval
+                return !cached.isPending && node.clock.now - cached.requestedAt > Self.refreshInterval
             }
         }
         let localAddress = views.first { $0.isSelf }?.address
         let hasStaleEntries = state.withLock { state in
             outdated.contains {
-                state.cached[$0].map { .now - $0.requestedAt > Self.refreshInterval * 2 } ?? true
+                state.cached[$0].map { node.clock.now - $0.requestedAt > Self.refreshInterval * 2 } ?? true
             }
         }
         let refreshing = Task { await self.refresh(outdated) }
         if hasStaleEntries {
             // The first request after a pause waits briefly, so that its result is neither empty nor stale.
-            let timeout = Task { try await Task.sleep(for: .milliseconds(400)) }
+            let timeout = Task { try await node.clock.sleep(for: .milliseconds(400)) }
             Task {
                 _ = await refreshing.value
                 timeout.cancel()
@@ -76,7 +79,7 @@ final class MemberCache: Sendable {
                     let facts = cached?.facts?.offered(to: location, at: view.address, beside: localAddress)
                     return MemberReport(
                         view, facts: facts, roundTrip: cached?.roundTrip, clockOffset: cached?.clockOffset)
-                }, warnings: cluster.warnings)
+                }, warnings: cluster.warnings, now: node.clock.unixTime)
         }
         report.add(await node.cluster.failureRisk(), members: views)
         if let local = report.members.firstIndex(where: { $0.isSelf == true && $0.isDraining == true }),
@@ -91,8 +94,9 @@ final class MemberCache: Sendable {
     private func refresh(_ nodes: [NodeID]) async {
         state.withLock { state in
             for id in nodes {
-                state.cached[id, default: CachedFacts(requestedAt: .now, isPending: true)].isPending = true
-                state.cached[id]?.requestedAt = .now
+                state.cached[id, default: CachedFacts(requestedAt: node.clock.now, isPending: true)]
+                    .isPending = true
+                state.cached[id]?.requestedAt = node.clock.now
             }
         }
         await withTaskGroup { group in
@@ -110,7 +114,7 @@ final class MemberCache: Sendable {
                         state.cached[id]?.facts?.time = nil
                         guard answer.seconds < 10 else { return }
                         state.cached[id]?.clockOffset = answer.facts.time.map {
-                            ($0 - Date().timeIntervalSince1970 + answer.seconds / 2).rounded() + 0
+                            ($0 - self.node.clock.unixTime + answer.seconds / 2).rounded() + 0
                         }
                     }
                 }
@@ -160,7 +164,7 @@ final class MemberCache: Sendable {
                 let event = state.withLock { state in
                     let event = LiveEvent(
                         id: LiveEventID(term: term, number: state.nextEventNumber),
-                        time: (Date().timeIntervalSince1970 * 1000).rounded() / 1000, what: .member(change))
+                        time: node.clock.timestamp, what: .member(change))
                     state.nextEventNumber += 1
                     state.recentEvents = state.recentEvents.suffix(Self.maxEvents - 1) + [event]
                     return event
@@ -172,7 +176,7 @@ final class MemberCache: Sendable {
             var last: MembersReport?
             var idlePolls = 0
             while idlePolls < 30 {
-                do { try await Task.sleep(for: .seconds(1)) } catch { break }
+                do { try await node.clock.sleep(for: .seconds(1)) } catch { break }
                 idlePolls = broadcaster.count == 0 ? idlePolls + 1 : 0
                 guard broadcaster.count > 0 else { continue }
                 let current = await list()

@@ -55,7 +55,8 @@ extension MemberReport {
 }
 
 extension MembersReport {
-    init(node: String, unordered: [MemberReport], warnings: [ClusterWarning]) {
+    /// - Parameter now: the seconds since 1970, to find the certificates that expire soon.
+    init(node: String, unordered: [MemberReport], warnings: [ClusterWarning], now: Double) {
         let members = unordered.sorted {
             NodeOrder(name: $0.name, id: $0.node) < NodeOrder(name: $1.name, id: $1.node)
         }
@@ -63,7 +64,8 @@ extension MembersReport {
             member.clockOffset.map { (member.name ?? member.node, $0) }
         }
         let expiring = members.filter { $0.state != "left" }.compactMap {
-            ClusterWarning(certificateOf: "node \($0.name ?? $0.node)", expiry: $0.facts?.certificateExpiry)
+            ClusterWarning(
+                certificateOf: "node \($0.name ?? $0.node)", expiry: $0.facts?.certificateExpiry, now: now)
         }
         self.init(
             node: node, members: members,

@@ -1,6 +1,7 @@
 import Cluster
 import NodeState
 import Synchronization
+import Threads
 
 /// Caches the progress of running jobs for job lists. Each job's coordinator is queried at most once a
 /// second, however many clients read the list.
@@ -8,7 +9,7 @@ final class TaskProgress: Sendable {
     private struct CachedProgress {
         var last = LiveEventID.none
         var fraction: Double?
-        var requestedAt = ContinuousClock.now
+        var requestedAt: NodeClock.Instant
     }
 
     private static let refreshInterval = Duration.seconds(1)
@@ -19,23 +20,29 @@ final class TaskProgress: Sendable {
     private static let timeout = Duration.milliseconds(700)
 
     private let service: any JobService
+    private let clock: NodeClock
     private let cache = Mutex<[JobID: CachedProgress]>([:])
 
-    init(_ service: any JobService) { self.service = service }
+    init(_ service: any JobService, clock: NodeClock) {
+        self.service = service
+        self.clock = clock
+    }
 
     /// Returns the fraction of finished tasks for each running job whose coordinator has reported it.
     func fractionsDone(of jobs: [JobView]) async -> [JobID: Double] {
         let running = jobs.filter { $0.state == .running }
         let outdated = cache.withLock { cache -> [JobView] in
-            cache = cache.filter { ContinuousClock.now - $0.value.requestedAt < Self.retention }
+            cache = cache.filter { clock.now - $0.value.requestedAt < Self.retention }
             let outdated = running.filter { job in
-                cache[job.id].map { ContinuousClock.now - $0.requestedAt >= Self.refreshInterval } ?? true
+                cache[job.id].map { clock.now - $0.requestedAt >= Self.refreshInterval } ?? true
             }.sorted { one, other in
                 // The least recently queried jobs come first.
                 guard let before = cache[one.id]?.requestedAt else { return cache[other.id] != nil }
                 return cache[other.id].map { before < $0.requestedAt } ?? false
             }.prefix(Self.maxConcurrent)
-            for job in outdated { cache[job.id, default: CachedProgress()].requestedAt = .now }
+            for job in outdated {
+                cache[job.id, default: CachedProgress(requestedAt: clock.now)].requestedAt = clock.now
+            }
             return Array(outdated)
         }
         let refreshing = Task {
@@ -43,7 +50,7 @@ final class TaskProgress: Sendable {
                 for job in outdated { group.addTask { await self.refresh(job) } }
             }
         }
-        if !outdated.isEmpty { await Self.wait(for: refreshing) }
+        if !outdated.isEmpty { await wait(for: refreshing) }
         return cache.withLock { cache in
             running.reduce(into: [:]) { $0[$1.id] = cache[$1.id]?.fraction }
         }
@@ -69,10 +76,10 @@ final class TaskProgress: Sendable {
     }
 
     /// Waits for the task until the timeout, without cancelling it.
-    private static func wait(for work: Task<Void, Never>) async {
+    private func wait(for work: Task<Void, Never>) async {
         let ends = AsyncStream<Void>.makeStream()
         let timer = Task {
-            do { try await Task.sleep(for: Self.timeout) } catch { return }
+            do { try await clock.sleep(for: Self.timeout) } catch { return }
             ends.continuation.finish()
         }
         Task {

@@ -5,6 +5,7 @@ import Hummingbird
 import NIOCore
 import NodeRuntime
 import NodeState
+import Threads
 
 // The routes that serve a job's history as JSON or as an HTML report, even after its coordinator is gone.
 
@@ -15,7 +16,7 @@ extension WebServer {
             let history = try await self.historyReport(context)
             let styles = ["report.css", "job-time.css"].compactMap { self.files[$0] }
                 .map { String(buffer: $0.bytes) }
-            var report = ReportPage(history, styles: styles.joined(), now: Date())
+            var report = ReportPage(history, styles: styles.joined(), now: node.clock.date)
             // The history is also useful while the job runs, or while its replica nodes are unreachable.
             report.conclusion = try? await self.node.files.summary(of: self.job(context))?.bottleneck?.text
             let page = report.html
@@ -32,7 +33,7 @@ extension WebServer {
     private func historyReport(_ context: some RequestContext) async throws -> JobHistoryReport {
         let job = try await job(context)
         let history = try await withGatewayErrors { try await node.monitor.history(of: job) }
-        return JobHistoryReport(history, of: job, now: Date().timeIntervalSince1970)
+        return JobHistoryReport(history, of: job, now: node.clock.unixTime)
     }
 }
 

@@ -4,6 +4,7 @@ import HTTPTypes
 import Hummingbird
 import NodeRuntime
 import NodeState
+import Threads
 
 /// The routes that list the cluster's members and stream changes to them.
 extension WebServer {
@@ -16,7 +17,7 @@ extension WebServer {
         router.get("members") { request, _ in try Self.json(await self.members(for: request).list()) }
         router.get("members/history") { _, _ in
             try Self.json(
-                ClusterHistory(now: Date().timeIntervalSince1970, events: self.node.cluster.timeline.events))
+                ClusterHistory(now: self.node.clock.unixTime, events: self.node.cluster.timeline.events))
         }
         router.get("members/events") { request, _ in
             let text =

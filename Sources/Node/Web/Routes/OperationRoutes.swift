@@ -5,6 +5,7 @@ import HTTPTypes
 import Hummingbird
 import NodeRuntime
 import NodeState
+import Threads
 import Transfers
 
 // The routes for operators: rotating cluster keys, verifying jobs, and draining or banning nodes.
@@ -28,7 +29,7 @@ extension WebServer {
         router.post("jobs/:id/check") { _, context in
             let job = try await self.job(context)
             guard job.outputs != nil else { throw Problem(.conflict, job.lackOfOutputs) }
-            return Self.jsonLinesResponse { [node = self.node] send in
+            return jsonLinesResponse { [node = self.node] send in
                 for copy in await node.checker.check(job) { try send(copy) }
             }
         }
@@ -105,14 +106,14 @@ extension WebServer {
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         }
-        return Self.jsonLinesResponse { [node] send in
+        return jsonLinesResponse { [node] send in
             try send(["drawn": verification.tasks.count, "total": verification.total])
             try await node.verifier.verify(verification) { try send($0) }
         }
     }
 
     /// Answers with a line of JSON for each value that `work` sends, and with blank lines meanwhile.
-    private static func jsonLinesResponse(
+    private func jsonLinesResponse(
         _ work: @escaping @Sendable (_ send: (any Encodable) throws -> Void) async throws -> Void
     ) -> Response {
         let body = ResponseBody { writer in
@@ -120,7 +121,7 @@ extension WebServer {
             let heartbeat = Task {
                 while !Task.isCancelled {
                     lines.continuation.yield(ByteBuffer(string: "\n"))
-                    do { try await Task.sleep(for: .seconds(5)) } catch { return }
+                    do { try await node.clock.sleep(for: .seconds(5)) } catch { return }
                 }
             }
             let sending = Task {

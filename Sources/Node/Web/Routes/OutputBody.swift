@@ -3,6 +3,7 @@ import Foundation
 import Hummingbird
 import NodeRuntime
 import NodeState
+import Threads
 
 /// Streams output files as response bodies, from the local disk or from a replica node.
 extension WebServer {
@@ -18,7 +19,7 @@ extension WebServer {
         return ResponseBody(contentLength: file.bytes) { [node] writer in
             do { try await body.write(CheckingWriter(file: file, response: writer)) } catch is DamagedBody {
                 // The client is likely to retry at once, so the repair gets time to finish first.
-                let timeout = Task { try await Task.sleep(for: .seconds(10)) }
+                let timeout = Task { try await node.clock.sleep(for: .seconds(10)) }
                 Task {
                     _ = await node.checker.check(job)
                     timeout.cancel()

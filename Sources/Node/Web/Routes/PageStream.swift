@@ -4,6 +4,7 @@ import Hummingbird
 import NIOCore
 import NodeRuntime
 import NodeState
+import Threads
 
 /// The route `/events`, which combines member and job events into one stream for the web UI.
 extension WebServer {
@@ -30,7 +31,7 @@ extension WebServer {
         let tasks = [
             Task {
                 while !Task.isCancelled {
-                    do { try await Task.sleep(for: .seconds(1)) } catch { return }
+                    do { try await node.clock.sleep(for: .seconds(1)) } catch { return }
                     client.publish(ServerSentEvent.alive)
                 }
             },

@@ -171,7 +171,7 @@ extension WebServer {
         for name in collections.sorted() where JobID(name) != nil {
             mosaics += try await mosaic(name, origin).flatMap { StacSeries($0, origin) }?.items ?? []
         }
-        var time = SearchTime()
+        var time = SearchTime(clock: node.clock)
         mosaics = try await time.filter(mosaics, query.matches)
         let scenes = StacScenes(
             collections.contains(StacScenes.collection) ? try await node.previews.scenes() : NodesScenes(),

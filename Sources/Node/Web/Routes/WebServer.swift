@@ -53,9 +53,9 @@ public struct WebServer: Sendable {
         self.parts = parts
         self.access = access
         self.logger = logger
-        streams = JobStreams(node)
+        streams = JobStreams(node, clock: node.clock)
         (members, remoteMembers) = (MemberCache(node, for: .here), MemberCache(node, for: .elsewhere))
-        taskProgress = TaskProgress(node)
+        taskProgress = TaskProgress(node, clock: node.clock)
         files = WebFiles(parts: parts.map(\.module), logger: logger)
     }
 
@@ -64,7 +64,7 @@ public struct WebServer: Sendable {
     /// - Parameter listening: called with the port when the server listens.
     /// - Throws: when the address cannot be bound.
     public func run(listening: @escaping @Sendable (Int) async -> Void = { _ in }) async throws {
-        let limit = ConnectionLimit(capacity: maxConnections)
+        let limit = ConnectionLimit(capacity: maxConnections, clock: node.clock)
         let access = access
         let basePath = (advertised ?? "").split(separator: "/").dropFirst(2).map { "/" + $0 }.joined()
         let http = HTTP1Channel.Configuration(
@@ -109,7 +109,8 @@ public struct WebServer: Sendable {
         router.middlewares.add(SafetyMiddleware(access: access))
         router.middlewares.add(ProblemMiddleware())
         router.middlewares.add(RequesterMiddleware())
-        router.middlewares.add(AccessMiddleware(rules: access, pages: files.paths, keys: node.keys))
+        router.middlewares.add(
+            AccessMiddleware(rules: access, pages: files.paths, keys: node.keys, clock: node.clock))
         router.get("healthz") { _, _ in "ok\n" }
         addJobListRoutes(to: router)
         router.get("jobs/:id") { _, context in

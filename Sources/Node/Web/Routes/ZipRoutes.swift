@@ -5,6 +5,7 @@ import NodeRuntime
 import NodeState
 import Platform
 import Synchronization
+import Threads
 
 // The route that serves all outputs of a finished job as one ZIP archive.
 
@@ -24,7 +25,8 @@ extension WebServer {
     private func archive(
         of files: [JobOutput], of job: JobView, _ context: some RequestContext
     ) -> ResponseBody {
-        let archive = ZipArchive(files.map { ZipArchive.File(name: $0.name, bytes: $0.bytes) }, time: Date())
+        let archive = ZipArchive(
+            files.map { ZipArchive.File(name: $0.name, bytes: $0.bytes) }, time: node.clock.date)
         return ResponseBody(contentLength: archive.byteCount) { writer in
             var sums: [UInt32] = []
             for (file, output) in zip(archive.files, files) {

@@ -1,5 +1,6 @@
 import Foundation
 import Synchronization
+import Threads
 
 /// Maintains one PostgreSQL connection on a dedicated thread, reconnects when it breaks, and runs queued work
 /// on it. It wakes its consumer after a notification, after connecting, and every second.
@@ -8,7 +9,7 @@ final class DatabaseThread: Sendable {
         case connecting
         case connected
         /// The connection is down, with the reason and the start of the outage.
-        case disconnected(String, since: ContinuousClock.Instant)
+        case disconnected(String, since: NodeClock.Instant)
     }
 
     private struct Work: Sendable {
@@ -25,6 +26,7 @@ final class DatabaseThread: Sendable {
 
     private let address: PostgresAddress
     private let name: String
+    let clock: NodeClock
     /// Runs on each new connection before any other work.
     private let prepare: @Sendable (PostgresSession) throws -> Void
     private let state = Mutex(State())
@@ -37,11 +39,12 @@ final class DatabaseThread: Sendable {
     private static let longestPause = 10.0
 
     init(
-        _ address: PostgresAddress, name: String,
+        _ address: PostgresAddress, name: String, clock: NodeClock,
         prepare: @escaping @Sendable (PostgresSession) throws -> Void
     ) {
         self.address = address
         self.name = name
+        self.clock = clock
         self.prepare = prepare
         (wakeUps, wakeUpSource) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
@@ -60,10 +63,7 @@ final class DatabaseThread: Sendable {
 
     /// Wakes the consumer after a delay.
     func scheduleWakeUp(after pause: Duration) {
-        Task { [wakeUpSource] in
-            try await Task.sleep(for: pause)
-            wakeUpSource.yield()
-        }
+        clock.after(pause) { [wakeUpSource] in wakeUpSource.yield() }
     }
 
     var connectionState: ConnectionState { state.withLock { $0.connectionState } }
@@ -151,7 +151,7 @@ final class DatabaseThread: Sendable {
             if case .disconnected(_, let since) = state.connectionState {
                 state.connectionState = .disconnected(reason, since: since)
             } else {
-                state.connectionState = .disconnected(reason, since: .now)
+                state.connectionState = .disconnected(reason, since: clock.now)
             }
             defer { state.work = [] }
             return state.work
@@ -160,9 +160,9 @@ final class DatabaseThread: Sendable {
     }
 
     private func pauseUnlessStopped(_ span: Duration) {
-        let end = ContinuousClock.now + span
-        while ContinuousClock.now < end, !state.withLock({ $0.isStopped }) {
-            wakePipe.wait(with: -1, atMost: min(.seconds(1), end - .now))
+        let end = clock.now + span
+        while clock.now < end, !state.withLock({ $0.isStopped }) {
+            wakePipe.wait(with: -1, atMost: min(.seconds(1), end - clock.now))
             wakeUpSource.yield()
         }
     }

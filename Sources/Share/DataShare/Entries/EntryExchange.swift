@@ -1,6 +1,7 @@
 import Entries
 import Foundation
 import Logging
+import Threads
 
 /// Synchronises a cluster's shared map entries with the team's database, in both directions.
 ///
@@ -16,7 +17,7 @@ actor EntryExchange {
     private var lastChecksums: Checksums?
     /// Files that one side still lacks.
     private var pendingFiles: [String: Entry.File] = [:]
-    private var nextCleaning = ContinuousClock.now
+    private var nextCleaning: NodeClock.Instant
 
     /// The checksums of the versions on both sides.
     private struct Checksums: Equatable {
@@ -33,6 +34,7 @@ actor EntryExchange {
         self.store = store
         self.database = database
         self.onError = onError
+        nextCleaning = database.clock.now
     }
 
     /// Finds the changes on each side and copies them to the other.
@@ -44,9 +46,9 @@ actor EntryExchange {
             try await compare()
             if try await importEdits() { try await compare() }
             try await exchangeFiles()
-            if .now >= nextCleaning {
+            if database.clock.now >= nextCleaning {
                 try await database.perform { try EntryTable.clean($0) }
-                nextCleaning = .now + .seconds(3600)
+                nextCleaning = database.clock.now + .seconds(3600)
             }
         } catch {
             onError(error)

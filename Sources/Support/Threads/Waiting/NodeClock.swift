@@ -14,6 +14,8 @@ public struct NodeClock: Sendable {
 
         public static func + (a: Instant, b: Duration) -> Instant { Instant(sinceBoot: a.sinceBoot + b) }
 
+        public static func += (a: inout Instant, b: Duration) { a = a + b }
+
         public static func - (a: Instant, b: Duration) -> Instant { Instant(sinceBoot: a.sinceBoot - b) }
 
         public static func - (a: Instant, b: Instant) -> Duration { a.sinceBoot - b.sinceBoot }
@@ -47,8 +49,11 @@ public struct NodeClock: Sendable {
     /// The calendar time, which an administrator may set back.
     public var date: Date { readDate() }
 
+    /// The calendar time in seconds since 1970.
+    public var unixTime: Double { date.timeIntervalSince1970 }
+
     /// The calendar time in seconds since 1970, rounded to milliseconds.
-    public var timestamp: Double { (date.timeIntervalSince1970 * 1000).rounded() / 1000 }
+    public var timestamp: Double { (unixTime * 1000).rounded() / 1000 }
 
     /// Runs `work` on a queue after `span`.
     public func after(
