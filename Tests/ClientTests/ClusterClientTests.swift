@@ -105,8 +105,7 @@ import Testing
         try FileManager.default.createDirectory(atPath: out, withIntermediateDirectories: false)
         try Data("own".utf8).write(to: URL(filePath: out + "/ndvi.png"))
         let former = PreviousOutputs(in: out)
-        var fetch = JobFetch(api, job: id, into: out)
-        fetch.willPlaceFile = { _ = former.setAside($0) }
+        let fetch = JobFetch(api, job: id, into: out) { _ = former.setAside($0) }
         let files = try await fetch.run { _ in }
         #expect(try Data(contentsOf: URL(filePath: out + "/ndvi.png~")) == Data("own".utf8))
         try FileManager.default.removeItem(atPath: out + "/ndvi.png~")

@@ -43,29 +43,35 @@ public struct JobFetch: Sendable {
     private let folder: String
     /// The files that an earlier attempt has put into the folder. A retry may replace them.
     private let placed = PlacedFiles()
-    /// Called with a file's name just before it is moved into the folder, where it may replace another.
-    public var willPlaceFile: @Sendable (String) -> Void = { _ in }
-
-    /// Returns whether to download the file with this name.
-    public var isWanted: @Sendable (String) -> Bool = { _ in true }
+    private let willMoveFile: @Sendable (String) -> Void
     /// Several fetches can share one selector. If it is nil, each fetch requests the member list itself.
     public var replicaSelector: ReplicaSelector?
 
     /// - Parameters:
     ///   - job: the job's full id.
     ///   - folder: made when it is missing.
-    public init(_ client: ClusterClient, job: String, into folder: String) {
+    /// - willMoveFile: gets a file's name just before it is moved into the folder, where it may replace
+    ///   another.
+    public init(
+        _ client: ClusterClient, job: String, into folder: String,
+        willMoveFile: @escaping @Sendable (String) -> Void = { _ in }
+    ) {
         self.client = client
         self.job = job
         self.folder = folder
+        self.willMoveFile = willMoveFile
     }
 
     /// Returns when all files are here.
     ///
-    /// - Parameter report: called as bytes arrive.
+    /// - Parameters:
+    ///   - isWanted: returns whether to download the file with this name.
+    ///   - report: called as bytes arrive.
     /// - Throws: `ClientError` if there are no outputs yet, no node responds, a file does not match its
     ///   checksum, or the disk is full; `CancellationError`.
-    public func run(_ report: @escaping @Sendable (Progress) -> Void) async throws -> [File] {
+    public func run(
+        only isWanted: (String) -> Bool = { _ in true }, _ report: @escaping @Sendable (Progress) -> Void
+    ) async throws -> [File] {
         var offered = try await client.value([String: OutputReport].self, .anywhere("/jobs/\(job)/results"))
             .filter { isWanted($0.key) }
         for name in offered.keys where !Self.isSafeFileName(name) {
@@ -161,7 +167,7 @@ public struct JobFetch: Sendable {
         do {
             let (bytes, wasHere) = try await FileTransfer(replica?.client ?? client, output, to: path).run(
                 beforePlacing: {
-                    if placed.names.withLock({ $0.insert(name).inserted }) { willPlaceFile(name) }
+                    if placed.names.withLock({ $0.insert(name).inserted }) { willMoveFile(name) }
                 },
                 progress: { counter.set($0, of: name) })
             counter.set(bytes, of: name, isDone: true)

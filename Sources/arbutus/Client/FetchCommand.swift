@@ -51,8 +51,7 @@ struct FetchCommand: ParsableCommand {
                 Terminal.say(WatchPrinter.line(.warning(warning)))
             }
             if !isQuiet, let summary = await client.summaryText(of: job) { Terminal.say(summary) }
-            var fetch = JobFetch(client, job: id, into: folder)
-            fetch.willPlaceFile = { name in
+            let fetch = JobFetch(client, job: id, into: folder) { name in
                 guard let new = previousOutputs.setAside(name) else { return }
                 renameNotes.withLock {
                     $0.append("renamed the existing file \(name) to \(new), because arbutus did not write it")

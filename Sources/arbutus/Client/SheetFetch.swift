@@ -62,9 +62,7 @@ struct SheetFetch {
             previousOutputs.remove("mosaic.json")
             return []
         }
-        var fetch = overview
-        fetch.isWanted = { !$0.hasSuffix(".tif") }
-        return try await fetch.run(report).map { file in
+        return try await overview.run(only: { !$0.hasSuffix(".tif") }, report).map { file in
             guard file.name == "mosaic.json" else { return file }
             try item.write(to: URL(filePath: file.path), options: .atomic)
             return JobFetch.File(name: file.name, path: file.path, bytes: item.count, wasHere: false)

@@ -57,16 +57,15 @@ struct ViewCommand: ParsableCommand {
             node, host: "127.0.0.1", port: Int(port ?? 0), access: AccessRules(isOwnUserOnly: true),
             logger: logger)
         server.viewedJob = "\(job)"
-        var runner = NodeRunner(node: node, server: server, settings: settings, logger: logger)
-        runner.onListening = { [page = result.hasTables ? "job" : "map", noBrowser] port in
-            let url = "http://127.0.0.1:\(port)/#/\(page)/\(job)"
-            Terminal.write(url + "\n", to: .standardOutput)
-            Terminal.say("arbutus: open this URL in a browser; Ctrl-C stops")
-            if !noBrowser { Self.browse(url) }
-        }
+        let runner = NodeRunner(node: node, server: server, settings: settings, logger: logger)
         let stop = DispatchSemaphore(value: 0)
         try withExtendedLifetime(StopSignals(StopSignal(), hangUp: nil) { stop.signal() }) {
-            _ = try runner.run(until: stop)
+            _ = try runner.run(until: stop) { [page = result.hasTables ? "job" : "map", noBrowser] port in
+                let url = "http://127.0.0.1:\(port)/#/\(page)/\(job)"
+                Terminal.write(url + "\n", to: .standardOutput)
+                Terminal.say("arbutus: open this URL in a browser; Ctrl-C stops")
+                if !noBrowser { Self.browse(url) }
+            }
         }
     }
 

@@ -13,19 +13,20 @@ struct NodeRunner {
     let server: WebServer
     let settings: NodeSettings
     let logger: Logger
-    /// Receives the web server's port once it is listening.
-    var onListening: @Sendable (Int) -> Void = { _ in }
 
     /// Starts the node and the server, waits until `stop` is signalled or either ends, and shuts them down.
     ///
+    /// - Parameter onListening: receives the web server's port once it is listening.
     /// - Returns: whether the caller should start again with a new node identity.
     /// - Throws: `RuntimeError` if an address is in use, or the cluster told this node to stop.
-    func run(until stop: DispatchSemaphore) throws -> Bool {
+    func run(until stop: DispatchSemaphore, onListening: @escaping @Sendable (Int) -> Void = { _ in }) throws
+        -> Bool
+    {
         let stopping = DispatchSemaphore(value: 0)
         let ended = DispatchSemaphore(value: 0)
         let outcome = Outcome()
         Task {
-            do { try await serve(until: stop, outcome) } catch { outcome.fail("\(error)") }
+            do { try await serve(until: stop, outcome, onListening) } catch { outcome.fail("\(error)") }
             let departure = outcome.departure
             logger.info("shutting down", metadata: departure == .left ? ["for": "good"] : nil)
             stopping.signal()
@@ -42,7 +43,9 @@ struct NodeRunner {
     }
 
     /// Serves until the node has to shut down.
-    private func serve(until stop: DispatchSemaphore, _ outcome: Outcome) async throws {
+    private func serve(
+        until stop: DispatchSemaphore, _ outcome: Outcome, _ onListening: @escaping @Sendable (Int) -> Void
+    ) async throws {
         let port = try await node.start()
         logger.info(
             "node is listening",
