@@ -59,7 +59,7 @@ import Testing
         #expect(try equal(second.values(), first.values()))
         for name in try trial.names() {
             let text = String(decoding: try second.bytes(name), as: UTF8.self)
-            #expect(!text.contains("sig=") && !text.contains("se=2026"), "\(name)")
+            #expect(!text.containsBytes(of: "sig=") && !text.containsBytes(of: "se=2026"), "\(name)")
         }
         // Unfinished tasks use the new signature.
         trial.setFormula("nir * 0.5")
@@ -136,7 +136,7 @@ import Testing
         let server = try MockServer(serving: trial.folder) { gate.responseMode($0) }
         trial.request.scenes = [server.address + "/nir.tif" + query("first")]
         let job = try trial.job()
-        let places = try #require(job.sources as? PlanSources).places
+        let places = try #require(job.sources as? PlanSources).locations
         let content = JobContent(
             request: job.request, plan: job.plan, fingerprint: "test", signed: places.signed)
         let read = try JobContent(reading: content.bytes()).job

@@ -54,7 +54,7 @@ public struct SceneSearch: Sendable {
             try request.checkIdentifiers(among: ItemReader.usualNames)
         }
         let reader = try reader(for: request, bands, of: service)
-        var filter = Self.filter(for: query, in: area)
+        var filter = SceneFilter(query, in: area)
         if request.select == .leastCloud { filter.order = .leastCloud }
         var notes: [String] = []
         if filter.dates == nil, let span = try request.timeline().span {
@@ -112,15 +112,6 @@ public struct SceneSearch: Sendable {
         return outcome
     }
 
-    private static func filter(for query: SceneQuery, in area: Area) -> SceneFilter {
-        var filter = SceneFilter()
-        filter.area = area
-        filter.dates = query.datetime
-        filter.maxCloud = query.maxCloud
-        filter.limit = query.limit
-        return filter
-    }
-
     func reader(for request: MosaicRequest, _ bands: Set<String>?, of service: SceneService) throws
         -> ItemReader
     {
@@ -148,8 +139,9 @@ public struct SceneSearch: Sendable {
             guard let period = chosen.period else {
                 return results.leftOut.isEmpty && results.rejected.isEmpty ? nil : results
             }
-            let places = Dictionary(grouping: chosen.scenes, by: \.place).values
-            guard places.allSatisfy({ Set($0.map { $0.acquired.map(Timestamp.day) }).count == 1 }) else {
+            let scenesByLocation = Dictionary(grouping: chosen.scenes, by: \.locationKey).values
+            guard scenesByLocation.allSatisfy({ Set($0.map { $0.acquired.map(Timestamp.day) }).count == 1 })
+            else {
                 throw RequestError(
                     "\(catalogue.service.name) has no scene of the last 12 months in this area, "
                         + "but has some from \(period.sentence); "
