@@ -303,8 +303,8 @@ let package = Package(
             dependencies: [
                 "API", "Basics", "Cluster", "Engine", "Entries", "Files", "Formats", "Fuzzing", "NodeRuntime",
                 "NodeScenes", "NodeState", "NodeWork", "ObjectStorage", "Plans", "Platform", "Projection",
-                "Requests", "Sample", "Services", "ShareNode", "ShareWeb", "Threads", "Transport", "Vectors",
-                "Web", "Writers", "arbutus",
+                "Requests", "Sample", "Services", "ShareNode", "ShareWeb", "TestClock", "Threads",
+                "Transport", "Vectors", "Web", "Writers", "arbutus",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOEmbedded", package: "swift-nio"),
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
@@ -315,7 +315,7 @@ let package = Package(
             name: "ClientTests",
             dependencies: [
                 "API", "Client", "Cluster", "Engine", "NodeDisk", "NodeRuntime", "NodeState", "Platform",
-                "Requests", "Sample", "ShareNode", "ShareWeb", "Threads", "Web", "arbutus",
+                "Requests", "Sample", "ShareNode", "ShareWeb", "TestClock", "Threads", "Web", "arbutus",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),

@@ -1,6 +1,8 @@
 import Foundation
+import TestClock
 import TestSupport
 import Testing
+import Threads
 
 @testable import API
 @testable import Client
@@ -11,9 +13,13 @@ import Testing
     private func follow(askedAt asked: String, _ answers: [(state: String, isHandedOver: Bool)]) async throws
         -> Int
     {
+        let time = TestClock(isRunning: true)
         let server = try MockServer { request in
             let number = request.number - 1
-            guard number < answers.count else { return .init(status: 503) }
+            guard number < answers.count else {
+                time.advance(by: .seconds(31))
+                return .init(status: 503)
+            }
             var member = MemberReport(
                 node: "a", state: answers[number].state, address: "", epoch: 1, isSelf: asked == "a",
                 isDraining: true)
@@ -21,8 +27,7 @@ import Testing
             let body = try? JSONEncoder().encode(MembersReport(node: asked, members: [member]))
             return .init(fields: ["Content-Type": "application/json"], body: body ?? Data())
         }
-        var watch = DrainWatch(client([try NodeURL(server.address)]), node: "a")
-        watch.timeout = .seconds(1)
+        var watch = DrainWatch(client([try NodeURL(server.address)], clock: time.clock), node: "a")
         return try await watch.run()
     }
 

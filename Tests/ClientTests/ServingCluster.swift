@@ -94,8 +94,9 @@ final class ServingCluster {
 }
 
 /// A client that waits long enough for a busy machine.
-func client(_ nodes: [NodeURL], token: String? = nil) -> ClusterClient {
+func client(_ nodes: [NodeURL], token: String? = nil, clock: NodeClock = .system) -> ClusterClient {
     var timeouts = ClusterClient.Timeouts()
     (timeouts.connect, timeouts.answer, timeouts.slowAnswer) = (5, 40, 55)
-    return ClusterClient(nodes, clock: .system, token: token, timeouts: timeouts)
+    timeouts.confirmation = 86_400
+    return ClusterClient(nodes, clock: clock, token: token, timeouts: timeouts)
 }

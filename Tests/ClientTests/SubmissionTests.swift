@@ -1,4 +1,5 @@
 import Foundation
+import TestClock
 import TestSupport
 import Testing
 import Threads
@@ -16,8 +17,14 @@ import Threads
                 ? .init(status: 503, fields: ["Retry-After": "1"], body: busy)
                 : .json(#"{"jobID": "\#(id)", "copies": 3}"#, status: 201)
         }
-        let api = client([try NodeURL(server.address)])
-        #expect(try await api.submit(Data("{}".utf8), id: id) == 3)
+        let time = TestClock()
+        let api = client([try NodeURL(server.address)], clock: time.clock)
+        let submitting = Task { try await api.submit(Data("{}".utf8), id: id) }
+        try await eventually("the client has tried twice more") {
+            time.advance(by: .seconds(1))
+            return server.requests.count >= 3
+        }
+        #expect(try await submitting.value == 3)
         #expect(server.requests.count == 3)
         #expect(server.requests.allSatisfy { $0.json["jobID"] as? String == id })
     }

@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Sodium
+import TestClock
 import TestSupport
 import Testing
 import Threads
@@ -12,11 +13,12 @@ import Wire
 /// Tests that an unresponsive peer does not hold up the client that fetches files from other nodes.
 @Suite(.tags(.sockets)) struct BulkClientTests {
     private let unresponsive = NodeID(short: 2)
+    private let time = TestClock()
 
     private func client(linkPatience: Duration) -> (BulkClient, dials: Counter) {
         let dials = Counter()
         let client = BulkClient(
-            tally: NodeCounters(), meter: LinkMeter(clock: .system) { _ in }, clock: .system,
+            tally: NodeCounters(), meter: LinkMeter(clock: time.clock) { _ in }, clock: time.clock,
             connectTimeout: linkPatience
         ) {
             _ in dials.add()
@@ -25,14 +27,19 @@ import Wire
     }
 
     /// A replica node has to fetch 64 blobs from a coordinator that can send but not receive.
-    @Test func anUnresponsiveNodeIsDialledOnce() {
-        let (client, dials) = client(linkPatience: .milliseconds(300))
+    @Test func anUnresponsiveNodeIsDialledOnceInFiveSeconds() {
+        let (client, dials) = client(linkPatience: .zero)
         for index in 0..<64 {
             #expect(throws: BulkFailure.self) {
                 try client.reply(.manifest(Digest(0, 0, 0, UInt64(index))), from: unresponsive)
             }
         }
         #expect(dials.count == 1)
+        time.advance(by: .seconds(5))
+        #expect(throws: BulkFailure.self) {
+            try client.reply(.manifest(Digest(0, 0, 0, 0)), from: unresponsive)
+        }
+        #expect(dials.count == 2)
     }
 
     @Test(.timeLimit(.minutes(1))) func aDialEndsWhenTheNodeIsCalledDead() async throws {
@@ -50,7 +57,7 @@ import Wire
 
     /// A node that was restarted is asked again at once.
     @Test func aNodeThatIsBackIsDialledAgain() {
-        let (client, dials) = client(linkPatience: .milliseconds(100))
+        let (client, dials) = client(linkPatience: .zero)
         for _ in 0..<2 {
             #expect(throws: BulkFailure.self) {
                 try client.reply(.manifest(Digest(0, 0, 0, 1)), from: unresponsive)

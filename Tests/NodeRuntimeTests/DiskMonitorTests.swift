@@ -2,6 +2,7 @@ import Blobs
 import Cluster
 import Foundation
 import Synchronization
+import TestClock
 import TestSupport
 import Testing
 import Threads
@@ -108,12 +109,14 @@ import Threads
         #expect(reports.withLock { $0 } == [])
     }
 
-    @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async throws {
-        let measurement = DiskMeasurement<Int>(life: .zero, timeout: .milliseconds(50), clock: .system)
-        try await eventually("the first value is measured") { await measurement.value { 1 } != nil }
+    @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async {
+        let time = TestClock(isRunning: true)
+        let measurement = DiskMeasurement<Int>(life: .zero, timeout: .seconds(3600), clock: time.clock)
+        #expect(await measurement.value { 1 } == 1)
         let gate = DispatchSemaphore(value: 0)
         for _ in 0..<3 {
             let value = await measurement.value {
+                time.advance(by: .seconds(3600))
                 gate.wait()
                 return 2
             }

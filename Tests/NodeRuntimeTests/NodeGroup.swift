@@ -5,6 +5,7 @@ import Platform
 import ShareNode
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeRuntime
 
@@ -42,7 +43,7 @@ final class NodeGroup {
     func start(
         _ name: String, secret: [UInt8]? = nil, roots: [String] = [], readsScenesLocally: Bool = true,
         hasOwnDisk: Bool = false, engine: String? = nil, store: StoreSettings? = nil,
-        advertise: Address? = nil, free: Int? = nil
+        advertise: Address? = nil, free: Int? = nil, clock: NodeClock = .system
     ) async throws -> ClusterNode {
         var setup = NodeSetup(
             data: "\(folder)/\(name)", listen: Address("127.0.0.1:0"),
@@ -55,6 +56,7 @@ final class NodeGroup {
         }
         setup.makeExtension = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
         setup.scrubs = false
+        setup.clock = clock
         if let free { setup.free = { _ in free } }
         if let engine { setup.fingerprint = { engine } }
         let node = try ClusterNode(setup)

@@ -2,6 +2,7 @@ import Cluster
 import Foundation
 import Journals
 import Requests
+import TestClock
 import TestSupport
 import Testing
 import Threads
@@ -98,8 +99,13 @@ import Threads
         let group = try NodeGroup()
         // The system gives this port to no other test.
         group.ports = [1]
-        let b = try await group.start("b")
-        try await eventually("b says so") { group.log.count("b", "a seed does not answer") == 1 }
+        let time = TestClock(isRunning: true)
+        let b = try await group.start("b", clock: time.clock)
+        try await eventually("b says so") {
+            // A stall does not postpone the next dial.
+            time.advance(by: .seconds(1))
+            return group.log.count("b", "a seed does not answer") == 1
+        }
         _ = try await group.start("c")
         try await eventually("b sees c") { await b.members().count == 1 }
         #expect(group.log.count("b", "a seed does not answer") == 1)
@@ -111,14 +117,18 @@ import Threads
         let folder = NSTemporaryDirectory() + "arbutus-lock-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let first = try DataFolder(folder, clock: .system)
+        let time = TestClock(isRunning: true)
         var warnings: [String] = []
         let refusal = #expect(throws: RuntimeError.self) {
-            try DataFolder(folder, clock: .system, timeout: .milliseconds(200)) { warnings.append($0) }
+            try DataFolder(folder, clock: time.clock) {
+                warnings.append($0)
+                time.advance(by: .seconds(30))
+            }
         }
         #expect(warnings.count == 1)
         #expect(refusal?.description.contains("another node uses the data folder") == true)
         first.release()
-        let second = try DataFolder(folder, clock: .system, timeout: .milliseconds(200))
+        let second = try DataFolder(folder, clock: .system)
         // The second lock has the descriptor that the first one had.
         first.release()
         #expect(throws: RuntimeError.self) { try DataFolder(folder, clock: .system, timeout: .zero) }

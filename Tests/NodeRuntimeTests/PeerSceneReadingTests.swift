@@ -6,8 +6,10 @@ import Journals
 import Platform
 import Requests
 import Sample
+import TestClock
 import TestSupport
 import Testing
+import Threads
 import Wire
 
 @testable import NodeDisk
@@ -22,6 +24,7 @@ import Wire
     private let folder = NSTemporaryDirectory() + "arbutus-peers-" + UUID().uuidString
     private let job = JobID(high: 3, low: 4)
     private let peers = JobShellHarness.Peers()
+    private let readerTime = TestClock(isRunning: true)
     private let provider: JobShellHarness
     private let reader: JobShellHarness
 
@@ -30,7 +33,8 @@ import Wire
         provider = try JobShellHarness(
             11, in: folder, peers: peers, roots: [folder + "/scenes"], members: [12])
         reader = try JobShellHarness(
-            12, in: folder, peers: peers, roots: [], readsScenesLocally: false, members: [11])
+            12, in: folder, peers: peers, roots: [], readsScenesLocally: false, members: [11],
+            clock: readerTime.clock)
     }
 
     deinit {
@@ -138,13 +142,10 @@ import Wire
         }
         #expect(reason.text.contains("node \(provider.id): the node cannot be reached"))
         peers.add(provider)
-        // The provider is retried after 2 s.
-        let end = ContinuousClock.now + .seconds(20)
-        var failure = try reader.render(TaskID(0), of: planned, as: job)
-        while failure != nil, ContinuousClock.now < end {
-            failure = try reader.render(TaskID(0), of: planned, as: job)
+        try eventually("the provider is asked again") {
+            readerTime.advance(by: .seconds(2))
+            return try reader.render(TaskID(0), of: planned, as: job) == nil
         }
-        #expect(failure == nil)
     }
 
     /// The path may be mistyped or be on the offline node, so the reason for waiting is reported at once.
@@ -187,13 +188,13 @@ import Wire
         let path = scene + "/B04.tif"
         let later = Date(timeIntervalSinceNow: 100)
         try FileManager.default.setAttributes([.modificationDate: later], ofItemAtPath: path)
-        // A file's status is cached for 5 s.
-        let end = ContinuousClock.now + .seconds(20)
         var failure: FailureKind?
-        while failure == nil, ContinuousClock.now < end {
+        try eventually("the cached status of the file has expired") {
+            readerTime.advance(by: .seconds(120))
             let key = try #require(reader.shell.contents.key(of: TaskID(0), planned.digest, job))
             reader.shell.resources.store.remove(key)
             failure = try reader.render(TaskID(0), of: planned, as: job)
+            return failure != nil
         }
         guard case .error(let reason)? = failure else {
             Issue.record("a changed file is an error, and there was \(String(describing: failure))")

@@ -2,20 +2,33 @@ import Cluster
 import Foundation
 import Journals
 import Requests
+import TestClock
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests nodes that start from a backup or from copied data and settings.
 @Suite(.tags(.sockets), .serialized) struct RestoredNodeTests {
     @Test(.timeLimit(.minutes(2))) func aClonedNodeTakesANewIdentity() async throws {
         let group = try NodeGroup()
-        let (b, a) = (try await group.start("b"), try await group.start("a"))
-        try await eventually("b sees a") { await b.members().contains { $0.id == a.id } }
-        try await Task.sleep(for: .seconds(2))
-        try FileManager.default.copyItem(atPath: group.folder + "/a", toPath: group.folder + "/copy")
+        let time = TestClock(isRunning: true)
+        let b = try await group.start("b")
+        let a = try await group.start("a", clock: time.clock)
+        try await group.waitForMembers()
+        // Other files come and go while a node runs, and so does the journal's log until its first purge.
+        a.shell.eraser.flush()
+        try FileManager.default.createDirectory(
+            atPath: group.folder + "/copy", withIntermediateDirectories: true)
+        for file in ["node.key", "journal.sqlite", "journal.sqlite-wal"] {
+            try FileManager.default.copyItem(
+                atPath: "\(group.folder)/a/\(file)", toPath: "\(group.folder)/copy/\(file)")
+        }
+        // The node with the shorter uptime gives way.
+        time.advance(by: .seconds(5))
         let copy = try await group.start("copy")
         #expect(copy.id == a.id)
         #expect(await copy.departure() == .renewed)

@@ -4,9 +4,6 @@ import Testing
 /// Tests that nodes, their clients and the data share take all time from a `NodeClock`, which tests can
 /// advance (CONTRIBUTING.md, Tests).
 @Suite struct ClockTests {
-    private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent()
-
     /// The code that reads a real clock, or waits for one.
     private static let realClocks = [
         "ContinuousClock", "SuspendingClock", "DispatchTime", "NIODeadline", "Date()", "Date.now",
@@ -32,30 +29,29 @@ import Testing
         "PostgresSession": ["ContinuousClock", "pollfd"],
     ]
 
-    private func realClocks(in text: String) -> Set<String> {
+    private func realClocks(in source: SourceText) -> Set<String> {
         // The formatter may break a line after an opening parenthesis.
-        let lines = SourceText(text).code.map { $0.drop { $0 == " " } }
+        let lines = source.code.map { $0.drop { $0 == " " } }
         let code = lines.joined()
         return Set(Self.realClocks.filter { strstr(code, $0) != nil })
     }
 
     @Test func onlyKnownFilesReadARealClock() throws {
         var found: [String: Set<String>] = [:]
-        for path in try StyleTests.files()
+        for (path, source) in try StyleTests.sources()
         where ["Sources/Node/", "Sources/Share/"].contains(where: path.hasPrefix) {
-            let file = Self.root.appending(path: path)
-            let uses = realClocks(in: try String(contentsOf: file, encoding: .utf8))
-            if !uses.isEmpty {
-                found[file.deletingPathExtension().lastPathComponent, default: []].formUnion(uses)
-            }
+            let name = URL(filePath: path).deletingPathExtension().lastPathComponent
+            for use in realClocks(in: source) { found[name, default: []].insert(use) }
         }
         #expect(found == Self.allowed, "take the time from a `NodeClock` that the caller passes")
     }
 
     @Test func realClocksAreFoundInCodeAlone() {
         #expect(
-            realClocks(in: "let end = ContinuousClock.now\nlog(Date())") == ["ContinuousClock", "Date()"])
-        #expect(realClocks(in: "state.wait(\n    atMost: span)") == ["wait(atMost:"])
-        #expect(realClocks(in: "clock.wait(on: state, atMost: span)  // not Date()") == [])
+            realClocks(in: SourceText("let end = ContinuousClock.now\nlog(Date())")) == [
+                "ContinuousClock", "Date()",
+            ])
+        #expect(realClocks(in: SourceText("state.wait(\n    atMost: span)")) == ["wait(atMost:"])
+        #expect(realClocks(in: SourceText("clock.wait(on: state, atMost: span)  // not Date()")) == [])
     }
 }

@@ -15,8 +15,6 @@ import Testing
         "EndToEndTests/KillTests.swift": 2, "EngineTests/InvarianceTests.swift": 1,
         "EngineTests/ReadAheadTests.swift": 1, "PixelTests/Reading/BlockCacheTests.swift": 1,
         "ThreadsTests/MemoryBudgetTests.swift": 1,
-        // These wait for a real clock that the node reads.
-        "NodeRuntimeTests/RestoredNodeTests.swift": 1, "WebTests/ConnectionTests.swift": 1,
     ]
 
     /// Counts the sleeps in a file. Python's string literals count too, because they hold code for browsers.

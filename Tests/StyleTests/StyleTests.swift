@@ -38,7 +38,8 @@ import Testing
         if !violations.isEmpty { Issue.record("\(violations.count) places break the style:\n\(list)") }
     }
 
-    private static func sources() throws -> [String: SourceText] {
+    /// Returns the parsed files below `Sources` by their paths.
+    static func sources() throws -> [String: SourceText] {
         try parsed.get().filter { $0.key.hasPrefix("Sources/") }
     }
 

@@ -1,4 +1,5 @@
 import Foundation
+import TestClock
 import TestSupport
 import Testing
 import Threads
@@ -72,13 +73,16 @@ import Threads
     }
 
     @Test func aSearchEndsWhenItsTimeIsUsedUp() async {
-        var (time, tested) = (SearchTime(limit: .milliseconds(1), clock: .system), 0)
+        let time = TestClock()
+        var search = SearchTime(limit: .seconds(10), clock: time.clock)
+        var tested = 0
         await #expect(throws: Problem.self) {
-            try await time.filter(Array(0..<1000)) { _ in
+            try await search.filter(Array(0..<1000)) { _ in
                 tested += 1
-                return usleep(11_000) == 0
+                time.advance(by: .seconds(4))
+                return true
             }
         }
-        #expect(tested == 1)
+        #expect(tested == 3)
     }
 }

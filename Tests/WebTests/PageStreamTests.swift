@@ -4,8 +4,11 @@ import NIOCore
 import NodeState
 import Requests
 import Sample
+import Synchronization
+import TestClock
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeRuntime
 @testable import NodeWork
@@ -30,12 +33,23 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func aPageGetsAHeartbeatEachSecond() async throws {
-        let testNode = try await WebTestNode()
+        let time = TestClock(isRunning: true)
+        let testNode = try await WebTestNode(clock: time.clock)
         let client = testNode.server.pageStream(of: [], testNode.server.members)
         let text = await received(client, until: "event: members")
         #expect(text.contains("\(testNode.node.id)"))
-        for _ in 1...2 { _ = await received(client, until: "event: alive") }
+        let heartbeats = Mutex(0)
+        let reading = Task {
+            for await bytes in client.stream where bytes == ServerSentEvent.alive {
+                heartbeats.withLock { $0 += 1 }
+            }
+        }
+        try await eventually("two more heartbeats have come") {
+            time.advance(by: .seconds(1))
+            return heartbeats.withLock { $0 >= 2 }
+        }
         client.finish()
+        await reading.value
         try await testNode.stop()
     }
 

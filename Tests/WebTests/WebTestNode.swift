@@ -9,6 +9,7 @@ import ShareNode
 import ShareWeb
 import TestSupport
 import Testing
+import Threads
 
 @testable import Web
 @testable import arbutus
@@ -25,7 +26,7 @@ final class WebTestNode {
 
     init(
         _ access: AccessRules = AccessRules(), search: SceneSearch? = nil, seeds: [Address] = [],
-        key: UInt8 = 5, maxConnections: Int = ConnectionLimit.defaultLimit
+        key: UInt8 = 5, maxConnections: Int = ConnectionLimit.defaultLimit, clock: NodeClock = .system
     ) async throws {
         folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
         var logger = Logger(label: "web test")
@@ -38,6 +39,7 @@ final class WebTestNode {
         if let search {
             (setup.search, setup.catalogues) = (search.blockingSearch, ServiceCatalogues(search))
         }
+        setup.clock = clock
         setup.makeExtension = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
         node = try ClusterNode(setup)
         clusterPort = try await node.start()

@@ -7,7 +7,7 @@ public struct DrainWatch {
     private let client: ClusterClient
     private let node: String
     /// How long to keep trying while no node answers, as during a restart.
-    var timeout = Duration.seconds(30)
+    private let timeout = Duration.seconds(30)
     /// Other nodes that can be asked when the given ones are gone.
     private var witnesses: [String: ClusterClient] = [:]
     /// Whether the node's own last report said that other nodes have confirmed all its data.

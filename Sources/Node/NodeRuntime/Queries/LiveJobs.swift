@@ -129,6 +129,9 @@ final class LiveJobs: Sendable {
         entries.withLock { $0[job].map { ($0.trace, $0.last) } }
     }
 
+    /// Returns whether a timer will send another progress event for a job.
+    func hasTimer(for job: JobID) -> Bool { entries.withLock { $0[job]?.hasTimer == true } }
+
     /// Tasks that went from one node to another in the jobs that this node coordinated.
     var steals: [NodeID: [NodeID: Int]] {
         entries.withLock { entries in
