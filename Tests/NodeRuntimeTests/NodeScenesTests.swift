@@ -209,18 +209,18 @@ import Wire
         }
         let first = try walk()
         #expect(try round(first) == 3)
-        #expect(first.places.values.flatMap(\.scenes).map(\.id).sorted() == ["a", "b"])
+        #expect(first.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["a", "b"])
         try first.close()
 
         let second = try walk()
-        #expect(second.places == first.places)
+        #expect(second.listings == first.listings)
         #expect(try round(second) == 0)
         try FileManager.default.removeItem(atPath: folder + "/scenes/a")
         _ = try TestScene.write(folder + "/scenes/c", columns: 60, rows: 50)
         #expect(try round(second) == 2, "the folder and the new scene")
-        #expect(second.places.values.flatMap(\.scenes).map(\.id).sorted() == ["b", "c"])
+        #expect(second.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["b", "c"])
         try second.close()
-        #expect(try walk().places == second.places)
+        #expect(try walk().listings == second.listings)
     }
 
     /// A file that crashes GDAL must not keep the node in a crash loop.
@@ -234,7 +234,7 @@ import Wire
         }
         let walk = try walk()
         _ = try round(walk)
-        #expect(walk.places[scene]?.scenes == [])
-        #expect(walk.places[scene]?.problem?.hasPrefix("this node crashed each time") == true)
+        #expect(walk.listings[scene]?.scenes == [])
+        #expect(walk.listings[scene]?.problem?.hasPrefix("this node crashed each time") == true)
     }
 }

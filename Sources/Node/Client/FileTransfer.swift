@@ -25,10 +25,10 @@ struct FileTransfer {
     }
 
     /// - Parameters:
-    ///   - beforePlacing: called just before the file is moved to its destination.
+    ///   - beforeMoving: called just before the file is moved to its destination.
     ///   - progress: called with the number of bytes downloaded so far.
     /// - Returns: the file's size, and whether a matching file already existed.
-    func run(beforePlacing: () -> Void = {}, progress: (Int) -> Void) async throws -> (
+    func run(beforeMoving: () -> Void = {}, progress: (Int) -> Void) async throws -> (
         bytes: Int, wasHere: Bool
     ) {
         if let size = try Self.size(path), output.checksum != nil, try matches(path, size) {
@@ -41,7 +41,7 @@ struct FileTransfer {
             let size = try Self.size(partialPath) ?? 0
             if try matches(partialPath, size) {
                 try Self.flushToDisk(partialPath)
-                beforePlacing()
+                beforeMoving()
                 guard rename(partialPath, path) == 0 else { throw Self.failure(path) }
                 return (size, false)
             }

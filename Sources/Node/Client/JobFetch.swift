@@ -42,7 +42,7 @@ public struct JobFetch: Sendable {
     private let job: String
     private let folder: String
     /// The files that an earlier attempt has put into the folder. A retry may replace them.
-    private let placed = PlacedFiles()
+    private let moved = MovedFiles()
     private let willMoveFile: @Sendable (String) -> Void
     /// Several fetches can share one selector. If it is nil, each fetch requests the member list itself.
     public var replicaSelector: ReplicaSelector?
@@ -166,8 +166,8 @@ public struct JobFetch: Sendable {
         let replica = selector?.choose(for: output)
         do {
             let (bytes, wasHere) = try await FileTransfer(replica?.client ?? client, output, to: path).run(
-                beforePlacing: {
-                    if placed.names.withLock({ $0.insert(name).inserted }) { willMoveFile(name) }
+                beforeMoving: {
+                    if moved.names.withLock({ $0.insert(name).inserted }) { willMoveFile(name) }
                 },
                 progress: { counter.set($0, of: name) })
             counter.set(bytes, of: name, isDone: true)
@@ -179,7 +179,7 @@ public struct JobFetch: Sendable {
         }
     }
 
-    private final class PlacedFiles: Sendable {
+    private final class MovedFiles: Sendable {
         let names = Mutex<Set<String>>([])
     }
 

@@ -103,9 +103,9 @@ package final class ClusterScenes: Sendable {
         let cachedLists = state.withLock { $0.cachedLists }
         let due = others.filter { cachedLists[$0].map { now - $0.fetched > Self.cacheLifetime } ?? true }
         guard !due.isEmpty else { return }
-        DispatchQueue.concurrentPerform(iterations: due.count) { place in
-            let copy = ask(due[place], before: cachedLists[due[place]]?.list)
-            state.withLock { $0.cachedLists[due[place]] = copy }
+        DispatchQueue.concurrentPerform(iterations: due.count) { index in
+            let copy = ask(due[index], before: cachedLists[due[index]]?.list)
+            state.withLock { $0.cachedLists[due[index]] = copy }
         }
     }
 

@@ -12,8 +12,8 @@ extension ClusterServices {
             let others = try answer(of: node, to: ServiceQuestion(asksStates: true))?.states ?? []
             states += others.filter { other in !states.contains { $0.name == other.name } }
             let open = Set(others.filter { $0.obstacle == nil }.map(\.name))
-            for place in states.indices where open.contains(states[place].name) {
-                states[place].obstacle = nil
+            for index in states.indices where open.contains(states[index].name) {
+                states[index].obstacle = nil
             }
         }
         return states

@@ -99,9 +99,9 @@ package final class DiskScenes: Sendable {
     private func publish(_ scanner: SceneScanner, isWhole: Bool) {
         var scenes: [FoundScene] = []
         var problems: [SceneProblem] = []
-        for (path, place) in scanner.places.sorted(by: { $0.key < $1.key }) {
-            scenes += place.scenes
-            if let reason = place.problem { problems.append(SceneProblem(path: path, reason: reason)) }
+        for (path, listing) in scanner.listings.sorted(by: { $0.key < $1.key }) {
+            scenes += listing.scenes
+            if let reason = listing.problem { problems.append(SceneProblem(path: path, reason: reason)) }
         }
         let time = UInt64(max(0, clock.unixTime) * 1e6)
         let (old, new) = list.withLock { list in

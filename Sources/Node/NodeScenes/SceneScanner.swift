@@ -6,7 +6,7 @@ package import Threads
 /// Scans a node's shared folders (scene roots) for scenes, and keeps an index on disk so that only changed
 /// paths are read again. It is not thread-safe.
 package final class SceneScanner {
-    private(set) var places: [String: ListedPath] = [:]
+    private(set) var listings: [String: ListedPath] = [:]
     private let roots: [String]
     /// The node's own folders and the system folders, which are skipped.
     private let skipped: Set<String>
@@ -53,11 +53,11 @@ package final class SceneScanner {
     func loadIndex() throws {
         let decoder = JSONDecoder()
         try index.load { path, bytes in
-            guard let place = try? decoder.decode(ListedPath.self, from: bytes) else { return }
-            places[path] = place
+            guard let listing = try? decoder.decode(ListedPath.self, from: bytes) else { return }
+            listings[path] = listing
         }
         guard let crashingPath = crashMarker.crashingPath else { return }
-        places[crashingPath] = reader.skipped(
+        listings[crashingPath] = reader.skipped(
             crashingPath,
             because:
                 "this node crashed each time it read \(crashingPath); replace the file, or move it elsewhere")
@@ -74,22 +74,22 @@ package final class SceneScanner {
         var waiting = roots
         while let path = waiting.popLast() {
             guard !skipped.contains(path), seen.insert(path).inserted else { continue }
-            let known = places[path]
-            var place = known.flatMap { ListingReader.isCurrent($0, at: path) ? $0 : nil }
+            let known = listings[path]
+            var listing = known.flatMap { ListingReader.isCurrent($0, at: path) ? $0 : nil }
             var seconds: Double?
-            if place == nil {
+            if listing == nil {
                 let began = Self.processorSeconds
                 let new = read(path)
                 seconds = Self.processorSeconds - began
                 if new != known { unsaved.insert(path) }
-                places[path] = new
-                place = new
+                listings[path] = new
+                listing = new
             }
-            for name in place?.inner ?? [] { waiting.append(path == "/" ? "/\(name)" : "\(path)/\(name)") }
+            for name in listing?.inner ?? [] { waiting.append(path == "/" ? "/\(name)" : "\(path)/\(name)") }
             guard shouldContinue(seconds) else { return false }
         }
-        for path in places.keys.filter({ !seen.contains($0) }) {
-            places[path] = nil
+        for path in listings.keys.filter({ !seen.contains($0) }) {
+            listings[path] = nil
             removedPaths.append(path)
         }
         return true
@@ -104,7 +104,9 @@ package final class SceneScanner {
     func keep() throws {
         let encoder = JSONEncoder()
         var changed: [String: Data] = [:]
-        for path in unsaved { if let place = places[path] { changed[path] = try encoder.encode(place) } }
+        for path in unsaved {
+            if let listing = listings[path] { changed[path] = try encoder.encode(listing) }
+        }
         defer {
             unsaved = []
             removedPaths = []

@@ -5,7 +5,7 @@ public struct ShareStatus: Codable, Equatable, Sendable {
     /// The server's version, such as `PostgreSQL 15.18`
     public var server: String
     /// Database, host and port.
-    public var place: String
+    public var location: String
     /// The database role of the connection.
     public var user: String
     public var isEncrypted: Bool
@@ -20,6 +20,11 @@ public struct ShareStatus: Codable, Equatable, Sendable {
     /// A message with a remedy for each problem found.
     public var problems: [String] = []
 
+    private enum CodingKeys: String, CodingKey {
+        case server, user, isEncrypted, version, requests, nodes, overlaysWaiting, problems
+        case location = "place"
+    }
+
     /// Connects and inspects the database without changing it.
     ///
     /// - Throws: `DatabaseError` that says why there is no connection, and what to do.
@@ -31,7 +36,7 @@ public struct ShareStatus: Codable, Equatable, Sendable {
     init(_ session: PostgresSession) throws {
         let number = session.serverVersion
         server = "PostgreSQL \(number / 10_000).\(number % 10_000)"
-        place = session.place
+        location = session.location
         user = session.user
         isEncrypted = session.isEncrypted
         version = try ShareSchema.version(in: session)

@@ -94,12 +94,12 @@ public struct EntryFilter: Sendable {
     private static func has(_ text: [UInt8], _ word: [UInt8]) -> Bool {
         guard let first = word.first else { return true }
         return text.withUnsafeBytes { text in
-            var place = 0
-            while let start = text.baseAddress, place + word.count <= text.count,
-                let found = memchr(start + place, Int32(first), text.count - word.count + 1 - place)
+            var offset = 0
+            while let start = text.baseAddress, offset + word.count <= text.count,
+                let found = memchr(start + offset, Int32(first), text.count - word.count + 1 - offset)
             {
                 if memcmp(found, word, word.count) == 0 { return true }
-                place = UnsafeRawPointer(found) - start + 1
+                offset = UnsafeRawPointer(found) - start + 1
             }
             return false
         }

@@ -53,7 +53,7 @@ struct ShareStatusCommand: ParsableCommand {
         let order = ["waiting", "running", "complete", "partial", "failed", "cancelled"]
         let counts = order.compactMap { state in status.requests[state].map { "\($0) \(state)" } }
         var rows = [
-            ("Database", "\(status.place), as \(status.user)"),
+            ("Database", "\(status.location), as \(status.user)"),
             ("Server", status.server + (status.isEncrypted ? ", encrypted" : ", not encrypted")),
             ("Nodes", status.nodes.isEmpty ? "none" : status.nodes.joined(separator: ", ")),
             ("Requests", counts.isEmpty ? "none" : counts.joined(separator: ", ")),

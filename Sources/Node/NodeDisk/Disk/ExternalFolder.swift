@@ -9,8 +9,10 @@ package struct ExternalFolder: Sendable {
 
     /// - Parameter mounts: returns the current mount table.
     package init(_ path: String, _ mounts: @escaping @Sendable () -> MountTable = { .now() }) {
-        let place = URL(filePath: path).standardizedFileURL.path
-        self.path = place.count > 1 && place.hasSuffix("/") ? String(place.dropLast()) : place
+        let standardized = URL(filePath: path).standardizedFileURL.path
+        self.path =
+            standardized.count > 1 && standardized.hasSuffix("/")
+            ? String(standardized.dropLast()) : standardized
         self.mounts = mounts
     }
 

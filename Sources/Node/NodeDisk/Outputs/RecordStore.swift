@@ -35,8 +35,8 @@ package struct RecordStore {
     package func keep(_ header: JobHeader, content: (Digest) throws -> [UInt8]?) throws {
         let job = header.id
         let digests = header.files?.contents ?? []
-        for place in ["\(folder)/records", path(job, "")] where mkdir(place, 0o755) == 0 {
-            ExternalFolder.inheritReadAccess(place, as: folder)
+        for created in ["\(folder)/records", path(job, "")] where mkdir(created, 0o755) == 0 {
+            ExternalFolder.inheritReadAccess(created, as: folder)
         }
         for digest in digests where access(path(job, "\(digest.hash)"), F_OK) != 0 {
             if let bytes = try content(digest) { try write(bytes, to: path(job, "\(digest.hash)")) }

@@ -58,13 +58,13 @@ package struct CopyTracker {
 
     /// Returns the jobs whose copies are due for a check, and forgets all that are not in `jobs`.
     ///
-    /// - Parameter place: returns the relative path and the URL of a job's copy.
+    /// - Parameter destination: returns the relative path and the URL of a job's copy.
     package mutating func due(
-        _ jobs: [JobHeader], now: Time, _ place: (JobHeader) -> (name: String, address: String)?
+        _ jobs: [JobHeader], now: Time, _ destination: (JobHeader) -> (name: String, address: String)?
     ) -> [JobHeader] {
         var (remaining, due): ([JobID: Entry], [JobHeader]) = ([:], [])
         for job in jobs where !job.isLive {
-            guard let (name, address) = place(job) else { continue }
+            guard let (name, address) = destination(job) else { continue }
             var entry = entries[job.id]
             if entry?.name != name {
                 let state = copied.contains(name) ? StorageCopyStatus.State.copied : .waiting

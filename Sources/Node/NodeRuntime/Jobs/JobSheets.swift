@@ -46,9 +46,9 @@ public struct JobSheets: Sendable {
         }
         let sheets = cut.sheets.compactMap { sheet -> SheetView? in
             let key = Digest(hexadecimal: sheet.key)
-            let place = cut.position(of: sheet.number)
+            let position = cut.position(of: sheet.number)
             return best(byNumber[sheet.number, default: []].filter { $0.origin?.key == .sheet(key) })
-                .map { SheetView(job: $0, column: place.column, row: place.row) }
+                .map { SheetView(job: $0, column: position.column, row: position.row) }
         }
         guard sheets.count == cut.sheets.count || job.outputs == nil else {
             throw RuntimeError(

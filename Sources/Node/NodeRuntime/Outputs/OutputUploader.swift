@@ -131,13 +131,15 @@ final class OutputUploader: Sendable {
         let parent = { @Sendable (job: JobHeader) in
             job.origin?.kind == .partition ? job.origin.flatMap { byID[$0.parent] } : job
         }
-        let place = { @Sendable (job: JobHeader) in parent(job).flatMap { self.place(of: job, in: $0) } }
+        let destination = { @Sendable (job: JobHeader) in
+            parent(job).flatMap { self.destination(of: job, in: $0) }
+        }
         let (due, before) = tracker.withLock { tracker in
             let before = tracker.copied
-            return (tracker.due(jobs, now: clock.now, place), before)
+            return (tracker.due(jobs, now: clock.now, destination), before)
         }
         for job in due where !isClosing.isSet {
-            guard let parent = parent(job), let address = place(job)?.address else { continue }
+            guard let parent = parent(job), let address = destination(job)?.address else { continue }
             let statuses = await replicaStatuses(of: job, at: address, cluster)
             let ownPartitions = partitions[job.id] ?? []
             var turn = CopyTracker.turn(of: localID, among: job.outputReplicas, statuses: statuses)
@@ -187,7 +189,7 @@ final class OutputUploader: Sendable {
         return false
     }
 
-    private func place(of job: JobHeader, in parent: JobHeader) -> (name: String, address: String)? {
+    private func destination(of job: JobHeader, in parent: JobHeader) -> (name: String, address: String)? {
         parent.state.outcome.outputs.map { outputs in
             let folder = OutputCopy.folder(of: outputs, parent.id)
             let name = folder + (job.id == parent.id ? [] : ["\(job.id)"])

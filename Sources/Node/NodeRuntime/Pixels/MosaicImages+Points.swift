@@ -26,7 +26,7 @@ extension MosaicImages {
             !plan.makesTables
         else { return nil }
         return try pool.run { [self] context in
-            let (pixel, place) = try Self.pixel(longitude, latitude, plan.grid)
+            let (pixel, point) = try Self.pixel(longitude, latitude, plan.grid)
             let values = try shown.indices.map { number in
                 var value = Float.nan
                 switch sources[number] {
@@ -44,7 +44,7 @@ extension MosaicImages {
             }
             return PointAnswer(
                 longitude: longitude, latitude: latitude, column: pixel.x, row: pixel.y,
-                crs: "\(plan.grid.crs)", x: place.x, y: place.y,
+                crs: "\(plan.grid.crs)", x: point.x, y: point.y,
                 task: plan.isSeries ? nil : plan.tasks.first { $0.window.contains(pixel) }?.number,
                 isFinished: header.state.outcome.outputs != nil,
                 values: sources.keys.sorted().map {
@@ -59,12 +59,12 @@ extension MosaicImages {
     /// - Throws: `PointOutside`; `RasterError` when PROJ cannot transform the coordinates.
     private static func pixel(
         _ longitude: Double, _ latitude: Double, _ grid: Grid
-    ) throws -> (PixelWindow, place: (x: Double, y: Double)) {
+    ) throws -> (PixelWindow, point: (x: Double, y: Double)) {
         let transform = try CoordinateTransform(from: .wgs84, to: grid.crs)
-        guard let place = transform.point(x: longitude, y: latitude, on: grid),
-            let pixel = grid.pixel(at: place)
+        guard let point = transform.point(x: longitude, y: latitude, on: grid),
+            let pixel = grid.pixel(at: point)
         else { throw PointOutside(longitude: longitude, latitude: latitude) }
-        return (pixel, place)
+        return (pixel, point)
     }
 
     /// Explains a pixel of each output from the scenes, with a warning if this node cannot read them.

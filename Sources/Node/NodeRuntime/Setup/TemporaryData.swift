@@ -7,19 +7,19 @@ public struct TemporaryData: Sendable {
 
     /// Creates the folder in the first writable location with file locks, which the journal needs.
     ///
-    /// - Throws: `RuntimeError` when no place can be written.
+    /// - Throws: `RuntimeError` when no folder can be written.
     public init() throws {
         let environment = ProcessInfo.processInfo.environment
         let named = ["SLURM_TMPDIR", "TMPDIR"].compactMap { environment[$0] }.filter { $0.hasPrefix("/") }
-        let places = named + ["/tmp", "/dev/shm"]
-        for place in places.filter({ FolderLock.refusal(at: $0) == nil }) + places {
-            let path = "\(place)/arbutus-node-\(String(UInt64.random(in: 0 ... .max), radix: 16))"
+        let folders = named + ["/tmp", "/dev/shm"]
+        for folder in folders.filter({ FolderLock.refusal(at: $0) == nil }) + folders {
+            let path = "\(folder)/arbutus-node-\(String(UInt64.random(in: 0 ... .max), radix: 16))"
             guard mkdir(path, 0o700) == 0 else { continue }
             self.path = path
             return
         }
         throw RuntimeError(
-            "cannot create a folder in \(places.joined(separator: ", ")); set TMPDIR to a writable one"
+            "cannot create a folder in \(folders.joined(separator: ", ")); set TMPDIR to a writable one"
         )
     }
 

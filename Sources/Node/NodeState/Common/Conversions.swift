@@ -43,16 +43,16 @@ extension JobPlan {
     /// - Parameters:
     ///   - digest: the digest of the encoded plan.
     ///   - size: the size of the encoded plan in bytes.
-    ///   - places: the groups of input files, with the nodes that can read them.
+    ///   - sceneGroups: the groups of input files, with the nodes that can read them.
     package init(
         _ content: JobContent, _ job: RenderPlan, digest: Digest, size: Int = 0,
-        places: [InputLocality.SceneGroup]
+        sceneGroups: [InputLocality.SceneGroup]
     ) {
         let estimates = content.estimates(of: job)
         let shared = job.memoryNeed.minimum - job.memoryNeed.worker + JobContent.decodingMemory(bytes: size)
-        let groups = places.enumerated().map { number, place in
+        let groups = sceneGroups.enumerated().map { number, group in
             InputGroup(
-                provider: NodeID(short: place.provider), readers: place.readers.map(NodeID.init(short:)),
+                provider: NodeID(short: group.provider), readers: group.readers.map(NodeID.init(short:)),
                 bytes: estimates.map { $0.bytesByGroup[number] ?? 0 })
         }
         let tasks = zip(job.keys, estimates).map { key, estimate in

@@ -119,12 +119,12 @@ extension ClusterWarning {
         if let mistake = membership.addressConflict {
             let way = mistake.instead.map { "Others reach this node at \($0) instead" }
             let other = name(mistake.other)
-            let place =
+            let conflict =
                 mistake.isAnswered
                 ? "where node \(other) answers"
                 : "the same address as node \(other), but no node answers there"
             texts.append(
-                "This node is set to advertise \(mistake.address), \(place). "
+                "This node is set to advertise \(mistake.address), \(conflict). "
                     + "\(way ?? "Others cannot reach this node there"). Correct cluster.advertise, and "
                     + "restart "
                     + "this node.")

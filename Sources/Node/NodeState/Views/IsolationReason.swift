@@ -76,14 +76,14 @@ package final class MissedDials: Sendable {
                     + Self.explain(refusal, by: Self.list(refusals.map(\.key.text))),
                 isShutOut: refusals.contains { now - $0.value.since >= Self.timeout })
         }
-        let places = missed.map { address, miss in
+        let attempts = missed.map { address, miss in
             let isStranger = miss.failure == .handshake(.noCommonKey)
             return "\(address) (\(isStranger ? "a node with another cluster key" : "\(miss.failure)"))"
         }
         return IsolationReason(
             reason:
-                "This node is alone: it found no other node at \(Self.list(places)). It keeps trying; start "
-                + "a node there, or correct cluster.seeds.",
+                "This node is alone: it found no other node at \(Self.list(attempts)). It keeps trying; "
+                + "start a node there, or correct cluster.seeds.",
             isShutOut: false)
     }
 

@@ -52,11 +52,12 @@ struct SheetPlanner: Sendable {
             guard let cut = whole.cut, cut.sheets.contains(where: { $0.number == sheet.number }) else {
                 throw RuntimeError("its plan has no such sheet")
             }
-            let place = cut.position(of: sheet.number)
+            let position = cut.position(of: sheet.number)
             var request = whole.request
             (request.sheets, request.found) = (nil, request.found.map { _ in [] })
-            request.sheet = SheetPart(plan: "\(plan.hash)", window: place.window, side: cut.side)
-            request.title = SheetPosition.title(column: place.column, row: place.row, in: request.jobTitle)
+            request.sheet = SheetPart(plan: "\(plan.hash)", window: position.window, side: cut.side)
+            request.title = SheetPosition.title(
+                column: position.column, row: position.row, in: request.jobTitle)
             let digest = try contents.keep(try request.jobContent(), of: job)
             post(.sheetPrepared(job, sheet, title: request.jobTitle, request: digest))
         } catch {

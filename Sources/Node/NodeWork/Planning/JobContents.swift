@@ -26,19 +26,19 @@ package final class JobContents: Sendable {
         init(_ content: JobContent, _ digest: Digest, size: Int = 0, _ scenes: SceneLocator? = nil) {
             self.content = content
             renderPlan = content.job
-            var places = content.inputLocality.groups
+            var groups = content.inputLocality.groups
             var lacksFiles = false
-            for (number, place) in places.enumerated() {
-                guard let scenes, !(place.readers + [place.provider]).contains(scenes.localID.short) else {
+            for (number, group) in groups.enumerated() {
+                guard let scenes, !(group.readers + [group.provider]).contains(scenes.localID.short) else {
                     continue
                 }
-                if scenes.findsQuickly(place.samples) {
-                    places[number].readers.append(scenes.localID.short)
+                if scenes.findsQuickly(group.samples) {
+                    groups[number].readers.append(scenes.localID.short)
                 } else {
                     lacksFiles = true
                 }
             }
-            plan = JobPlan(content, renderPlan, digest: digest, size: size, places: places)
+            plan = JobPlan(content, renderPlan, digest: digest, size: size, sceneGroups: groups)
             readsPeers = lacksFiles
         }
     }

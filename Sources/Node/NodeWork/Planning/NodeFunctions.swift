@@ -148,10 +148,11 @@ package final class NodeFunctions: Sendable {
     {
         var values = [Float](repeating: .nan, count: window.count)
         for sheet in cut.sheets {
-            let place = cut.position(of: sheet.number).window
+            let sheetWindow = cut.position(of: sheet.number).window
             let scaledSheet = PixelWindow(
-                x: place.x / scale, y: place.y / scale, width: (place.width + scale - 1) / scale,
-                height: (place.height + scale - 1) / scale)
+                x: sheetWindow.x / scale, y: sheetWindow.y / scale,
+                width: (sheetWindow.width + scale - 1) / scale,
+                height: (sheetWindow.height + scale - 1) / scale)
             let part = scaledSheet.intersection(window)
             guard !part.isEmpty else { continue }
             let key = ChildKey.sheet(Digest(hexadecimal: sheet.key))

@@ -341,8 +341,9 @@ struct SceneAbsent: Error, CustomStringConvertible {
             others == 0
             ? "and no other node is reachable"
             : "and none of the \(others) other nodes has it below its scene_roots"
-        let place = isOutside ? "it is outside the scene_roots of" : "it is not on"
-        return "cannot read \(file): \(place) node \(localID), \(rest); check the path, or add its folder to "
+        let absence = isOutside ? "it is outside the scene_roots of" : "it is not on"
+        return
+            "cannot read \(file): \(absence) node \(localID), \(rest); check the path, or add its folder to "
             + "work.scene_roots of the node that has it"
             + (dead.first.map {
                 ". Node \($0) is offline; if it has the file, start that node and resume the job"

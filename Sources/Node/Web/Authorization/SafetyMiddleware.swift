@@ -21,8 +21,8 @@ struct SafetyMiddleware<Context: RequestContext>: RouterMiddleware {
         // The pages use relative URLs, so a reverse proxy's path prefix needs a trailing slash.
         var response =
             request.uri.path == base && !base.isEmpty ? .redirect(to: "/") : try await next(request, context)
-        if let place = response.headers[.location], place.hasPrefix("/") {
-            response.headers[.location] = base + place
+        if let location = response.headers[.location], location.hasPrefix("/") {
+            response.headers[.location] = base + location
         }
         response.headers[.contentSecurityPolicy] = Self.policy
         response.headers[.xContentTypeOptions] = "nosniff"

@@ -25,10 +25,10 @@ extension WebServer {
         }
         router.get("artifacts/:id/sheets/:place/:file") { request, context in
             let job = try await self.job(context)
-            let place = try context.parameters.require("place")
+            let cell = try context.parameters.require("place")
             let sheets = try await self.withGatewayErrors { try await self.node.sheets.all(of: job) }
-            guard let sheet = sheets.first(where: { "\($0.column)-\($0.row)" == place }) else {
-                throw Problem(.notFound, "job \(job.id) has no sheet \(place.prefix(20))")
+            guard let sheet = sheets.first(where: { "\($0.column)-\($0.row)" == cell }) else {
+                throw Problem(.notFound, "job \(job.id) has no sheet \(cell.prefix(20))")
             }
             return try await self.artifact(of: sheet.job, request, context)
         }

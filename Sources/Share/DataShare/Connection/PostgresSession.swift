@@ -74,7 +74,7 @@ final class PostgresSession {
     var isEncrypted: Bool { PQsslInUse(handle) == 1 }
 
     /// The database, host and port for messages, such as `team on db.example.org, port 5432`.
-    var place: String {
+    var location: String {
         let parts = [PQdb(handle), PQhost(handle), PQport(handle)].map {
             $0.map { String(cString: $0) } ?? ""
         }

@@ -68,8 +68,8 @@ public enum EntryFile {
             collector.joinsParts = file.kind == .gpx
             for var layer in file.layers {
                 if layer.crs != nil { layer = try projection(layer) }
-                for place in layer.features.indices where file.kind == .geoJSON {
-                    layer.features[place].attributes = fields(ofGeoJSON: layer.features[place], &collector)
+                for index in layer.features.indices where file.kind == .geoJSON {
+                    layer.features[index].attributes = fields(ofGeoJSON: layer.features[index], &collector)
                 }
                 try collector.add(layer)
             }

@@ -62,24 +62,25 @@ struct EntryCollector {
 
     /// Adds an entry, or skips it if its shape is invalid.
     ///
-    /// - Parameter place: the feature's position in the file for messages, such as `line 12`.
-    mutating func add(_ shape: Entry.Shape, _ fields: [Field], at place: @autoclosure () -> String) throws {
+    /// - Parameter position: the feature's position in the file for messages, such as `line 12`.
+    mutating func add(_ shape: Entry.Shape, _ fields: [Field], at position: @autoclosure () -> String) throws
+    {
         guard entries.count < EntryLimits.entries else {
             throw EntryError("it has more than \(EntryLimits.entries) entries; split the file")
         }
         var checked: Entry.Shape
         do { checked = try shape.checked() } catch {
-            skip("\(place()): \(error)")
+            skip("\(position()): \(error)")
             return
         }
         let count = checked.pointCount
         if count > Entry.pointLimit {
             guard let thinned = checked.thinned(to: Entry.pointLimit) else {
-                return skip("\(place()) has \(count) points, more than \(Entry.pointLimit); split it")
+                return skip("\(position()) has \(count) points, more than \(Entry.pointLimit); split it")
             }
             checked = thinned
             warn(
-                "The shape of \(place()) has \(count) points; \(thinned.pointCount) were kept."
+                "The shape of \(position()) has \(count) points; \(thinned.pointCount) were kept."
             )
         }
         var entry = Entry(name: "", shape: checked)
@@ -89,7 +90,7 @@ struct EntryCollector {
                 guard joinsParts else {
                     warn(
                         "Two entries have the id \(id.uuidString.lowercased()); the second one got a new id.")
-                    return append(&entry, assigned, place())
+                    return append(&entry, assigned, position())
                 }
                 try entries[former].shape = Entry.Shape.several([entries[former].shape, checked]).checked()
                 return
@@ -97,34 +98,35 @@ struct EntryCollector {
             entry.id = id
             indexByID[id] = entries.count
         }
-        append(&entry, assigned, place())
+        append(&entry, assigned, position())
     }
 
-    private mutating func append(_ entry: inout Entry, _ fields: AssignedFields, _ place: String) {
-        entry.name = truncated(fields[.name]?.tidyLine ?? "", to: Entry.nameLimit, "name", place)
+    private mutating func append(_ entry: inout Entry, _ fields: AssignedFields, _ position: String) {
+        entry.name = truncated(fields[.name]?.tidyLine ?? "", to: Entry.nameLimit, "name", position)
         var notes = fields.others.map { "\($0.name): \($0.value)" }
         if let id = fields[.id], UUID(uuidString: id) == nil { notes.insert("id: \(id)", at: 0) }
         if let note = fields[.note] { notes.insert(note, at: 0) }
         entry.creator = fields[.creator]?.tidyLine ?? ""
         entry.isShared = ["true", "1", "yes", "t"].contains(fields[.shared]?.lowercased())
-        if let date = fields.date { setDate(date, &entry, &notes, place) }
-        entry.note = truncated(notes.joined(separator: "\n").tidyLines, to: Entry.noteLimit, "note", place)
+        if let date = fields.date { setDate(date, &entry, &notes, position) }
+        entry.note = truncated(notes.joined(separator: "\n").tidyLines, to: Entry.noteLimit, "note", position)
         entries.append(entry)
     }
 
-    private mutating func truncated(_ text: String, to limit: Int, _ what: String, _ place: String) -> String
+    private mutating func truncated(_ text: String, to limit: Int, _ what: String, _ position: String)
+        -> String
     {
         guard text.utf8.count > limit, text.count > limit else { return text }
-        warn("The \(what) of \(place) has more than \(limit) characters; the rest was left out.")
+        warn("The \(what) of \(position) has more than \(limit) characters; the rest was left out.")
         return String(text.prefix(limit - 1)) + "…"
     }
 
     private mutating func setDate(
-        _ text: String, _ entry: inout Entry, _ notes: inout [String], _ place: String
+        _ text: String, _ entry: inout Entry, _ notes: inout [String], _ position: String
     ) {
         guard let date = DateText(text), var value = date.value() else {
             warn(
-                "Not a date: “\(text.tidyLine.prefix(40))” (\(place)). It was added to the note; "
+                "Not a date: “\(text.tidyLine.prefix(40))” (\(position)). It was added to the note; "
                     + "use 2024-07-01.")
             notes.append("date: \(text)")
             return
@@ -223,15 +225,15 @@ struct EntryCollector {
                 continue
             case .style: continue
             }
-            let place = meaning.role.rawValue
-            guard let former = assigned.values[place] else {
-                assigned.values[place] = (meaning.rank, field)
+            let role = meaning.role.rawValue
+            guard let former = assigned.values[role] else {
+                assigned.values[role] = (meaning.rank, field)
                 continue
             }
             if former.field.value == field.value { continue }
             let isBetter = meaning.rank < former.rank
             assigned.others.append(isBetter ? former.field : field)
-            if isBetter { assigned.values[place] = (meaning.rank, field) }
+            if isBetter { assigned.values[role] = (meaning.rank, field) }
         }
         return assigned
     }

@@ -52,12 +52,12 @@ struct NameColumn {
         for field in fields {
             let value = field.value.trimmingCharacters(in: .whitespacesAndNewlines)
             guard !value.isEmpty else { continue }
-            let place = columnIndices[field.name] ?? columns.count
-            if place == columns.count {
-                columnIndices[field.name] = place
+            let index = columnIndices[field.name] ?? columns.count
+            if index == columns.count {
+                columnIndices[field.name] = index
                 columns.append(Column(name: field.name, kind: AttributeNames.nameKind(field.name)))
             }
-            columns[place].add(value)
+            columns[index].add(value)
         }
     }
 

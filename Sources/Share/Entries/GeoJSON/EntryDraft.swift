@@ -119,8 +119,8 @@ extension EntryDraft.Attachment {
     /// Parses `{"file":DIGEST,"name":…}`, or an object whose `href` is `/entries/files/DIGEST/NAME`.
     fileprivate init(_ json: Json, _ member: String) throws {
         let parts = json["href"]?.string?.split(separator: "/").map(String.init) ?? []
-        let place = parts.firstIndex(of: "files").map { $0 + 1 }
-        let digest = json["file"]?.string ?? place.flatMap { $0 < parts.count ? parts[$0] : nil }
+        let digestIndex = parts.firstIndex(of: "files").map { $0 + 1 }
+        let digest = json["file"]?.string ?? digestIndex.flatMap { $0 < parts.count ? parts[$0] : nil }
         guard let digest, digest.utf8.count == 64,
             digest.utf8.allSatisfy({ (48...57).contains($0) || (97...102).contains($0) })
         else { throw EntryError("“\(member)” has no “file” with the checksum returned by the upload") }

@@ -117,7 +117,7 @@ struct ExifBlock: Equatable {
 extension [UInt8] {
     /// Appends a number with its highest byte first.
     mutating func appendBigEndian(_ value: Int, _ size: Int) {
-        for place in (0..<size).reversed() { append(UInt8(value >> (8 * place) & 0xFF)) }
+        for byte in (0..<size).reversed() { append(UInt8(value >> (8 * byte) & 0xFF)) }
     }
 
     fileprivate mutating func field(_ tag: Int, type: Int, count: Int, _ value: Int) {
@@ -140,9 +140,9 @@ private struct TiffFields {
     }
 
     /// Reads the integer at an offset in the block; nil if out of bounds.
-    func number(_ place: Int, _ size: Int) -> Int? {
-        guard place >= 0, place + size <= bytes.count else { return nil }
-        let slice = bytes[(bytes.startIndex + place)..<(bytes.startIndex + place + size)]
+    func number(_ offset: Int, _ size: Int) -> Int? {
+        guard offset >= 0, offset + size <= bytes.count else { return nil }
+        let slice = bytes[(bytes.startIndex + offset)..<(bytes.startIndex + offset + size)]
         return (isBigEndian ? Array(slice) : slice.reversed()).reduce(0) { $0 << 8 | Int($1) }
     }
 
@@ -151,7 +151,7 @@ private struct TiffFields {
         let count = min(number(start, 2) ?? 0, 1000)
         let offsets = (0..<count).map { start + 2 + 12 * $0 }
         return Dictionary(
-            offsets.compactMap { place in number(place, 2).map { ($0, place) } },
+            offsets.compactMap { offset in number(offset, 2).map { ($0, offset) } },
             uniquingKeysWith: { first, _ in first })
     }
 

@@ -85,16 +85,16 @@ struct JpegPhoto {
     private mutating func copyScanData() {
         let start = offset
         offset = bytes.withUnsafeBufferPointer { bytes in
-            var place = start
-            while place < bytes.count {
-                guard bytes[place] == 0xFF else {
-                    place += 1
+            var end = start
+            while end < bytes.count {
+                guard bytes[end] == 0xFF else {
+                    end += 1
                     continue
                 }
-                guard place + 1 < bytes.count else { return bytes.count }
-                let next = bytes[place + 1]
-                if next != 0, !(0xD0...0xD7).contains(next), next != 0xFF { return place }
-                place += next == 0xFF ? 1 : 2
+                guard end + 1 < bytes.count else { return bytes.count }
+                let next = bytes[end + 1]
+                if next != 0, !(0xD0...0xD7).contains(next), next != 0xFF { return end }
+                end += next == 0xFF ? 1 : 2
             }
             return bytes.count
         }

@@ -66,8 +66,8 @@ public struct EntryIndex: Sendable {
             ($1.record.updated, $1.name) < ($0.record.updated, $0.name)
         }
         guard current.count > 1 else { return current }
-        return current.enumerated().filter { place, version in
-            !current[..<place].contains { $0.record.entry == version.record.entry }
+        return current.enumerated().filter { index, version in
+            !current[..<index].contains { $0.record.entry == version.record.entry }
         }.map(\.element)
     }
 
