@@ -2,8 +2,10 @@ import Blobs
 import Cluster
 import Foundation
 import Synchronization
+import TestClock
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeDisk
 
@@ -23,7 +25,7 @@ import Testing
         DiskMonitor(
             probes: probes, store: store,
             first: DiskMonitor.Report(disks: DiskStates(folderID: folderID), freeBytes: 0),
-            logger: log.logger("node"),
+            clock: .system, logger: log.logger("node"),
             report: { [self] report in reports.withLock { $0.append(report.disks) } },
             replaced: { [self] folder in replaced.withLock { $0.append(folder) } })
     }
@@ -107,12 +109,14 @@ import Testing
         #expect(reports.withLock { $0 } == [])
     }
 
-    @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async throws {
-        let measurement = DiskMeasurement<Int>(life: .zero, timeout: .milliseconds(50))
-        try await eventually("the first value is measured") { await measurement.value { 1 } != nil }
+    @Test(.timeLimit(.minutes(1))) func aMeasurementOfAHungDiskGivesTheLastValue() async {
+        let time = TestClock(isRunning: true)
+        let measurement = DiskMeasurement<Int>(life: .zero, timeout: .seconds(3600), clock: time.clock)
+        #expect(await measurement.value { 1 } == 1)
         let gate = DispatchSemaphore(value: 0)
         for _ in 0..<3 {
             let value = await measurement.value {
+                time.advance(by: .seconds(3600))
                 gate.wait()
                 return 2
             }

@@ -4,11 +4,13 @@ import Journals
 import Requests
 import TestSupport
 import Testing
+import Threads
 import Wire
 
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests that the files of a finished job return after a later run has failed.
 @Suite(.tags(.sockets)) struct FinishedJobTests {
@@ -37,7 +39,7 @@ import Wire
                 id: job, title: complete.title, request: complete.request, termState: termState,
                 state: RunState(
                     run: RunID(2), outcome: .partial(done: 0, outputs: nil), author: termState.term)))
-        let journal = try Journal(path: group.folder + "/a/journal.sqlite")
+        let journal = try Journal(path: group.folder + "/a/journal.sqlite", clock: .system)
         let row = try #require(try journal.jobs().first { $0.id == job.bytes })
         try journal.setJob(Journal.Job(id: row.id, header: failed, finished: row.finished))
         try journal.close()

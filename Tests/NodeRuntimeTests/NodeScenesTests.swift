@@ -10,8 +10,10 @@ import Platform
 import Requests
 import Sample
 import Synchronization
+import TestClock
 import TestSupport
 import Testing
+import Threads
 import Wire
 
 @testable import NodeRuntime
@@ -114,8 +116,8 @@ import Wire
 
     private func disk(_ folder: String) throws -> DiskScenes {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        let walk = try SceneScanner(roots: [], data: folder, passingOver: [])
-        return DiskScenes(walk, name: "own", logger: Logger(label: "test"))
+        let walk = try SceneScanner(roots: [], data: folder, passingOver: [], clock: .system)
+        return DiskScenes(walk, name: "own", clock: .system, logger: Logger(label: "test"))
     }
 
     @Test func nodesThatCannotListTheirScenesAreNamed() throws {
@@ -123,7 +125,9 @@ import Wire
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
         let (localID, other) = (NodeID(short: 1), NodeID(short: 2))
         func all(_ answer: @escaping @Sendable (BulkRequest) throws -> [UInt8]) throws -> NodesScenes {
-            ClusterScenes(localID: localID, disk: try disk(folder), peers: Peer(answer: answer)) {
+            ClusterScenes(
+                localID: localID, disk: try disk(folder), peers: Peer(answer: answer), clock: .system
+            ) {
                 [localID, other]
             }.all()
         }
@@ -149,11 +153,15 @@ import Wire
                 return answers[asked.count - 1]
             }
         }
-        let scenes = ClusterScenes(localID: NodeID(short: 1), disk: try disk(folder), peers: peer) {
+        let time = TestClock()
+        let scenes = ClusterScenes(
+            localID: NodeID(short: 1), disk: try disk(folder), peers: peer, clock: time.clock
+        ) {
             [NodeID(short: 2)]
         }
         #expect(scenes.all().scenes.map(\.id) == ["S2"])
-        #expect(scenes.all(now: .now + .seconds(3)).scenes.map(\.id) == ["S2"])
+        time.advance(by: .seconds(3))
+        #expect(scenes.all().scenes.map(\.id) == ["S2"])
         #expect(asked.withLock { $0 } == [.question(.scenes(after: nil)), .question(.scenes(after: 9))])
     }
 }
@@ -171,9 +179,12 @@ import Wire
     }
 
     private func walk() throws -> SceneScanner {
+        // Files that have just been written would be read again in each round.
+        let time = TestClock(isRunning: true)
+        time.advance(by: .seconds(10))
         let walk = try SceneScanner(
             roots: [folder + "/scenes/", folder + "/scenes/a"], data: folder + "/node",
-            passingOver: [folder + "/scenes/out"], clock: { Date().timeIntervalSince1970 + 10 })
+            passingOver: [folder + "/scenes/out"], clock: time.clock)
         try walk.loadIndex()
         return walk
     }
@@ -198,18 +209,18 @@ import Wire
         }
         let first = try walk()
         #expect(try round(first) == 3)
-        #expect(first.places.values.flatMap(\.scenes).map(\.id).sorted() == ["a", "b"])
+        #expect(first.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["a", "b"])
         try first.close()
 
         let second = try walk()
-        #expect(second.places == first.places)
+        #expect(second.listings == first.listings)
         #expect(try round(second) == 0)
         try FileManager.default.removeItem(atPath: folder + "/scenes/a")
         _ = try TestScene.write(folder + "/scenes/c", columns: 60, rows: 50)
         #expect(try round(second) == 2, "the folder and the new scene")
-        #expect(second.places.values.flatMap(\.scenes).map(\.id).sorted() == ["b", "c"])
+        #expect(second.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["b", "c"])
         try second.close()
-        #expect(try walk().places == second.places)
+        #expect(try walk().listings == second.listings)
     }
 
     /// A file that crashes GDAL must not keep the node in a crash loop.
@@ -223,7 +234,7 @@ import Wire
         }
         let walk = try walk()
         _ = try round(walk)
-        #expect(walk.places[scene]?.scenes == [])
-        #expect(walk.places[scene]?.problem?.hasPrefix("this node crashed each time") == true)
+        #expect(walk.listings[scene]?.scenes == [])
+        #expect(walk.listings[scene]?.problem?.hasPrefix("this node crashed each time") == true)
     }
 }

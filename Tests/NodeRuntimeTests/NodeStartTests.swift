@@ -2,8 +2,10 @@ import Cluster
 import Foundation
 import Journals
 import Requests
+import TestClock
 import TestSupport
 import Testing
+import Threads
 
 @testable import NodeDisk
 @testable import NodeRuntime
@@ -97,8 +99,13 @@ import Testing
         let group = try NodeGroup()
         // The system gives this port to no other test.
         group.ports = [1]
-        let b = try await group.start("b")
-        try await eventually("b says so") { group.log.count("b", "a seed does not answer") == 1 }
+        let time = TestClock(isRunning: true)
+        let b = try await group.start("b", clock: time.clock)
+        try await eventually("b says so") {
+            // A stall does not postpone the next dial.
+            time.advance(by: .seconds(1))
+            return group.log.count("b", "a seed does not answer") == 1
+        }
         _ = try await group.start("c")
         try await eventually("b sees c") { await b.members().count == 1 }
         #expect(group.log.count("b", "a seed does not answer") == 1)
@@ -109,18 +116,22 @@ import Testing
     @Test func aFolderThatIsInUseIsRefused() throws {
         let folder = NSTemporaryDirectory() + "arbutus-lock-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }
-        let first = try DataFolder(folder)
+        let first = try DataFolder(folder, clock: .system)
+        let time = TestClock(isRunning: true)
         var warnings: [String] = []
         let refusal = #expect(throws: RuntimeError.self) {
-            try DataFolder(folder, timeout: .milliseconds(200)) { warnings.append($0) }
+            try DataFolder(folder, clock: time.clock) {
+                warnings.append($0)
+                time.advance(by: .seconds(30))
+            }
         }
         #expect(warnings.count == 1)
         #expect(refusal?.description.contains("another node uses the data folder") == true)
         first.release()
-        let second = try DataFolder(folder, timeout: .milliseconds(200))
+        let second = try DataFolder(folder, clock: .system)
         // The second lock has the descriptor that the first one had.
         first.release()
-        #expect(throws: RuntimeError.self) { try DataFolder(folder, timeout: .zero) }
+        #expect(throws: RuntimeError.self) { try DataFolder(folder, clock: .system, timeout: .zero) }
         second.release()
     }
 
@@ -144,7 +155,7 @@ import Testing
         let group = try NodeGroup()
         for isOldNode in [false, true] {
             let path = group.folder + "/journal.sqlite"
-            try NodeStorage.journal(path, isOldNode: isOldNode, group.log.logger("a")).close()
+            try NodeStorage.journal(path, isOldNode: isOldNode, clock: .system, group.log.logger("a")).close()
         }
         #expect(group.log.count("a", "the journal of this node is missing") == 0)
     }

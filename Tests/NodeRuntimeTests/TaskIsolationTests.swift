@@ -5,12 +5,14 @@ import Foundation
 import Journals
 import Requests
 import Synchronization
+import TestClock
 import TestSupport
 import Testing
 
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 @testable import Transfers
 
 /// Tests rendering in a child process, where a crash fails the task but not the node (Stealing.md, Failures).
@@ -172,7 +174,7 @@ import Testing
 @Suite(.tags(.sockets)) struct LinkMeterTests {
     @Test func averagesWhatTransfersGet() {
         let reports = Mutex<[LinkMeasure]>([])
-        let meter = LinkMeter { measure in reports.withLock { $0.append(measure) } }
+        let meter = LinkMeter(clock: TestClock().clock) { measure in reports.withLock { $0.append(measure) } }
         // This transfer is too small to measure the bandwidth.
         meter.answered(firstAfter: .seconds(0.004), bytes: 1000, in: .seconds(0.005))
         #expect(reports.withLock { $0 }.isEmpty)

@@ -38,7 +38,8 @@ import Testing
         if !violations.isEmpty { Issue.record("\(violations.count) places break the style:\n\(list)") }
     }
 
-    private static func sources() throws -> [String: SourceText] {
+    /// Returns the parsed files below `Sources` by their paths.
+    static func sources() throws -> [String: SourceText] {
         try parsed.get().filter { $0.key.hasPrefix("Sources/") }
     }
 
@@ -52,7 +53,7 @@ import Testing
 
     @Test func theWebServerAndTheDataShareDoNotImportTheRenderer() throws {
         let users = try Self.sources().filter { $0.value.lines.contains { $0.hasSuffix("import Render") } }
-        #expect(Set(users.keys.map(FileCycles.module)) == ["Engine", "NodeRuntime", "arbutus"])
+        #expect(Set(users.keys.map(FileCycles.module)) == ["Engine", "NodeRuntime", "NodeWork", "arbutus"])
     }
 
     @Test func cyclesOfFoldersAreFound() {

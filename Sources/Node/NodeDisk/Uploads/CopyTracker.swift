@@ -1,5 +1,6 @@
 public import API
 package import Cluster
+package import Threads
 
 /// The status of copying a job's outputs to object storage.
 public struct StorageCopyStatus: Codable, Equatable, Sendable {
@@ -19,7 +20,7 @@ public struct StorageCopyStatus: Codable, Equatable, Sendable {
 /// Tracks the copies of all jobs in object storage, and schedules their checks and retries. One replica node
 /// uploads a job's outputs, and another takes over if it fails or disappears.
 package struct CopyTracker {
-    package typealias Time = ContinuousClock.Instant
+    package typealias Time = NodeClock.Instant
 
     /// The action to take after querying the other replica nodes.
     package enum CopyDecision: Equatable {
@@ -57,13 +58,13 @@ package struct CopyTracker {
 
     /// Returns the jobs whose copies are due for a check, and forgets all that are not in `jobs`.
     ///
-    /// - Parameter place: returns the relative path and the URL of a job's copy.
+    /// - Parameter destination: returns the relative path and the URL of a job's copy.
     package mutating func due(
-        _ jobs: [JobHeader], now: Time, _ place: (JobHeader) -> (name: String, address: String)?
+        _ jobs: [JobHeader], now: Time, _ destination: (JobHeader) -> (name: String, address: String)?
     ) -> [JobHeader] {
         var (remaining, due): ([JobID: Entry], [JobHeader]) = ([:], [])
         for job in jobs where !job.isLive {
-            guard let (name, address) = place(job) else { continue }
+            guard let (name, address) = destination(job) else { continue }
             var entry = entries[job.id]
             if entry?.name != name {
                 let state = copied.contains(name) ? StorageCopyStatus.State.copied : .waiting
