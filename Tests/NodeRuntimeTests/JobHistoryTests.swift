@@ -68,6 +68,15 @@ import Testing
         #expect(bars.map { $0.lane == bars[0].lane } == [true, true, true, false])
     }
 
+    /// Results that were made while no coordinator lived arrive without a duration.
+    @Test func aSuccessorDoesNotCallEarlierResultsReused() {
+        var successor = HistoryWriter(header(.running, term: 2, by: b), known: nil, at: 110)
+        _ = successor.record(header(.running, term: 2, by: b), at: 110)
+        let inherited = InheritedResult(task: TaskID(0), node: a, took: nil)
+        record([.inherited([inherited]), .finished(TaskID(1), on: a, took: nil)], in: &successor, at: 111)
+        #expect(successor.chapter.work.isEmpty)
+    }
+
     /// Merges the parts from two successive coordinators and from the node that accepted the request.
     @Test func historiesMergeInAnyOrder() {
         var first = writer()

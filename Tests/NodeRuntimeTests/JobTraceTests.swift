@@ -154,6 +154,14 @@ import Testing
         #expect(trace.isSettled && trace.progress().pixelsPerSecond == 0)
     }
 
+    /// No event names the tasks of partitions that an earlier run has assembled.
+    @Test func allTasksHaveEndedOnceTheAssemblyBegins() {
+        var trace = trace()
+        _ = trace.record([.givenUp(TaskID(3), "three failed")], at: 1)
+        _ = trace.record(header(.assembling), at: 2)
+        #expect((trace.progress().done, trace.progress().givenUp) == (3, 1))
+    }
+
     @Test func theEndIsToldAtOnce() {
         var trace = trace()
         let news = trace.record(header(.ended, .complete(outputs: Digest(5, 5, 5, 5))), at: 0.1)

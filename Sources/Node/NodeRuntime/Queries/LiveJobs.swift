@@ -95,7 +95,11 @@ final class LiveJobs: Sendable {
             update(report.job) { entry, time in
                 if let sizes { entry.trace.load(sizes: sizes, former: former) }
                 entry.pending += report.events
-                guard !entry.trace.needsPlan else { return [] }
+                guard !entry.trace.needsPlan else {
+                    // Without its first events, the trace shows no tasks, which is better than wrong ones.
+                    if entry.pending.count > Self.maxEvents { entry.pending = [] }
+                    return []
+                }
                 return entry.trace.record(exchange(&entry.pending, with: []), at: time)
             }
         }

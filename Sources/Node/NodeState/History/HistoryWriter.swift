@@ -145,14 +145,16 @@ package struct HistoryWriter: Sendable {
         end(as: .copy, at: time) { $0.task == task.index }
         if let seconds = took?.seconds ?? began.map({ time - $0 }) {
             addWork(.rendered, task, on: node, for: seconds, until: time)
-        } else {
+        } else if !isTakeover {
             addReuse(task, on: node, at: time)
         }
     }
 
-    /// Records the results that a resumed job reuses. Those of an earlier coordinator are in its own chapter.
+    /// Whether results without a duration were computed under an earlier coordinator of this run.
+    private var isTakeover: Bool { chapter.term > 1 && run == 1 }
+
+    /// Records the results that a resumed job reuses.
     private mutating func recordReuse(_ results: [InheritedResult], at time: Double) {
-        let isTakeover = chapter.term > 1 && run == 1
         for result in results where !done.contains(result.task) {
             guard let node = result.node else { continue }
             done.insert(result.task)

@@ -85,7 +85,9 @@ package struct JobTrace: Sendable {
             || new.term.node != header.term.node
         header = new
         // The tasks of partitions from an earlier run are never computed, so no event names them.
-        if new.isComplete { done = TaskSet(0, tasks.count) }
+        if new.isComplete || new.termState.phase == .assembling {
+            done.formUnion(TaskSet(0, tasks.count).subtracting(givenUp))
+        }
         // Nothing is known yet of a job that has only been accepted.
         guard lastReport != nil || new.termState.phase != .accepted else { return [] }
         return progress(at: time, isUrgent: isTransition || !new.isLive)
