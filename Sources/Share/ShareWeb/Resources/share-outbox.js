@@ -261,7 +261,7 @@ class Outbox extends EventTarget {
     );
   }
 
-  /** After a lost answer the reader decides: nodes of older versions add the same entries twice. */
+  /** After a lost answer the user decides, because an import with `again` would add its entries twice. */
   async #import(file) {
     await ask('/share');
     let problem = unclear;
