@@ -131,7 +131,7 @@ import Testing
     /// Both replica nodes stop at once; the third node has some task results, and finds the scenes.
     @Test(.timeLimit(.minutes(3))) func aMosaicThatNoLiveNodeHasIsAssembledAgain() async throws {
         let cluster = try await ServingCluster(3)
-        let scenes = try cluster.scenes(size: 64)
+        let scenes = try cluster.scenes()
         let request = try JSONSerialization.data(withJSONObject: ["scenes": scenes, "indices": ["ndvi"]])
         let first = client([try cluster.all[0].url])
         let id = ClusterClient.newJobID()

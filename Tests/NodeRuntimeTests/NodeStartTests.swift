@@ -10,6 +10,7 @@ import Threads
 @testable import NodeDisk
 @testable import NodeRuntime
 @testable import NodeState
+@testable import NodeWork
 
 /// Tests a node's identity and epoch (its count of starts) after restarts, restored snapshots and cloned
 /// disks (Members.md, Identity).
@@ -82,9 +83,12 @@ import Threads
         let c = try await group.start("c")
         try await group.waitForMembers()
         let request = try TestScene.request(group.folder + "/s", columns: 18000, rows: 16)
+        // The job must not end before the node has stopped.
+        a.shell.assembler.queue.suspend()
         let (job, _) = try await a.submit(request)
         try await eventually("c knows the job") { await c.job(job) != nil }
         await group.stop(c)
+        a.shell.assembler.queue.resume()
         try await eventually("the job is complete") {
             if case .complete? = await b.job(job)?.header.state.outcome { true } else { false }
         }

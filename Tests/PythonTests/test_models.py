@@ -276,7 +276,10 @@ class OnNodes(Land):
     def test_the_same_bytes_after_a_kill(self):
         formulas = {"kind": "crop()", "drop": "min(ndvi - lag(ndvi, 1))"}
         options = {"expression": formulas, "model": {"crop": self.folder / "crop.onnx"}, "select": "median"}
-        with Cluster(WORK / "nodes", nodes=3, scenes=self.folder) as nodes:
+        hold = WORK / "hold"
+        hold.write_text("0")
+        held = {node: {"ARBUTUS_HOLD": str(hold)} for node in range(3)}
+        with Cluster(WORK / "nodes", nodes=3, scenes=self.folder, variables=held) as nodes:
             until("all nodes know each other", lambda: len(ab.Client(nodes.address(0)).nodes) == 3)
             client = ab.Client(nodes.address(0))
             table = client.submit(self.scenes, by="kind", **options)
@@ -286,6 +289,7 @@ class OnNodes(Land):
             job = client.job(client.ask("/processes/mosaic/execution", {"inputs": request})["jobID"])
             until("the job is planned", lambda: job.status["phase"] not in ("accepted", "planning"))
             nodes.kill(2)
+            hold.unlink()
             job.wait(progress=False)
             job.fetch(WORK / "sheets")
             self.assertTrue(

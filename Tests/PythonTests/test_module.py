@@ -315,7 +315,8 @@ class ThisMachine(unittest.TestCase):
 class OnACluster(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(Cluster(WORK, nodes=3, scenes=WORK / "scenes"))
+        held = {node: {"ARBUTUS_HOLD": str(WORK / "hold")} for node in range(3)}
+        cls.cluster = cls.enterClassContext(Cluster(WORK, nodes=3, scenes=WORK / "scenes", variables=held))
         cls.lab = ab.Client(cls.cluster.address(0))
         until("all nodes know each other", lambda: len(ab.Client(cls.cluster.address(0)).nodes) == 3)
         cls.lab = ab.Client(cls.cluster.address(0))
@@ -387,12 +388,14 @@ class OnACluster(unittest.TestCase):
             ab.Client("127.0.0.1:9", patience=0)
 
     def test_z_a_job_outlives_the_node_that_took_it(self):
+        (WORK / "hold").write_text("0")
         job = self.lab.submit(
             stac="nodes", bbox=(15.0, 46.9, 15.1, 46.95), each="date", index=["evi", "savi"]
         )
         until("another node knows the job", lambda: job.status["keepers"])
         dead = self.lab.nodes[0]
         self.cluster.kill(next(n for n in range(3) if self.cluster.address(n) == dead))
+        (WORK / "hold").unlink()
         mosaic = job.wait()
         self.assertNotIn(dead, mosaic.files["evi_2024-07-20"])
         self.assertGreater(float(mosaic.to_xarray().savi.notnull().mean()), 0.3)

@@ -321,11 +321,15 @@ class TheSameBytes(ExpressionCase):
             )
 
     def test_in_sheets_with_a_killed_node(self):
-        with Cluster(WORK / "nodes", nodes=3, scenes=WORK / "wide") as cluster:
+        hold = WORK / "hold"
+        hold.write_text("0")
+        held = {node: {"ARBUTUS_HOLD": str(hold)} for node in range(3)}
+        with Cluster(WORK / "nodes", nodes=3, scenes=WORK / "wide", variables=held) as cluster:
             until("all nodes know each other", lambda: len(ab.Client(cluster.address(0)).nodes) == 3)
             job = ab.Client(cluster.address(0)).submit(self.scenes, sheets=512, **self.options)
             until("the job is planned", lambda: job.status["phase"] not in ("accepted", "planning"))
             cluster.kill(2)
+            hold.unlink()
             job.wait(progress=False)
             self.call("fetch", job.id, "--node", cluster.address(0), "--out", self.out)
         for name in self.names:

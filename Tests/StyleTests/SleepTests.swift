@@ -15,6 +15,8 @@ import Testing
         "EndToEndTests/KillTests.swift": 2, "EngineTests/InvarianceTests.swift": 1,
         "EngineTests/ReadAheadTests.swift": 1, "PixelTests/Reading/BlockCacheTests.swift": 1,
         "ThreadsTests/MemoryBudgetTests.swift": 1,
+        // This sleep is on a stopped clock, and is cancelled.
+        "ThreadsTests/NodeClockTests.swift": 1,
     ]
 
     /// Counts the sleeps in a file. Python's string literals count too, because they hold code for browsers.
