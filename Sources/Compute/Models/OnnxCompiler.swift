@@ -87,8 +87,8 @@ struct OnnxCompiler {
             }
             return [try value(node)]
         case "Cast":
-            // ONNX numbers its types: 1 float32, 6 int32, 7 int64, 9 bool, 11 float64.
             let operand = try value(node)
+            // ONNX numbers its types: 1 float32, 6 int32, 7 int64, 9 bool, 11 float64.
             let type = try node.integer("to") ?? 0
             guard operand.classes == nil, type != 11 else { return [operand] }
             guard [1, 6, 7, 9].contains(type) else { throw node.unsupported("to the type \(type)") }

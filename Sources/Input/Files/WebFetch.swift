@@ -168,8 +168,8 @@ struct WebFetch {
                 else { throw error }
                 if error.isRateLimit { HostRequests.shared.backOff() }
                 Thread.sleep(forTimeInterval: pause)
-                // A host that limits our rate has a working connection, and a new one would add to its load.
                 fetch.location = nil
+                // A host that limits our rate has a working connection, and a new one would add to its load.
                 fetch.reusesConnection = reusesConnection && error.isRateLimit && retries.failures < 3
             }
         }

@@ -9,8 +9,9 @@ public import Projection
 extension Clip {
     /// If the clip's GeoJSON exceeds this size, polygons far from the scenes are dropped.
     private static let targetBytes = 16 << 20
-    /// The vertex counts above which the GeoJSON exceeds `targetBytes` and `VectorFile.maxBytes`.
+    /// The vertex count above which the GeoJSON exceeds `targetBytes`.
     private static let targetVertices = 1_700_000
+    /// The vertex count above which it exceeds `VectorFile.maxBytes`.
     private static let maxVertices = 6_800_000
     private static let tooLarge = RasterError(
         "its polygons near the scenes exceed a job's size limit of \(VectorFile.maxBytes >> 20) MiB; "

@@ -22,8 +22,9 @@ struct UplinkLoad {
     }
 
     private static let minPeers = 2
-    /// The fractions of time spent waiting at which saturation begins and below which it ends.
+    /// The fraction of time spent waiting at which saturation begins.
     private static let saturatedFraction = 0.9
+    /// Saturation ends below this fraction.
     private static let freeFraction = 0.5
 
     private var previousDelays: [ObjectIdentifier: Double] = [:]

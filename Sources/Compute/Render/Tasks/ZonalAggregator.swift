@@ -101,8 +101,8 @@ final class ZonalAggregator {
         _ name: String, _ plane: FinishedPlane?, at block: PixelWindow, of task: MosaicTask,
         _ context: RenderContext
     ) throws {
-        // The grid of a function's input may begin before that of the job.
         let window = task.window
+        // The grid of a function's input may begin before that of the job.
         let inner = context.input?.chunks[task.number].inner ?? task.window
         let start =
             classes.pointer(for: window.count) + (block.y - window.y) * window.width + block.x - window.x

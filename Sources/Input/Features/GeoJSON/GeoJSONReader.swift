@@ -13,8 +13,8 @@ enum GeoJSONReader {
             let crs = try declaredCRS(of: json)
             if layers.last.map({ $0.crs != crs }) ?? true {
                 var layer = FeatureLayer()
-                // `fractional` collects the names of the columns that hold non-integer numbers.
                 layer.crs = crs
+                // `fractional` collects the names of the columns that hold non-integer numbers.
                 layer.fractional = []
                 layers.append(layer)
             }

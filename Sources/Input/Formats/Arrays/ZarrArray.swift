@@ -112,8 +112,8 @@ final class ZarrArray: StoredArray {
     }
 
     func range(ofChunk index: [Int], with tools: DecodingTools) throws -> ServerRange? {
-        // The size of a chunk's own file is unknown, but compression hardly ever enlarges it.
         let key = key(of: index)
+        // The size of a chunk's own file is unknown, but compression hardly ever enlarges it.
         let size = header.chunkBytes + 1024
         var range = ServerRange(access: folder.file(key), bytes: 0..<size)
         if codecs.sharding != nil {

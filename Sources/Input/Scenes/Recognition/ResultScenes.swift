@@ -27,8 +27,8 @@ enum ResultScenes {
             var source = SceneDraft.Source(address: SourceAddress.join(folder, file))
             source.evidence.item = BandFacts(item: [bands[0].json])
             source.evidence.item.isReflectance = false
-            // Drafts with the same `whole` key and date are later merged into one scene.
             draft.sources = [FormulaNames.identifier(bands[0].name): source]
+            // Drafts with the same `whole` key and date are later merged into one scene.
             draft.whole = path
             return draft
         }
