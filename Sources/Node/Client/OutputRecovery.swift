@@ -78,17 +78,23 @@ public struct OutputRecovery: Sendable {
     public func retrying<Files>(
         notifying notify: @Sendable (String) -> Void, _ download: () async throws -> Files
     ) async throws -> Files {
+        let detail: String
         do {
             return try await download()
-        } catch ClientError.refused(let status, let detail) where [502, 503].contains(status) {
-            notify("arbutus: \(detail); waiting before a retry")
-            let deadline = client.clock.now + .seconds(detectionTimeout)
-            while client.clock.now < deadline, try await !poll().lacksReplicas {
-                try await client.clock.sleep(for: .seconds(period))
-            }
-            _ = try await run(notifying: notify)
-            return try await download()
+        } catch ClientError.refused(let status, let text) where [502, 503].contains(status) {
+            detail = text
+        } catch ClientError.noNode(let reasons) {
+            // A node that has just noticed the deaths answers 503, as one that is shutting down does.
+            guard (try? await poll()) != nil else { throw ClientError.noNode(reasons) }
+            detail = reasons.joined(separator: "; ")
         }
+        notify("arbutus: \(detail); waiting before a retry")
+        let deadline = client.clock.now + .seconds(detectionTimeout)
+        while client.clock.now < deadline, try await !poll().lacksReplicas {
+            try await client.clock.sleep(for: .seconds(period))
+        }
+        _ = try await run(notifying: notify)
+        return try await download()
     }
 
     /// Returns the report of the first node that can reach the mosaic; a node may be cut off or out of date.
