@@ -117,14 +117,15 @@ extension Arbutus {
     /// Parses a command line, with the same result as `parseAsRoot`.
     ///
     /// ArgumentParser builds a subcommand's options twice more if it has to find the subcommand itself, and a
-    /// debug build validates them each time. Help and errors name the whole command, so they take that way.
+    /// debug build validates them each time. Help and errors need the whole command and all flags, so they
+    /// take that way.
     static func command(for arguments: [String]) throws -> any ParsableCommand {
         let named = configuration.subcommands.first { $0._commandName == arguments.first }
-        if let named, let command = try? named.parseAsRoot(Array(arguments.dropFirst())),
-            type(of: command) == named
-        {
-            return command
+        let rest = Array(arguments.dropFirst())
+        let command = named.flatMap { named in
+            try? DeclaredFlags.limited(to: rest) { try named.parseAsRoot(rest) }
         }
+        if let command, type(of: command) == named { return command }
         return try parseAsRoot(arguments)
     }
 

@@ -18,7 +18,9 @@ enum OutputsGroup: FlagGroup { static let group = RequestOption.Group.outputs }
 /// The flags of a group of `RequestOption`s. ArgumentParser finds a type's flags in its mirror and decodes
 /// them by their labels, so these need no property each.
 struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
-    private static var options: [RequestOption] { RequestOption.byGroup[Group.group] ?? [] }
+    private static var options: [RequestOption] {
+        (RequestOption.byGroup[Group.group] ?? []).filter { DeclaredFlags.contains($0.key) }
+    }
 
     /// The values on the command line, keyed by option, with one entry for each use of the flag.
     private(set) var given: [String: [String]] = [:]
@@ -34,7 +36,8 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
     }
 
     var customMirror: Mirror {
-        Mirror(self, children: RequestOption.declarations[Group.group] ?? [])
+        let all = RequestOption.declarations[Group.group] ?? []
+        return Mirror(self, children: all.filter { DeclaredFlags.contains($0.label ?? "") })
     }
 
     /// Overrides a request's values with the flags that were given.
@@ -45,6 +48,24 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
         for option in Self.options where !excluded.contains(option.key) {
             if let texts = given[option.key] { try option.parse(&request, texts) }
         }
+    }
+}
+
+/// Limits `OptionFlags` to the flags that a command line mentions. ArgumentParser's time grows with the
+/// number of declared flags, and the others have no effect on a line that parses.
+enum DeclaredFlags {
+    @TaskLocal private static var keys: Set<String>?
+
+    fileprivate static func contains(_ key: String) -> Bool { keys?.contains(key) ?? true }
+
+    /// Runs `parse` with only the flags whose names occur in the arguments.
+    static func limited<Result>(to arguments: [String], _ parse: () throws -> Result) rethrows -> Result {
+        let names = Set(arguments.filter { $0.hasPrefix("--") }.map { $0.dropFirst(2).prefix { $0 != "=" } })
+        let mentioned = RequestOption.all.filter { option in
+            let name = option.flagName
+            return names.contains(name[...]) || names.contains("no-\(name)")
+        }
+        return try $keys.withValue(Set(mentioned.map(\.key)), operation: parse)
     }
 }
 
