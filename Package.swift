@@ -392,10 +392,10 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
         ]
 }
 
-// These modules take much of the tests' time and little to compile, so debug builds optimise them too.
+// These modules take much of the tests' time, so debug builds optimise them too.
 let hotModules = [
-    "Basics", "Files", "Gazetteer", "MapTiles", "Models", "Platform", "Products", "Projection", "Render",
-    "Requests", "Sample", "StyleTests", "Threads", "Writers",
+    "Basics", "Blobs", "Engine", "Files", "Formats", "Gazetteer", "MapTiles", "Models", "Plans", "Platform",
+    "Products", "Projection", "Render", "Requests", "Sample", "Scenes", "StyleTests", "Threads", "Writers",
 ]
 for target in package.targets where hotModules.contains(target.name) { target.swiftSettings? += optimized }
 
