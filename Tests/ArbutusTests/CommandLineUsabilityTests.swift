@@ -17,6 +17,7 @@ import Testing
 
     /// Lists the type of a value and everything in it, without the addresses of objects.
     private func values(of value: Any) -> [String] {
+        if let flags = value as? any GivenFlags { return flags.given.map { "\($0) \($1)" }.sorted() }
         let children = Mirror(reflecting: value).children
         let isObject = type(of: value) is AnyClass
         guard !children.isEmpty || isObject else { return ["\(value)"] }
@@ -74,3 +75,10 @@ import Testing
                 == "size  1\nread  one two\n      three")
     }
 }
+
+/// The mirror of `OptionFlags` shows their declarations, so a test needs another way to their values.
+private protocol GivenFlags {
+    var given: [String: [String]] { get }
+}
+
+extension OptionFlags: GivenFlags {}

@@ -13,7 +13,8 @@ import Testing
     private func attempts(at server: MockServer) async throws -> Int {
         var attempts = 0
         let recovery = OutputRecovery(client([try NodeURL(server.address)]), job: "1")
-        return try await recovery.retrying(notifying: { _ in }) {
+        let ignore: @Sendable (String) -> Void = { _ in }
+        return try await recovery.retrying(notifying: ignore) {
             attempts += 1
             if attempts == 1 { throw refusal }
             return attempts
