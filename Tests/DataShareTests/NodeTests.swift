@@ -64,7 +64,7 @@ struct NodeTests {
         try ask(secret)
         try LegacyOverlays.ask(1, session, corners: [box.south, box.east, box.north, box.west])
         try await database.waitForEnd(of: 4)
-        let ends = try session.run("SELECT state, error FROM mosaic_request ORDER BY created")
+        let ends = try session.run(Self.requestsWithOverlayLast)
         #expect(ends.map { $0["state"] } == ["complete", "complete", "failed", "complete"], "\(ends)")
         #expect(ends[2]["error"]?.contains("\(secret) is not below the scene_roots") == true)
         #expect(try session.run("SELECT count(*) AS rows FROM mosaic")[0]["rows"] == "3")
@@ -82,6 +82,10 @@ struct NodeTests {
         #expect(picture.hasPrefix("http://127.0.0.1:\(web)/artifacts/"))
         try await check(picture, fills: box)
     }
+
+    /// The overlay's request dates from the start of the node's transaction, which may precede the others.
+    private static let requestsWithOverlayLast: StaticString =
+        "SELECT state, error FROM mosaic_request ORDER BY overlay NULLS FIRST, created"
 
     typealias Box = (west: Double, south: Double, east: Double, north: Double)
 
