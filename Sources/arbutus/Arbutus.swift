@@ -145,16 +145,18 @@ extension Arbutus {
 extension CommandExit {
     /// Describes any error, including the argument parser's usage errors and requests for help.
     init(_ error: any Error) {
-        switch Arbutus.exitCode(for: error) {
+        // The parser writes the usage of all commands whenever it is asked about an error, even one of ours.
+        let isFromParser = String(reflecting: type(of: error)).hasPrefix("ArgumentParser.")
+        switch isFromParser ? Arbutus.exitCode(for: error) : .failure {
         case .success:
             self.init(status: ExitStatus.done)
             output = CommandExamples.added(to: Arbutus.message(for: error))
         case .validationFailure:
             self.init(status: ExitStatus.usage)
+            let hint = Self.hint(error)
             errorMessage =
-                "arbutus: "
-                + MistypedCommand.option(in: Arbutus.message(for: error), Self.hint(error), of: Arbutus.self)
-            if let hint = Self.hint(error) { errorMessage += "\n" + hint }
+                "arbutus: " + MistypedCommand.option(in: Arbutus.message(for: error), hint, of: Arbutus.self)
+            if let hint { errorMessage += "\n" + hint }
         default: self.init(failure: error)
         }
     }
