@@ -185,11 +185,15 @@ extension Product.Passes {
 /// A part of a profile, and the keys that lead to it.
 private struct ProfileValue {
     let node: Node
-    var path = ""
+    let path: String
+    /// The values of a mapping by their keys. Yams would search all keys for each one.
+    private let values: [String: Node]
 
     init(_ node: Node, at path: String) {
         self.node = node
         self.path = path
+        let pairs = node.mapping?.compactMap { key, value in key.scalar.map { ($0.string, value) } }
+        values = Dictionary(pairs ?? []) { $1 }
     }
 
     /// Profiles are untrusted, so anchors, which can expand exponentially, and deep nesting are rejected.
@@ -203,7 +207,7 @@ private struct ProfileValue {
         guard !text.utf8.contains(UInt8(ascii: "&")) || !text.contains(compiled(/&[A-Za-z0-9_-]/)) else {
             throw RequestError("it has an anchor (&name), which is not supported; repeat the values instead")
         }
-        do { node = try Yams.compose(yaml: text) ?? Node("") } catch {
+        do { self.init(try Yams.compose(yaml: text) ?? Node(""), at: "") } catch {
             let line = "\(error)".split(separator: "\n").first ?? ""
             throw RequestError(
                 "it is not valid YAML (\(String(line.prefix(200)).onOneLine)); put patterns in quotes")
@@ -212,7 +216,7 @@ private struct ProfileValue {
 
     /// Every process parses the built-in profiles, so this skips the guards, and the regular expressions with
     /// which Yams infers the types of scalars. A profile reads all scalars as text.
-    init(builtIn text: String) throws { node = try Yams.compose(yaml: text, .basic) ?? Node("") }
+    init(builtIn text: String) throws { self.init(try Yams.compose(yaml: text, .basic) ?? Node(""), at: "") }
 
     var isMapping: Bool { node.mapping != nil }
 
@@ -221,7 +225,7 @@ private struct ProfileValue {
     }
 
     subscript(_ key: String) -> ProfileValue? {
-        node.mapping?[key].map { ProfileValue($0, at: path.isEmpty ? key : "\(path).\(key)") }
+        values[key].map { ProfileValue($0, at: path.isEmpty ? key : "\(path).\(key)") }
     }
 
     func members() throws -> [(key: String, value: ProfileValue)] {
