@@ -109,10 +109,12 @@ public struct Coastline: Sendable {
     /// Unwraps longitudes across the antimeridian, and closes a ring around the South Pole along 90° S.
     private static func closed(_ points: [(x: Double, y: Double)]) -> [Double] {
         var result: [Double] = []
+        result.reserveCapacity(2 * points.count)
         var last = points[0].x > 180 ? points[0].x - 360 : points[0].x
         for point in points {
             let x = point.x + ((last - point.x) / 360).rounded() * 360
-            result += [x, point.y]
+            result.append(x)
+            result.append(point.y)
             last = x
         }
         if abs(last - result[0]) > 180 { result += [last, -90, result[0], -90] }

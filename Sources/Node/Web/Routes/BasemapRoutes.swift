@@ -13,8 +13,10 @@ import Requests
 extension WebServer {
     func addBasemapRoutes(to router: Router<BasicRequestContext>) {
         router.get("basemap/world.svg") { _, _ in
-            let svg = try await Self.withNotFoundErrors { try await self.coastline().svg }
-            return Self.cacheableResponse(Array(svg.utf8), type: "image/svg+xml")
+            let image = try await Self.withNotFoundErrors {
+                try await self.worldImage.value { WorldImage(try await self.coastline()) }
+            }
+            return Self.cacheableResponse(Array(image.text.utf8), type: "image/svg+xml")
         }
         router.get("basemap/coast.bin") { _, _ in
             Self.cacheableResponse(try await Self.withNotFoundErrors { try await self.coastline().bytes })
@@ -50,10 +52,9 @@ extension WebServer {
         do { _ = try await coastline() } catch { logger.warning("the web UI's maps are empty: \(error)") }
     }
 
-    private func coastline() async throws -> WorldCoast {
+    private func coastline() async throws -> Coastline {
         try await coast.value {
-            WorldCoast(
-                try await self.node.peerQueries.blocking { try Coastline(path: Coastline.defaultPath) })
+            try await self.node.peerQueries.blocking { try Coastline(path: Coastline.defaultPath) }
         }
     }
 
@@ -81,17 +82,6 @@ extension WebServer {
         Response(
             status: .ok, headers: [.contentType: type, .cacheControl: cacheForOneDay],
             body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
-    }
-}
-
-/// The world's coastlines, in the web UI's binary format and as SVG.
-struct WorldCoast: Sendable {
-    let bytes: [UInt8]
-    let svg: String
-
-    init(_ coast: Coastline) {
-        bytes = coast.bytes
-        svg = WorldImage(coast).text
     }
 }
 

@@ -28,7 +28,8 @@ public struct WebServer: Sendable {
     let files: WebFiles
     private let parts: [any WebExtension]
     let stac = StacCache()
-    let coast = MapCache<WorldCoast>()
+    let coast = MapCache<Coastline>()
+    let worldImage = MapCache<WorldImage>()
     let fineCoast = MapCache<[UInt8]>()
     let places = MapCache<Atlas>()
     private let bodies = RequestBodies()
