@@ -43,7 +43,10 @@ import Testing
     /// i · 7 mod 256.
     @Test(arguments: LongDigest.all)
     func lengthsAroundBlocks(_ long: LongDigest) throws {
-        let bytes = (0..<long.length).map { UInt8($0 * 7 % 256) }
+        let period = (0..<256).map { UInt8($0 * 7 % 256) }
+        var bytes: [UInt8] = []
+        while bytes.count < long.length { bytes += period }
+        bytes.removeLast(bytes.count - long.length)
         #expect(try sum(.md5, bytes) == long.md5)
         #expect(try sum(.sha3, bytes) == long.sha3)
     }

@@ -64,10 +64,15 @@ struct FileCycles {
     private static func words(_ source: SourceText) -> Set<Substring> {
         var words: Set<Substring> = []
         for line in source.code {
-            for word in line.split(whereSeparator: { !($0.isLetter || $0.isNumber || $0 == "_") })
-            where word.first?.isUppercase == true { words.insert(word) }
+            for word in line.utf8.split(whereSeparator: { !isInName($0) })
+            where (65...90).contains(word[word.startIndex]) { words.insert(Substring(word)) }
         }
         return words
+    }
+
+    /// Whether a byte is a digit, a letter or an underscore. Bytes are split much faster than characters.
+    private static func isInName(_ byte: UInt8) -> Bool {
+        (48...57).contains(byte) || (97...122).contains(byte | 32) || byte == 95 || byte >= 128
     }
 
     /// Tarjan's search for strongly connected components (SIAM Journal on Computing 1, 1972).

@@ -123,7 +123,8 @@ struct SourceText {
 
     /// The words that begin a line, without attributes and without arguments such as `private(set)`.
     private static func words(_ line: String) -> [String] {
-        line.split(whereSeparator: { $0 == " " }).prefix(8).map(String.init).filter { !$0.hasPrefix("@") }
+        let words = line.utf8.split(separator: UInt8(ascii: " "), maxSplits: 8).prefix(8)
+        return words.filter { $0.first != UInt8(ascii: "@") }.map { String(Substring($0)) }
     }
 
     /// `public static func f<T>(` → (`func`, `f`); nil when the line declares nothing.

@@ -69,7 +69,11 @@ final class FolderSource: PeerFileSource {
         defer { GDALClose(memory) }
         var transform = [500_000.0, 10, 0, 4_700_000, 0, -10]
         GDALSetGeoTransform(memory, &transform)
-        var samples = (0..<(columns * rows)).map { UInt16(truncatingIfNeeded: $0 &* 2_654_435 >> 3) }
+        var samples = [UInt16](repeating: 0, count: Int(columns * rows))
+        samples.withUnsafeMutableBufferPointer { all in
+            guard let first = all.baseAddress else { return }
+            countUp(to: all.count) { first[$0] = UInt16(($0 &* 331_804) & 0xFFFF) }
+        }
         let band = GDALGetRasterBand(memory, 1)
         let written = GDALRasterIO(
             band, GF_Write, 0, 0, columns, rows, &samples, columns, rows, GDT_UInt16, 0, 0)
