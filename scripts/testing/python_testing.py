@@ -29,16 +29,22 @@ class Pytest:
             sys.exit(f"run-tests: pytest cannot list the tests of {self.folder}:\n{end.log}")
         tests = []
         for one in map(json.loads, end.events):
-            file = _file(one["id"])
-            group = str(Path(file).parent) if "short" in one["tags"] else file
+            group = str(Path(_file(one["id"])).parent)
             tests.append(Test(one["id"], one["id"].removeprefix("Tests/"), group, frozenset(one["tags"])))
         return tests
 
     def batches(self, tests: list[Test]) -> list[list[Test]]:
-        """The tests of a file share imports and fixtures, so they share a process."""
-        files = sorted({_file(test.id) for test in tests})
-        count = math.ceil(len(files) / SHORT_FILES_PER_BATCH)
-        return [[test for test in tests if _file(test.id) in files[first::count]] for first in range(count)]
+        """The tests of a file share imports and fixtures, so they share a process.
+
+        Long batches come first, because a core would be idle while the last of them runs alone. The size of
+        their files stands in for their duration.
+        """
+        short = sorted({_file(test.id) for test in tests if "short" in test.tags})
+        count = math.ceil(len(short) / SHORT_FILES_PER_BATCH)
+        batches = [short[first::count] for first in range(count)]
+        batches += [[file] for file in sorted({_file(test.id) for test in tests}.difference(short))]
+        batches.sort(key=lambda files: sum((ROOT / file).stat().st_size for file in files), reverse=True)
+        return [[test for test in tests if _file(test.id) in files] for files in batches]
 
     def run(self, tests: list[Test]) -> tuple[Exit, list[Result]]:
         end = self._call([f"{ROOT}/{test.id}" for test in tests])

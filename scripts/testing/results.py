@@ -12,8 +12,8 @@ class Test:
     # The id selects the test in its framework. The name is shown to people.
     id: str
     name: str
-    # Only tests of the same group share a process: a Swift module, a file of Python or JavaScript, or the
-    # short Python files of a folder.
+    # Only tests of the same group share a process: a Swift module, a folder of Python tests, or a file of
+    # JavaScript.
     group: str
     tags: frozenset[str]
 
