@@ -3,14 +3,17 @@
 import os
 import platform
 import subprocess
+from pathlib import Path
 
 import pytest
-from harness import ROOT
+from harness import PROGRAM, ROOT
 
 
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the comparison needs an x86-64 machine")
 def test_arm_gives_the_same_bits():
-    assert "have the same bits" in subprocess.check_output([ROOT / "scripts/check-arm"], text=True)
+    # An installed program has no object files beside it, so the script then compiles its own.
+    objects = Path(PROGRAM).parent.glob("CKernels.build")
+    assert "have the same bits" in subprocess.check_output([ROOT / "scripts/check-arm", *objects], text=True)
 
 
 @pytest.mark.nightly
