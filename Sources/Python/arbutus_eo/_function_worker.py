@@ -6,6 +6,7 @@ It first reports its environment. Then it loads one function, and calls it for e
 from __future__ import annotations
 
 import functools
+import gc
 import importlib
 import linecache
 import os
@@ -46,8 +47,12 @@ def unpickle(code: bytes) -> Any:
 
 def load(order: dict[str, Any]) -> Callable[[Any], Any]:
     """Returns the user's function with its arguments and the paths of its files."""
+    # The libraries stay until the process ends, so searching them for garbage would only take time.
+    gc.disable()
     for name in "numpy", "xarray", *order["imports"]:
         importlib.import_module(name)
+    gc.freeze()
+    gc.enable()
     code = Path(order["code"]).read_bytes()
     file, _, name = order["name"].rpartition(":")
     if not file:
