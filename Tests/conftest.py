@@ -1,6 +1,7 @@
 """Prepares the Python tests: a clean environment, the installed module, and an empty folder for each file."""
 
 import contextlib
+import gc
 import json
 import os
 import runpy
@@ -12,6 +13,9 @@ from unittest import mock
 import pytest
 from harness import PROGRAM, ROOT, SITE, TEMPORARY, WORK
 from testing import environment
+
+# Rasterio imports boto3 if it can. That takes long, and only the S3 server needs it.
+sys.modules["boto3"] = None
 
 
 def pytest_addoption(parser):
@@ -39,6 +43,17 @@ def install_module():
         wheel.extractall(SITE)
     os.environ["PYTHONPATH"] = str(SITE)
     sys.path.insert(0, str(SITE))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection():
+    """Keeps the garbage collector from searching the imported libraries, now and later."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
 
 
 def pytest_itemcollected(item):

@@ -50,8 +50,11 @@ def reaching(margin):
     """Returns a function that depends on the time axis, the coordinates, and pixels as far as the margin."""
 
     def function(ds):
-        size = 1, 2 * margin + 1, 2 * margin + 1
-        near = ds.rain.copy(data=scipy.ndimage.maximum_filter(ds.rain.fillna(-1), size, mode="nearest"))
+        highest = np.pad(ds.rain.fillna(-1).values, [(0, 0), (margin, margin), (margin, margin)], "edge")
+        for axis in 1, 2:
+            highest = np.lib.stride_tricks.sliding_window_view(highest, ds.rain.shape[axis], axis).max(axis)
+            highest = np.moveaxis(highest, -1, axis)
+        near = ds.rain.copy(data=highest)
         y, x = ds.rain.dims[1:]
         place = (ds[x] * 0.37 - ds[y] * 0.11) % 1000 * ds.rain.notnull().any("time")
         return xr.Dataset(
@@ -205,8 +208,16 @@ def test_mistakes_are_found_before_the_job_starts(body, message, scenes, tmp_pat
     assert not (tmp_path / "out").exists()
 
 
-@pytest.mark.parametrize("function", [reaching(3), lambda ds: ds - ds.mean()])
-def test_seams_are_announced(function, scenes):
+@pytest.mark.parametrize(
+    "function",
+    [
+        lambda ds: ds.rain.copy(data=scipy.ndimage.maximum_filter(ds.rain.fillna(-1), (1, 7, 7))),
+        lambda ds: ds - ds.mean(),
+    ],
+    ids=["filter", "mean"],
+)
+def test_seams_are_announced(function, scenes, monkeypatch):
+    monkeypatch.setattr(sys, "executable", str(INTERPRETER))
     with pytest.warns(UserWarning, match="seams.*margin"):
         ab.plan(scenes, index="rain", each="month", function=function, margin=2)
 
@@ -214,7 +225,7 @@ def test_seams_are_announced(function, scenes):
 @pytest.mark.parametrize(
     ("how", "message"),
     [
-        ("raise", 'File "methods.py", line 18, in unlucky\n    return 1 / 0'),
+        ("raise", 'File "methods.py", line 19, in unlucky\n    return 1 / 0'),
         ("crash", "signal 11"),
         ("loop", "look for an endless loop"),
         ("memory", "raise --function-memory"),

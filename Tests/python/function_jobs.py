@@ -11,16 +11,18 @@ import numpy as np
 import rasterio
 from harness import PROGRAM, WORK
 
+# These functions do without SciPy, which would add a third to the start of each worker.
 METHODS = '''
 import ctypes, os, threading
 import numpy as np
-import scipy.ndimage
 import xarray as xr
 
 def blur(ds, size=5):
     """A filter in space and a difference in time, beside a variable without time."""
     filled = ds.rain.fillna(0)
-    smooth = filled.copy(data=scipy.ndimage.uniform_filter(filled.astype(float), (1, size, size)))
+    padded = np.pad(filled.values.astype(float), [(0, 0), (size // 2,) * 2, (size // 2,) * 2], "edge")
+    shifted = np.lib.stride_tricks.sliding_window_view(padded, filled.shape[1:], (1, 2))
+    smooth = filled.copy(data=shifted.mean((1, 2)))
     return xr.Dataset(dict(smooth=smooth - filled.shift(time=1, fill_value=0) / 2, peak=smooth.max("time")))
 
 def unlucky(ds, how):
