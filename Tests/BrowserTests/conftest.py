@@ -15,6 +15,14 @@ from playwright.sync_api import expect, sync_playwright
 expect.set_options(timeout=PATIENCE * 1000)
 
 LOOPBACK_ONLY = "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"
+# Pages cost less CPU time if Chromium draws and fetches in its main process, and tabs share a renderer.
+FEW_PROCESSES = [
+    "--in-process-gpu",
+    "--disable-software-rasterizer",
+    # This list replaces that of Playwright, whose screenshots need the second feature.
+    "--enable-features=NetworkServiceInProcess2,CDPScreenshotNewSurface",
+    "--process-per-site",
+]
 # Chromium draws on the CPU, so the window is small and nothing pulses. The layout is still a desktop's.
 CONTEXT_OPTIONS = {"viewport": {"width": 1024, "height": 640}, "locale": "en-US", "reduced_motion": "reduce"}
 # Painting the base map takes about half of a page's CPU time. With this script, its data never arrives.
@@ -33,7 +41,7 @@ def chromium():
     with sync_playwright() as player:
         browser = player.chromium.launch(
             executable_path="/usr/bin/chromium-headless-shell",
-            args=["--no-sandbox", "--disable-gpu", f"--host-resolver-rules={LOOPBACK_ONLY}"],
+            args=["--no-sandbox", "--disable-gpu", *FEW_PROCESSES, f"--host-resolver-rules={LOOPBACK_ONLY}"],
         )
         browser.on("context", lambda context: context.set_default_timeout(PATIENCE * 1000))
         yield browser

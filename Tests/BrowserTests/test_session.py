@@ -131,7 +131,7 @@ def test_the_map_loads_after_the_sign_in_and_gdal_can_follow_its_help(lab, new_c
     assert opens(tab.locator(".token-help pre").text_content() + f" gdalinfo {url}")
     # The wheel of rasterio has a newer GDAL than Debian 12.
     assert opens(
-        f"{Path(sys.executable).with_name('rio')} info {url}",
+        f"{sys.executable} -c 'import rasterio, sys; print(rasterio.open(sys.argv[1]).crs)' {url}",
         re.search(r"(?s)\[credentials\].*?TOKEN", manual)[0].replace("    ", ""),
     )
     assert opens(re.search(r".* gdalinfo .*", manual)[0].replace("/ID/", f"/{job}/"))
