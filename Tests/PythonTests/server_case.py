@@ -48,14 +48,16 @@ class Ask(BaseHTTPRequestHandler):
         path = self.server.folder / unquote(urlsplit(self.path).path)[1:]
         if not path.is_file():
             return self.say(404)
-        data = path.read_bytes()
         fields = {"Last_Modified": formatdate(path.stat().st_mtime, usegmt=True)} | fields
         if not (asked := re.match(r"bytes=(\d+)-(\d+)", self.headers["Range"] or "")):
-            return self.say(200, data, **fields)
+            return self.say(200, path.read_bytes(), **fields)
         first = int(asked[1]) + shift
-        part = data[first : int(asked[2]) + 1][:most]
+        size = path.stat().st_size
+        with path.open("rb") as file:
+            file.seek(first)
+            part = file.read(max(0, min(int(asked[2]) + 1, size, first + most) - first))
         self.server.sent.append(len(part))
-        told = f"bytes {first}-{first + len(part) - 1}/{total or len(data)}"
+        told = f"bytes {first}-{first + len(part) - 1}/{total or size}"
         self.say(206, change(part) if first else part, **{"Content_Range": told} | fields)
 
     def answer(self):

@@ -96,18 +96,18 @@ class Places(Case):
         x, y = 500_500.0 + 1000 * np.arange(4), 5_199_500.0 - 1000 * np.arange(3)
         full = pyproj.CRS(32633).to_cf()
         bare = {key: value for key, value in full.items() if key != "crs_wkt"}
-        for data in [
+        same_grid = [
             projected(full | {"GeoTransform": "0 10 0 0 0 -10"}, x, y),
             projected(full | {"GeoTransform": "500000 1000 0 5200000 0 -1000"}, x, y).drop_vars(["x", "y"]),
             projected(full, x / 1000, y / 1000, "km"),
-            projected(full, x, y[:1]),
-            projected(bare, x, y),
-        ]:
-            for way in netcdf, store:
-                self.gives(way(data), data.v)
-                self.assertEqual(
-                    (self.crs.to_epsg(), self.bounds.left, self.bounds.top), (32633, 500_000, 5_200_000)
-                )
+        ]
+        jobs = same_grid, [projected(full, x, y[:1])], [projected(bare, x, y)]
+        for cubes, way in itertools.product(jobs, (netcdf, store)):
+            paths = [way(in_month(month, data)) for month, data in enumerate(cubes, 1)]
+            self.gives(paths, np.concatenate([data.v for data in cubes]))
+            self.assertEqual(
+                (self.crs.to_epsg(), self.bounds.left, self.bounds.top), (32633, 500_000, 5_200_000)
+            )
         self.refuses(netcdf(projected({}, x, y)), "has no coordinate reference system")
 
     def test_grids_that_are_none(self):

@@ -15,11 +15,11 @@ import series
 import shapely
 from cluster import Cluster, until
 from expression_case import ExpressionCase
-from harness import ROOT, WORK
+from harness import WORK
 from numpy.testing import assert_allclose, assert_array_equal
 from rasterio.transform import from_origin
 from scipy import stats
-from series import LEFT, TOP, Cube, read
+from series import LEFT, TOP, read
 from sklearn import cluster, decomposition, ensemble, linear_model, neural_network, preprocessing
 from sklearn.pipeline import make_pipeline
 
@@ -41,11 +41,7 @@ def plots(*boxes):
 
 @functools.cache
 def forest():
-    """Returns a corner of the forest's 140 dates."""
-    for scene in (ROOT / ".build-data/forest").iterdir():
-        for file in scene.iterdir():
-            series.write(WORK / "forest" / scene.name / file.name, read(file)[:20, :20])
-    return Cube((WORK / "forest").iterdir())
+    return series.forest(WORK / "forest", 20, 20)
 
 
 class Forest(ExpressionCase):
@@ -110,7 +106,7 @@ class Learned(Forest):
 
     def test_along_the_series(self):
         ndvi, year = self.frame, self.frame.loc["2019"]
-        classes = np.array([read(scene / "SCL.tif") for scene in self.cube.scenes])
+        classes = np.array([series.read_band(scene / "SCL.tif") for scene in self.cube.scenes])
 
         def kendall(values):
             known = values.dropna().to_numpy()

@@ -15,7 +15,7 @@ import series
 from cluster import Cluster, until
 from expression_case import ExpressionCase
 from harness import ROOT, WORK
-from series import LEFT, TOP, Cube, days, earliest, holds, read
+from series import LEFT, TOP, days, earliest, holds, read
 from shapely.geometry import box
 
 
@@ -24,10 +24,7 @@ class ARealForest(ExpressionCase):
 
     @classmethod
     def setUpClass(cls):
-        for scene in (ROOT / ".build-data/forest").iterdir():
-            for file in scene.iterdir():
-                series.write(WORK / "forest" / scene.name / file.name, read(file)[:20, :24])
-        cls.cube = Cube((WORK / "forest").iterdir())
+        cls.cube = series.forest(WORK / "forest", 20, 24)
         cls.scenes, cls.ndvi = cls.cube.scenes, cls.cube.index("nir", "red")
         cls.year = [scene for scene in cls.scenes if "_2019" in scene.name]
         cls.of_year = cls.cube.times.year == 2019

@@ -9,11 +9,14 @@ import numpy as np
 import pandas
 import rasterio
 from benchmarks.catalogue import Answers
+from harness import ROOT
+from PIL import Image
 from rasterio.transform import from_origin
 from rasterio.warp import transform_bounds
 
 CODES = {"blue": "B02", "green": "B03", "red": "B04", "nir": "B08", "swir16": "B11", "swir22": "B12"}
 LEFT, TOP = 500_000, 5_200_000
+UTM = rasterio.CRS.from_epsg(32633)
 
 
 def read(path):
@@ -21,9 +24,15 @@ def read(path):
         return file.read().squeeze()
 
 
+def read_band(path):
+    """Reads a file of a scene. Pillow opens it ten times as fast as GDAL, and a series has hundreds."""
+    with Image.open(path) as image:
+        return np.array(image)
+
+
 def write(path, values, pixel=10, **more):
     Path(path).parent.mkdir(parents=True, exist_ok=True)
-    grid = {"crs": "EPSG:32633", "transform": from_origin(LEFT, TOP, pixel, pixel)}
+    grid = {"crs": UTM, "transform": from_origin(LEFT, TOP, pixel, pixel)}
     shape = {"height": len(values), "width": len(values[0]), "count": 1, "dtype": values.dtype}
     with rasterio.open(path, "w", driver="GTiff", **grid | shape | more) as file:
         file.write(values, 1)
@@ -35,11 +44,11 @@ class Cube:
     def __init__(self, scenes):
         self.scenes = sorted(scenes)
         self.times = pandas.to_datetime([scene.name.split("_")[2] for scene in self.scenes])
-        is_hidden = np.isin([read(scene / "SCL.tif") for scene in self.scenes], [0, 1, 3, 8, 9, 10])
+        is_hidden = np.isin([read_band(scene / "SCL.tif") for scene in self.scenes], [0, 1, 3, 8, 9, 10])
         self.bands = {}
         for name, code in CODES.items():
             if (self.scenes[0] / f"{code}.tif").exists():
-                numbers = np.array([read(scene / f"{code}.tif") for scene in self.scenes], "float32")
+                numbers = np.array([read_band(scene / f"{code}.tif") for scene in self.scenes], "float32")
                 self.bands[name] = np.where(is_hidden | (numbers == 0), np.nan, numbers)
 
     def index(self, a, b):
@@ -63,6 +72,14 @@ class Cube:
         nothing = np.full(values.shape[1:], np.nan)
         medians = [np.nanmedian(values[own == step], axis=0) if step in own else nothing for step in steps]
         return np.array(medians), edges[steps] + (edges[steps + 1] - edges[steps]) / 2
+
+
+def forest(folder, rows, columns):
+    """Writes a corner of the 140 dates of a real forest."""
+    for scene in (ROOT / ".build-data/forest").iterdir():
+        for file in scene.iterdir():
+            write(folder / scene.name / file.name, read_band(file)[:rows, :columns])
+    return Cube(folder.iterdir())
 
 
 def days(times):
