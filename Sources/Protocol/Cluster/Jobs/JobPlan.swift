@@ -46,6 +46,8 @@ public struct JobPlan: Sendable {
     public let sheets: [PlannedSheet]
     /// The groups of files that different nodes may assemble, numbered from 1. Small jobs have none.
     public var partitions: [PlannedPartition] = []
+    /// The source blocks that several tasks download from servers, if there are any.
+    public var sharedBlocks: SharedBlocks?
     /// The memory that a node needs to assemble the job or one of its partitions.
     public var assemblyMemory = 0
     /// The part of each task's memory that a node needs only once for all of them, such as that of models.

@@ -40,6 +40,8 @@ public struct ClaimedWork: Sendable {
     private(set) var running: [TaskID: Running] = [:]
     private(set) var unconfirmed: [TaskID: Digest] = [:]
     private(set) var model = CostModel()
+    /// The tasks that have ever started here.
+    private var started = TaskSet()
     private var isolated = TaskSet()
     private var copies: [TaskID] = []
     private var transfers: [DatedTransfer] = []
@@ -133,6 +135,7 @@ public struct ClaimedWork: Sendable {
     mutating func start(_ task: TaskID, now: Instant) -> Bool {
         precondition(queue.contains(task), "\(job) starts \(task), which is not queued: \(queue)")
         queue.remove(task)
+        started.insert(task)
         running[task] = Running(
             since: now, changed: now, isCopy: copies.contains(task), isCostly: isNextCostly)
         return isolated.contains(task)
@@ -215,7 +218,7 @@ public struct ClaimedWork: Sendable {
             return TaskSet()
         }
         let slowest = running.map { plan.receivingRate(of: $0.key, on: node, after: now - $0.value.since) }
-        let model = CostModel(secondsPerCost: slowest.reduce(model.secondsPerCost, max))
+        let model = CostModel(secondsPerCost: (slowest + overdueRates(now)).reduce(model.secondsPerCost, max))
         let remainingCost = running.sorted { $0.key < $1.key }.reduce(0.0) { sum, item in
             sum + Victim.left(of: plan.cost(item.key), after: now - item.value.since, model.secondsPerCost)
         }
@@ -223,12 +226,23 @@ public struct ClaimedWork: Sendable {
             of: node, queue: queue.subtracting(TaskSet(copies)), runningCost: remainingCost, slots: slots,
             model: model, isSaturated: isSaturated)
         load.assemblesHere = assemblesHere
+        load.started = started
+        load.isStarved = starvedSince.map { now - $0 >= SharedBlocks.maxDelay } ?? false
         let given = Victim.give(ask, to: thief, from: load, of: plan, over: link)
         guard !given.isEmpty else { return given }
         queue = queue.subtracting(given)
         let transfer = Transfer(request: ask.request, thief: thief, tasks: given)
         transfers.append(DatedTransfer(transfer: transfer, at: now))
         return given
+    }
+
+    /// Returns the seconds per unit of cost that long-running tasks have taken so far, if the plan has shared
+    /// blocks. A node whose task hangs would otherwise seem fast enough to keep the tasks of its blocks.
+    private func overdueRates(_ now: Instant) -> [Double] {
+        guard let plan, plan.sharedBlocks != nil else { return [] }
+        return running.filter { now - $0.value.since >= SharedBlocks.maxDelay }.map {
+            (now - $0.value.since).seconds / max(1e-9, plan.cost($0.key))
+        }
     }
 
     /// Tasks among `tasks` that have to run in a child process.

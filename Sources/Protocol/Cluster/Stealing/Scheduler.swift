@@ -188,7 +188,9 @@ struct Scheduler: Sendable {
         let offers =
             probeOffers.isEmpty
             ? Offers.split(claims.free, of: plan, among: order) { view[$0]?.slots ?? 1 } : probeOffers
-        return offers.map { grant($0.tasks, to: $0.node, record, now: now) }
+        return BlockOffers.regroup(offers, of: plan) { view[$0]?.slots ?? 1 }.map {
+            grant($0.tasks, to: $0.node, record, now: now)
+        }
     }
 
     /// Answers an idle node with the first of these that exists: free tasks, a copy of a stuck task, the best
@@ -330,7 +332,8 @@ struct Scheduler: Sendable {
         guard !pool.isEmpty else { return pool }
         let fair = plan.cost(claims.open) / Double(max(1, workers(record, view).count))
         guard speeds.median.isSlow(ask.secondsPerCost, now: now) else {
-            return plan.head(of: pool, cost: fair)
+            return plan.sharedBlocks?.wholeGroups(of: pool, cost: fair) { plan.cost($0) }
+                ?? plan.head(of: pool, cost: fair)
         }
         let slowness = ask.secondsPerCost / max(1e-12, speeds.median.secondsPerCost(now: now))
         let fasterNodes = fasterNodes(of: thief, record, view, now: now)

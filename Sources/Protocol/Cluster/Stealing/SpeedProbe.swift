@@ -15,12 +15,15 @@ public struct SpeedProbe: Equatable, Sendable {
 
     init() {}
 
-    /// Assigns one cheap task per slot and reserves the rest. Returns nothing if the job is too small.
+    /// Assigns one cheap task per slot and reserves the rest. Returns nothing if the job is too small, or
+    /// if its tasks share blocks, because a range that is reassigned would leave its first blocks behind.
     mutating func assignProbeTasks(
         _ open: TaskSet, of plan: JobPlan, among nodes: [(id: NodeID, slots: Int)], now: Instant
     ) -> [Offers.Offer] {
         let slots = nodes.reduce(0) { $0 + max(1, $1.slots) }
-        guard nodes.count > 1, open.count >= slots * Self.minTasksPerSlot else { return [] }
+        guard nodes.count > 1, open.count >= slots * Self.minTasksPerSlot, plan.sharedBlocks == nil else {
+            return []
+        }
         // Tasks from the lower quartile on are cheap, but not dominated by their start-up time.
         let byCost = open.tasks.sorted { (plan.cost($0), $0) < (plan.cost($1), $1) }
         let (quarter, half) = (byCost.count / 4, byCost.count / 2)

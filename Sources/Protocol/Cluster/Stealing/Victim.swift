@@ -58,6 +58,10 @@ public enum Victim {
         let node: NodeID
         /// The victim assembles the outputs, so a thief has to send its results back.
         public var assemblesHere = false
+        /// The tasks whose blocks the victim has downloaded or is downloading.
+        var started = TaskSet()
+        /// Whether other jobs have kept the victim from running any task of this one for some seconds.
+        var isStarved = false
 
         public init(
             of node: NodeID, queue: TaskSet, runningCost: Double, slots: Int, model: CostModel,
@@ -101,9 +105,12 @@ public enum Victim {
         // Half when both are equally fast; a slower thief gets less, so that both end together.
         let share = min(0.5, victimRate / (victimRate + thiefRate))
         let goal = (plan.cost(fitting) + load.runningCost) * share
-        let stolen = choose(
-            from: fitting, cost: goal, of: plan, remoteHere: plan.remoteTasks(of: load.node),
-            remoteThere: ask.holdsInputs ? TaskSet() : plan.remoteTasks(of: thief))
+        let shared = load.isStarved ? nil : plan.sharedBlocks
+        let stolen =
+            shared?.wholeGroups(of: fitting, cost: goal, started: load.started) { plan.cost($0) }
+            ?? choose(
+                from: fitting, cost: goal, of: plan, remoteHere: plan.remoteTasks(of: load.node),
+                remoteThere: ask.holdsInputs ? TaskSet() : plan.remoteTasks(of: thief))
         let there = WorkCost(of: stolen, on: thief, in: plan, readsAll: ask.holdsInputs)
         // Transfers that the victim would also need do not count as a cost of the steal.
         let moved = max(0, there.received - WorkCost(of: stolen, on: load.node, in: plan).received)
@@ -117,7 +124,11 @@ public enum Victim {
         var linkToThief = link
         if ask.bytesPerSecond > 0 { linkToThief.bytesPerSecond = ask.bytesPerSecond }
         let requiredGain = linkToThief.time(for: bytes) * gainFactor
+        let downloadPrice = shared?.price(
+            ofMoving: stolen, from: load.queue.subtracting(stolen).union(load.started),
+            isSlow: victimRate > thiefRate * SpeedProbe.slowFactor)
         return Span.seconds(min(secondsWithoutSteal - secondsWithSteal, 1e9)) > requiredGain
+            + (downloadPrice ?? .zero)
             ? stolen : TaskSet()
     }
 

@@ -26,6 +26,8 @@ public struct JobOutcome: Sendable {
     public var sent: [Double] = []
     public var received: [Double] = []
     public var control: [Double] = []
+    /// The bytes of `Workload.downloads` that all machines together took from servers.
+    public var downloadedBytes = 0
     /// Tasks without a result at the end.
     public var lostTasks = 0
     public var falseDeaths = 0
@@ -97,6 +99,10 @@ extension Simulation {
         outcome.wastedBySpeculation = meter.wasted[.speculation] ?? 0
         outcome.wastedOtherwise = meter.wasted[.other] ?? 0
         outcome.waits = meter.waits
+        for part in job.downloads {
+            let readers = meter.startedTasks.values.count { !$0.intersection(part.tasks).isEmpty }
+            outcome.downloadedBytes += readers * part.bytes
+        }
         outcome.sent = world.bulk.ports.map(\.sent)
         outcome.received = world.bulk.ports.map(\.received)
         outcome.control = world.machines.map { Double($0.datagramBytes + $0.frameBytes) }

@@ -29,6 +29,8 @@ struct JobMeter {
     /// The seconds that workers waited for each grant of tasks after running out of work.
     private(set) var waits: [Double] = []
     private(set) var steals = 0
+    /// The tasks of the first job that each machine has started, which determine what it has downloaded.
+    private(set) var startedTasks: [Int: TaskSet] = [:]
     /// The machine that last coordinated each job.
     private var coordinators: [JobID: Int] = [:]
 
@@ -36,8 +38,11 @@ struct JobMeter {
     ///
     /// - Parameter count: tasks of the job.
     mutating func started(
-        _ key: VirtualExecutor.Key, _ id: JobID, of count: Int, among machines: [Machine], _ now: Int64
+        _ key: VirtualExecutor.Key, _ id: JobID, of count: Int, on machine: Machine,
+        among machines: [Machine],
+        _ now: Int64
     ) {
+        if id == Workload.id(0) { startedTasks[machine.index, default: TaskSet()].insert(key.task) }
         var facts = tasks[key] ?? TaskFacts()
         facts.runs += 1
         if jobs[id] == nil {

@@ -13,6 +13,8 @@ public struct Workload: Equatable, Sendable {
     public var tasks: [VirtualTask]
     /// The machine whose disk holds the scenes; nil: every node reads them at no cost.
     public var inputsAt: Int?
+    /// The source blocks that the tasks download from servers. They are ignored in a job with sheets.
+    public var downloads: [SharedBlocks.Part] = []
     /// The number of sheets (child jobs) that share all tasks but the first, which is the overview; 0 for
     /// none.
     public var sheets = 0
@@ -63,6 +65,7 @@ public struct Workload: Equatable, Sendable {
             sheets: plannedSheets)
         plan.assemblyMemory = memory
         plan.python = python
+        if sheets == 0 { plan.sharedBlocks = SharedBlocks(downloads, taskCount: plan.count) }
         plan.partitions = (0..<periods).map { period in
             let periodTasks = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
             return PlannedPartition(tasks: periodTasks, bytes: plan.resultBytes(periodTasks))

@@ -29,7 +29,7 @@ extension World {
         machine.executor.executions[key] = VirtualExecutor.Execution(
             number: startNumber, job: id, isolated: isolated)
         machine.work.runningTasks.insert(key)
-        meter.started(key, id, of: plans[plan]?.count ?? 0, among: machines, time)
+        meter.started(key, id, of: plans[plan]?.count ?? 0, on: machine, among: machines, time)
         scheduleProgress(key, startNumber, machine, 1)
         guard let provider = inputProvider(plan), provider !== machine else {
             return inputsArrived(key, startNumber, machine)
