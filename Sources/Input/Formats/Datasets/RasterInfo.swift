@@ -92,6 +92,10 @@ extension Dataset {
             let isRaw = TiffLayout.remember(self, as: info.file, directory)
             if isRaw, Location(fileOf: path).isOnDisk { info.file.hasRawBlocks = true }
             info.file.blockMemory = blockMemory
+            if Location(fileOf: path).isAtServer, let band = info.bands.first {
+                info.file.blocks = SourceFile.Blocks(
+                    columns: band.blockColumns, rows: band.blockRows, overviews: band.overviews.count)
+            }
             return info
         }
     }

@@ -88,6 +88,7 @@ package struct TiffLayout: Sendable {
         var key = file
         key.hasRawBlocks = nil
         key.blockMemory = nil
+        key.blocks = nil
         return key
     }
 

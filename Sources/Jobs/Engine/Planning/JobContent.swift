@@ -38,6 +38,8 @@ public struct JobContent: Codable, Sendable {
         let found: CompactList<FoundScene>?
         let keys: [String]
         let estimates: [TaskEstimate]
+        /// Is nil if no tasks share downloads, and in the plans of releases up to 0.6.0.
+        let downloads: [DownloadEstimate]?
     }
 
     /// The size limit of a plan. A compact plan takes about 600 bytes for a scene of three files.
@@ -75,11 +77,13 @@ public struct JobContent: Codable, Sendable {
         var content = self
         var counts = [UInt64: Int]()
         let job = job
+        let downloads = downloads
         content.inputs = inputLocality
         content.compact = Compact(
             scenes: CompactList(plan.scenes), extents: CompactList(plan.extents),
             found: request.found.map(CompactList.init),
-            keys: job.keys.map(\.description), estimates: estimates(of: job))
+            keys: job.keys.map(\.description), estimates: estimates(of: job),
+            downloads: downloads.isEmpty ? nil : downloads)
         for provider in owners.values { counts[provider, default: 0] += 1 }
         let usual = usualOwner ?? counts.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
         content.usualOwner = usual
@@ -93,6 +97,11 @@ public struct JobContent: Codable, Sendable {
     /// Returns the estimated cost of each task. `job` must have been made from this content.
     public func estimates(of job: RenderPlan) -> [TaskEstimate] {
         compact?.estimates ?? TaskEstimate.all(of: job, groups: inputLocality.numbers(in: self))
+    }
+
+    /// The source blocks that the tasks download from servers. It is empty if no two tasks share any.
+    public var downloads: [DownloadEstimate] {
+        compact.map { $0.downloads ?? [] } ?? DownloadEstimate.all(of: plan)
     }
 
     /// Returns the content of the job that renders one sheet or the overview of this mosaic.
@@ -177,7 +186,8 @@ public struct JobContent: Codable, Sendable {
         guard let scenes = compact.scenes.deferredScenes(), request.found?.count == compact.found?.count,
             let extents = compact.extents.elements(),
             compact.estimates.count == plan.tasks.count, compact.keys.count == plan.tasks.count,
-            compact.keys.allSatisfy({ ContentHash(hexadecimal: $0) != nil })
+            compact.keys.allSatisfy({ ContentHash(hexadecimal: $0) != nil }),
+            (compact.downloads ?? []).allSatisfy({ $0.tasks.allSatisfy(plan.tasks.indices.contains) })
         else { throw EngineError("its scenes or task hashes are damaged") }
         plan.scenes = scenes
         plan.extents = extents

@@ -71,6 +71,10 @@ extension JobPlan {
                     PlannedSheet(number: sheet.number, key: $0, readers: readers)
                 }
             })
+        sharedBlocks = SharedBlocks(
+            content.downloads.map {
+                SharedBlocks.Part(tasks: TaskSet($0.tasks.map(TaskID.init)), bytes: $0.bytes)
+            }, taskCount: tasks.count)
         sharedMemory = shared
         assemblyMemory = shared + job.memoryNeed.worker
         if case .function(let function) = job.plan.computation, !job.plan.isFunctionOverview {
