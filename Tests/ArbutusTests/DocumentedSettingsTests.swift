@@ -34,7 +34,7 @@ import Testing
     private static let catalogueValues = [
         "url": "https://mirror.example.org", "collections": "landsat", "token_file": "/token",
         "token_as": "X-Api-Key", "token_hosts": "data.example.org", "tokens": "https://tokens.example.org",
-        "storage": "https://s3.example.org", "connections": "7",
+        "storage": "https://s3.example.org", "connections": "7", "cluster_connections": "7",
     ]
 
     /// Returns the first two cells of each table row whose first cell is a lowercase key.

@@ -124,9 +124,32 @@ import Testing
         ("sources: 3", "the setting 'sources' in config.yaml is not a section"),
         ("sources: { cdse: { token_as: \"a b\" } }", "sources.cdse.token_as (config.yaml): invalid value"),
         ("sources: { cdse: { connections: 0 } }", "sources.cdse.connections (config.yaml): invalid value"),
+        ("sources: { cdse: { cluster_connections: 0 } }", "sources.cdse.cluster_connections (config.yaml):"),
+        ("sources: { cdse: { cluster_connections: x } }", "sources.cdse.cluster_connections (config.yaml):"),
     ])
     func aWrongServiceStopsTheStart(_ yaml: String, _ start: String) {
         #expect { try services(yaml) } throws: { "\($0)".hasPrefix(start) }
+    }
+
+    @Test func eachHostHasTheLowestClusterLimitOfItsCatalogues() throws {
+        let list = try services(
+            """
+            sources:
+              one: { url: "https://Files.example.org:81/v1", cluster_connections: 2 }
+              two: { url: "https://files.example.org:81/v2", cluster_connections: 100 }
+            """)
+        #expect(list.clusterConnections(environment: [:]) == ["files.example.org:81": 2])
+        let cdse = "eodata.dataspace.copernicus.eu"
+        #expect(list.clusterConnections(environment: ["CDSE_ACCESS_KEY_ID": "key"])[cdse] == 4)
+        let raised = try services("sources: { cdse: { cluster_connections: 20 } }")
+        #expect(raised.clusterConnections(environment: [:]) == [cdse: 20])
+    }
+
+    @Test func moreLimitedCataloguesThanARecordHoldsAreRefused() {
+        let entries = (1...10).map { "s\($0): { url: 'https://s\($0).example.org', cluster_connections: 1 }" }
+        #expect { try services("sources: { \(entries.joined(separator: ", ")) }") } throws: {
+            "\($0)".hasPrefix("sources.s10.cluster_connections (config.yaml): at most 10 catalogues")
+        }
     }
 
     @Test func scenesOnDisksAreListedWithTheirNodes() {

@@ -14,7 +14,7 @@ import Testing
         // These simulate latency or pace random faults. No assertion depends on their length.
         "EndToEndTests/KillTests.swift": 2, "EngineTests/InvarianceTests.swift": 1,
         "EngineTests/ReadAheadTests.swift": 1, "PixelTests/Reading/BlockCacheTests.swift": 1,
-        "ThreadsTests/MemoryBudgetTests.swift": 1,
+        "PythonTests/test_cluster_connections.py": 1, "ThreadsTests/MemoryBudgetTests.swift": 1,
         // This sleep is on a stopped clock, and is cancelled.
         "ThreadsTests/NodeClockTests.swift": 1,
     ]

@@ -28,6 +28,44 @@ import Testing
         disk.signal()
     }
 
+    @Test func aRequestInAQueueIsBlamedOnTheServerOnlyOnceItHasRunForAWhile() {
+        let start = ContinuousClock.now
+        var queue = RequestQueue(host: "archive.example")
+        queue.add()
+        queue.add()
+        #expect(queue.delaysReaders(at: start + .seconds(60)))
+        let wasDelayed = queue.admit(waitingSince: start, at: start + .seconds(60))
+        #expect(wasDelayed && queue.delaysReaders(at: start + .seconds(61)))
+        #expect(!queue.delaysReaders(at: start + .seconds(63)))
+        queue.finish()
+        #expect(queue.delaysReaders(at: start + .seconds(63)))
+    }
+
+    @Test func theReadersOfAQueuedRequestWaitForAConnection() {
+        let seen = Monitor<Wait?>(nil)
+        let isReported = DispatchSemaphore(value: 0)
+        let isQueued = DispatchSemaphore(value: 0)
+        Thread.detachNewThread {
+            Waits.reading("queued.example") {
+                Waits.queuing(for: "files.example") {
+                    isQueued.signal()
+                    isReported.wait()
+                } request: { _ in
+                }
+            }
+        }
+        isQueued.wait()
+        Waits.observing { wait in
+            seen.change { $0 = $0 ?? wait }
+        } during: {
+            Waits.reading("queued.example") {
+                #expect(seen.wait { $0 } == .connection(host: "files.example"))
+                #expect(!Waits.stuckReads.contains { $0.source == "queued.example" })
+            }
+        }
+        isReported.signal()
+    }
+
     @Test func severalHungFilesBlockTheirCommonFolderAndNoOther() {
         func blocked(by sources: [String]) -> [String] {
             let hung = HungReads(reads: sources.map { ($0, .seconds(20)) })

@@ -177,6 +177,17 @@ struct Samples {
         frames += bodies().map { body in
             .job(JobMessage(job: job(), run: run(), term: term(), body: body))
         }
-        return frames
+        return frames + permitMessages().map(Frame.permits)
+    }
+
+    mutating func permitMessages() -> [PermitMessage] {
+        let stamp = ReportStamp(
+            start: StartID(bits: word()), sent: Instant(nanoseconds: Int64(bitPattern: word())))
+        let requests = some(8) {
+            PermitRequest(
+                ticket: $0.counter(100_000), host: HostID(bits: UInt32($0.word() >> 32)), isRunning: $0.flag()
+            )
+        }
+        return [.report(stamp, requests), .grant(stamp, tickets: requests.map(\.ticket))]
     }
 }

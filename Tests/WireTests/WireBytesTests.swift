@@ -89,6 +89,23 @@ import Wire
         #expect((seal.publicKey, seal.signature, seal.signed) == (key, signature, expected))
     }
 
+    @Test func connectionLimitsEndTheClaim() throws {
+        func claim(_ limits: [HostID: Int]?) -> AliveClaim {
+            var engine = EngineState(fingerprint: Digest(8, 9, 10, 11), slots: 1)
+            engine.connectionLimits = limits
+            return AliveClaim(
+                id: NodeID(short: 1), start: StartID(bits: 3), version: Version(epoch: 4, incarnation: 5),
+                address: Address(""), keys: [], engine: engine)
+        }
+        let limits = [HostID(name: "a"): 1024, HostID(bits: 7): 4]
+        let without = claim(nil).signedBytes
+        #expect(claim([:]).signedBytes == without + bytes("4c 00"))
+        #expect(claim(limits).signedBytes == without + bytes("4c 02  00 00 00 07 00 04  e4 0c 29 2c 04 00"))
+        for sent in [claim(nil), claim([:]), claim(limits)] {
+            #expect(try WireRecord.decode([UInt8](repeating: 0, count: 96) + sent.signedBytes).claim == sent)
+        }
+    }
+
     /// The flags 4, 64 and 128 announce capabilities that release 0.6.0 looks for.
     @Test(arguments: [(true, 0xE7), (false, 0xC7)])
     func everyRecordHasTheCapabilityFlags(isGuest: Bool, flags: Int) throws {

@@ -30,6 +30,7 @@ work:
 # variables of the node's environment (see Settings.md of the manual).
 # sources:
 #   mine: { url: "https://stac.example.org/v1", collections: [sentinel-2-l2a], token_file: /etc/arbutus/stac.token }
+#   cdse: { cluster_connections: 4 }   # the concurrent requests of all nodes together
 # A PostgreSQL database from which a team orders mosaics, and where browsers find them. Give it to two or three nodes.
 # share:
 #   postgres: "postgresql://arbutus@db.example.org/team"   # the password: in ~/.pgpass of the node's user

@@ -48,8 +48,15 @@ struct GDALFetch {
         -> RemoteFile.RangeResponse
     {
         let options = NodeCredentials.options(for: path).merging(["GDAL_HTTP_MAX_RETRY": "0"]) { $1 }[...]
-        let read = HostRequests.shared.withSlot(Location(file.path).host, isUrgent: true) {
-            GDALRuntime.with(options) { GDALRuntime.capturing { fetch(bytes, known) } }
+        let host = Location(file.path).host
+        let read = HostRequests.shared.withSlot(host, isUrgent: true) {
+            ClusterLimit.withPermit(for: host) {
+                GDALRuntime.with(options) { GDALRuntime.capturing { fetch(bytes, known) } }
+            }
+        }
+        // The error names no failure, so that it is not retried.
+        guard let read else {
+            throw RasterError("cannot read \(file.address.onOneLine): \(ClusterLimit.refusal)")
         }
         if let answer = read.value { return answer }
         // GDAL would keep what came before a connection broke, and take it for the end of the file.

@@ -8,6 +8,9 @@ public final class ServerReads: Sendable {
     /// The instance for this process.
     public static let shared = ServerReads()
 
+    /// The number of concurrent requests to a host without a configured limit.
+    public static let defaultConnections = HostRequests.defaultLimit
+
     /// The most bytes that may be prefetched and still unread.
     package static let maxAhead = DownloadedPiece.limit / 5 * 2
     /// The most memory that downloads need, for pieces that are not on disk and responses in flight.

@@ -197,7 +197,7 @@ struct WebFetch {
             request.method = spec.method
             request.fields.merge(signed?.fields ?? [:]) { $1 }
             request.fields["Range"] = spec.bytes.map { "bytes=\($0.lowerBound)-\($0.upperBound - 1)" }
-            let answer = try send(request, limit: spec.limit)
+            let answer = try send(request, for: home.name, limit: spec.limit)
             if (200..<300).contains(answer.status) || answer.status == 416 && spec.bytes != nil {
                 return answer
             }
@@ -230,11 +230,20 @@ struct WebFetch {
         return request
     }
 
-    private func send(_ request: HTTPRequest, limit: Int) throws(Refusal) -> BufferedResponse {
+    /// - Parameter host: the file's own host, against whose limit the requests after a redirect count too.
+    private func send(_ request: HTTPRequest, for host: String, limit: Int) throws(Refusal)
+        -> BufferedResponse
+    {
         var client = HTTPClient()
         client.bodyLimit = limit
+        let outcome = ClusterLimit.withPermit(for: host) {
+            Result { () throws(HTTPError) in try client.wait(for: request) }
+        }
+        guard let outcome else {
+            throw Refusal(reason: ClusterLimit.refusal, remedy: nil, failure: .unreachable)
+        }
         let answer: BufferedResponse
-        do { answer = try client.wait(for: request) } catch {
+        do { answer = try outcome.get() } catch {
             let isStoreWithoutTLS = error.kind == .unencrypted && bucket?.isS3 == true
             throw Refusal(
                 reason: error.isTransient ? "its server does not answer (\(error.reason))" : error.reason,

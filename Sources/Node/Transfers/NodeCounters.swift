@@ -95,6 +95,7 @@ extension Frame {
         case .keys: "keys"
         case .job: "job"
         case .jobTable: "headers"
+        case .permits: "permits"
         }
     }
 }

@@ -94,6 +94,7 @@ public enum Input: Equatable, Sendable {
     case persistFailed(UInt64)
     case keys(KeyRequest)
     case job(JobEvent)
+    case permit(PermitEvent)
     /// An operator says that this dead member will not come back.
     case remove(NodeID)
     /// Replaces the discovered seeds, which supplement the configured ones. They are the addresses of a DNS
@@ -125,6 +126,8 @@ public enum Effect: Equatable, Sendable {
     case keysRefused(KeyRefusal)
     /// Perform an action for a job. Each `JobAction` names the event that answers it.
     case job(JobAction)
+    /// Perform an action for the requests to hosts that have a limit for the whole cluster.
+    case permit(PermitAction)
     /// Every seed was tried once.
     case ready
     /// This node may not join, because its release is older than `Release.oldestAllowed`. It is reported once

@@ -13,6 +13,7 @@
 public struct Node: Sendable {
     public internal(set) var membership: Membership
     var jobLayer: JobLayer
+    private var permitLayer: PermitLayer
     private var lastStep: Instant?
     /// The time at which the timer became or becomes due.
     private var dueSince = Instant.never
@@ -31,6 +32,8 @@ public struct Node: Sendable {
         jobLayer = JobLayer(generator: SeededGenerator(seed: generator.next()))
         membership = Membership(
             identity, persisted: persisted, seeds: seeds, configuration: configuration, generator: generator)
+        let expectsPeers = !seeds.isEmpty || !persisted.peers.isEmpty
+        permitLayer = PermitLayer(Permits(me: identity.id, start: identity.start, expectsPeers: expectsPeers))
     }
 
     /// When `.timer` is due, or nil if nothing is pending. It is cached, since it is read after every step.
@@ -66,8 +69,11 @@ public struct Node: Sendable {
         case .seedsFound(let seeds): membership.found(seeds)
         case .shutDown(let farewell): membership.shutDown(farewell)
         case .timer: membership.timer()
-        case .job: break
+        case .job, .permit: break
         }
+        permitLayer.step(input, &membership, at: now)
+        // A task whose requests wait for permits makes no progress, but it does not hang.
+        if let waited = permitLayer.waitedTime(at: now) { jobLayer.jobs?.worker.stalled(waited) }
         if case .job(let event) = input {
             stepJobs(event, isTimer: false, at: now)
         } else if jobLayer.jobs != nil || !membership.notes.isEmpty {
@@ -75,7 +81,8 @@ public struct Node: Sendable {
         }
         if let tally = jobLayer.jobs?.thief.tally { workTally = tally }
         membership.drain(into: &effects)
-        let next = membership.hasEnded ? .never : min(membership.nextDeadline, jobLayer.nextDeadline)
+        let due = min(membership.nextDeadline, jobLayer.nextDeadline, permitLayer.nextDeadline)
+        let next = membership.hasEnded ? .never : due
         nextDeadline = next == .never ? nil : next
         // A deadline that an input sets in the past counts from now.
         let isStillDue = dueSince < now && input != .timer
@@ -98,6 +105,7 @@ public struct Node: Sendable {
         if now - lastStep > threshold {
             membership.stalled(now - max(due, lastStep))
             jobLayer.jobs?.stalled(now - max(due, lastStep))
+            permitLayer.permits.stalled(now - max(due, lastStep), now: now)
         } else {
             // A node that lags for long must still detect failures, so only part of the lag is excused.
             let lag = (now - due) * membership.configuration.lagExtension

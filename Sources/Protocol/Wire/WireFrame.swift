@@ -27,6 +27,7 @@ public enum WireFrame {
             case .keys(let table): .keys(ProtoKeyTable(table))
             case .job(let message): .job(ProtoJobMessage(message))
             case .jobTable(let message): .book(ProtoJobTableMessage(message))
+            case .permits(let message): .permits(ProtoPermitMessage(message))
             }
         return Field.write(proto)
     }
@@ -50,6 +51,7 @@ public enum WireFrame {
         case .keys(let table): return .keys(try KeyTable(table))
         case .job(let message): return .job(try JobMessage(message))
         case .book(let message): return .jobTable(try JobTableMessage(message))
+        case .permits(let message): return .permits(try PermitMessage(message))
         }
     }
 
@@ -60,7 +62,7 @@ public enum WireFrame {
         case .hello(let record, _, _, let rumour, _): [record] + records(in: rumour.map { [$0] } ?? [])
         case .packet(_, let rumours): records(in: rumours)
         case .entries(let entries, _): entries.map(\.record)
-        case .buckets, .keys, .job, .jobTable: []
+        case .buckets, .keys, .job, .jobTable, .permits: []
         }
     }
 

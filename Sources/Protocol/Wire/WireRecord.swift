@@ -9,8 +9,9 @@ public import Cluster
 //   1; with an engine: fingerprint 32, slots 4, memory 8; if it has a name: length 1, name; if it names scene
 //   roots, partitions, Python or disk states, the name's length is always there; with roots: count 1, hashes
 //   4 each; with partitions: the letter P, free bytes 8; with Python: the letter Y, fingerprint 8; with disk
-//   states: the letter D, one byte each for cache, mosaics and journal, folder id 8; then what later versions
-//   add
+//   states: the letter D, one byte each for cache, mosaics and journal, folder id 8; with connection limits,
+//   which also need the name's length: the letter L, count 1, each with host 4 and limit 2; then what later
+//   versions add
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
 // is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are, 128 it keeps old
@@ -49,7 +50,7 @@ extension AliveClaim {
         bytes.append(number: UInt64(clamping: engine.memory))
         guard
             engine.sceneRoots != nil || engine.supportsPartitions || engine.python != nil
-                || engine.disks != nil
+                || engine.disks != nil || engine.connectionLimits != nil
         else {
             return bytes + signedName
         }
@@ -71,6 +72,14 @@ extension AliveClaim {
             bytes.append(WireRecord.disksTag)
             bytes += DiskFolder.allCases.map { UInt8(DiskState.allCases.firstIndex(of: disks[$0]) ?? 0) }
             bytes.append(number: disks.folderID)
+        }
+        if let limits = engine.connectionLimits {
+            precondition(limits.count <= EngineState.maxLimitedHosts, "too many limited hosts: \(self)")
+            bytes += [WireRecord.limitsTag, UInt8(limits.count)]
+            for (host, limit) in limits.sorted(by: { $0.key < $1.key }) {
+                bytes.append(number: host.bits)
+                bytes.append(number: UInt16(clamping: limit))
+            }
         }
         return bytes
     }
@@ -96,6 +105,7 @@ public enum WireRecord {
     /// Precedes the fingerprint of the node's Python environment.
     static let pythonTag = UInt8(ascii: "Y")
     static let disksTag = UInt8(ascii: "D")
+    static let limitsTag = UInt8(ascii: "L")
     static let keyByteCount = 32
     static let signatureByteCount = 64
     /// The maximum size of a record in bytes, so that one always fits into a datagram.
@@ -188,6 +198,7 @@ private struct ClaimReader {
         if supportsPartitions { engine?.freeBytes = Int(clamping: try number(UInt64.self)) }
         if take(tag: WireRecord.pythonTag) { engine?.python = try number(UInt64.self) }
         if take(tag: WireRecord.disksTag) { engine?.disks = try disks() }
+        if take(tag: WireRecord.limitsTag, followedBy: 1) { engine?.connectionLimits = try limits() }
         return AliveClaim(
             id: id, start: start, version: version, address: Address(address), keys: keys, engine: engine,
             name: name)
@@ -211,9 +222,21 @@ private struct ClaimReader {
         return disks
     }
 
-    /// Skips a tag if it comes next, with at least eight bytes behind it.
-    private mutating func take(tag: UInt8) -> Bool {
-        guard rest.first == tag, rest.count > 8 else { return false }
+    /// A limit of zero counts as one, because no request could ever start.
+    private mutating func limits() throws(WireError) -> [HostID: Int] {
+        let count = Int(try number(UInt8.self))
+        try Field.checkCount(count, most: EngineState.maxLimitedHosts, "record.connectionLimits")
+        var limits: [HostID: Int] = [:]
+        for _ in 0..<count {
+            let host = HostID(bits: try number(UInt32.self))
+            limits[host] = max(1, Int(try number(UInt16.self)))
+        }
+        return limits
+    }
+
+    /// Skips a tag if it comes next, with at least `count` bytes behind it.
+    private mutating func take(tag: UInt8, followedBy count: Int = 8) -> Bool {
+        guard rest.first == tag, rest.count > count else { return false }
         rest = rest.dropFirst()
         return true
     }

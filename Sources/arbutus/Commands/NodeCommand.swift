@@ -320,7 +320,8 @@ struct NodeCommand: ParsableCommand {
         setup.isGuest = settings.isGuest
         if !settings.isGuest { settings.share.configure(&setup) }
         setup.keepJobs = settings.keepJobs
-        settings.services.applyConnectionLimits()
+        settings.services.applyConnectionLimits(environment: Self.environment)
+        setup.clusterConnections = settings.services.clusterConnections(environment: Self.environment)
         let search = SceneSearch(settings.services, environment: Self.environment)
         setup.search = search.blockingSearch
         setup.signer = ServiceSigner(FileSignatures(search))

@@ -139,7 +139,8 @@ struct RunCommand: RequestCommand {
             return (planned, plan, sources)
         }
         try TogetherRun.run(
-            wanted, options, in: folder, at: host, signer: try request.search.signer(for: wanted))
+            wanted, options, in: folder, at: host, signer: try request.search.signer(for: wanted),
+            clusterConnections: try request.search.applyConnectionLimits(for: wanted))
     }
 
     /// Runs the job to its end while signals may stop it and its progress is shown.

@@ -20,8 +20,20 @@ extension SearchOptions {
             try table.merge(yaml: SettingsFile.text(file), from: file)
         }
         try table.merge(environment: environment)
-        table.services.list.applyConnectionLimits()
+        table.services.list.applyConnectionLimits(environment: environment)
         return table.services.list
+    }
+
+    /// Applies the configured limits on concurrent requests, unless the request needs no settings.
+    ///
+    /// - Returns: the limits for all processes that work together, by host.
+    /// - Throws: `SettingsError` when a setting is wrong.
+    @discardableResult
+    func applyConnectionLimits(for request: MosaicRequest) throws -> [String: Int] {
+        let readsServers =
+            request.search?.searchesNodes == false || request.scenes.contains { $0.contains("://") }
+        guard readsServers || config != nil else { return [:] }
+        return try services().clusterConnections(environment: ProcessInfo.processInfo.environment)
     }
 
     private static func defaultConfigFile(_ environment: [String: String]) -> String? {
@@ -70,7 +82,10 @@ extension SearchOptions {
     func resolveSearch(
         _ request: MosaicRequest, on cluster: ClientOptions
     ) throws -> (request: MosaicRequest, signer: (any FileSigner)?) {
-        guard let query = request.search else { return (request, nil) }
+        guard let query = request.search else {
+            try applyConnectionLimits(for: request)
+            return (request, nil)
+        }
         let found = request.hasPendingSearch ? try find(request, on: cluster, isForJob: true) : request
         guard !query.searchesNodes else { return (found, nil) }
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
@@ -96,12 +111,18 @@ extension SearchOptions {
 }
 
 extension ServiceList {
-    /// Applies the configured limits on concurrent requests to each file server.
-    func applyConnectionLimits() {
+    /// Applies the configured limits on concurrent requests to each file server. One process never sends more
+    /// than a whole cluster may.
+    func applyConnectionLimits(environment: [String: String]) {
+        var limits: [String: Int] = [:]
         for service in services {
             guard let host = service.fileHost, let connections = service.connections else { continue }
-            ServerReads.shared.limit(host, to: connections)
+            limits[host.lowercased()] = connections
         }
+        for (host, limit) in clusterConnections(environment: environment) {
+            limits[host] = min(limit, limits[host] ?? ServerReads.defaultConnections)
+        }
+        for (host, limit) in limits { ServerReads.shared.limit(host, to: limit) }
     }
 }
 

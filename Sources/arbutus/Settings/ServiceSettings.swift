@@ -1,4 +1,5 @@
 import Basics
+import Cluster
 import Services
 import Yams
 
@@ -24,12 +25,15 @@ struct ServiceSettings: Equatable {
         "token_as": "bearer, the name of a header field such as X-Api-Key, or a parameter such as ?api_key",
         "token_hosts": "a list of file servers that take the token, such as [data.example.org]",
         "connections": "the number of requests that the service's file server accepts at a time: 1 to 64",
+        "cluster_connections":
+            "the number of requests that all nodes together may send to the service's file server at a time: "
+            + "1 to 1024",
     ]
 
     /// Merges the section from a settings file, overriding earlier values.
     ///
     /// - Throws: `SettingsError` that names the service and the key.
-    mutating func merge(_ section: Node, from file: String) throws {
+    mutating func merge(_ section: Yams.Node, from file: String) throws {
         if case .scalar(let scalar) = section, scalar.string.isEmpty { return }
         guard case .mapping(let entries) = section else {
             throw SettingsError(
@@ -117,6 +121,17 @@ struct ServiceSettings: Equatable {
                 throw wrong("invalid value \(RequestError.quoted(text)); use \(meaning)")
             }
             services[index].connections = count
+        case "cluster_connections":
+            guard let count = Int(text), (1...1024).contains(count) else {
+                throw wrong("invalid value \(RequestError.quoted(text)); use \(meaning)")
+            }
+            services[index].clusterConnections = count
+            guard services.count(where: { $0.clusterConnections != nil }) <= EngineState.maxLimitedHosts
+            else {
+                throw wrong(
+                    "at most \(EngineState.maxLimitedHosts) catalogues, including cdse, can have this "
+                        + "setting; remove it from another one")
+            }
         default: services[index].tokenFile = HomeFolder.path(text)
         }
     }

@@ -57,7 +57,7 @@ struct TogetherRun {
     static func run(
         _ request: MosaicRequest, _ options: SharedJob.Options, in folder: RendezvousFolder,
         at host: String,
-        signer: (any FileSigner)?
+        signer: (any FileSigner)?, clusterConnections: [String: Int]
     ) throws {
         let job = SharedJob(options, in: folder)
         let printer = ProgressPrinter(options.output.style)
@@ -76,6 +76,7 @@ struct TogetherRun {
         setup.isTemporary = true
         setup.delegate = job
         setup.signer = signer
+        setup.clusterConnections = clusterConnections
         // The store is shared and unlimited, so that a stopped process leaves all results for the next.
         setup.blobs = options.store
         setup.storeLimit = .max

@@ -161,6 +161,19 @@ func beat(
         #expect(beat(1, set(0..<10)).flaw(count: 10) == nil)
     }
 
+    @Test(arguments: [JobReason.Code.waitingForRead, .waitingForConnection])
+    func aTaskThatWaitsForAConnectionGetsNoCopy(code: JobReason.Code) {
+        var claims = Claims(open: plan.all, count: 10)
+        for second in 0...4 {
+            var waiting = beat(UInt64(second + 1), set(0..<1), running: [0])
+            waiting.wait = JobReason("waiting", code: code)
+            _ = claims.handleHeartbeat(waiting, from: a, of: plan, now: at(Double(second)))
+        }
+        let model = CostModel(secondsPerCost: 0.5)
+        let copy = TaskCopies().rescue(for: b, claims, plan, model, allowed: plan.all, now: at(4))
+        #expect(copy == (code == .waitingForRead ? TaskID(0) : nil))
+    }
+
     @Test func aStuckTaskGetsACopyElsewhereAndTheFirstKeepsRunning() {
         var claims = Claims(open: plan.all, count: 10)
         let (copies, model) = (TaskCopies(), CostModel(secondsPerCost: 0.5))

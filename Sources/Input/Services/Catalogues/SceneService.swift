@@ -34,6 +34,8 @@ public struct SceneService: Hashable, Sendable {
     public var tokenHosts: [String] = []
     /// The file server's limit on concurrent requests, if one is known.
     public var connections: Int?
+    /// The limit on the concurrent requests of all nodes together to the file server, if there is one.
+    public var clusterConnections: Int?
 
     /// A service with an open API and open files.
     public init(name: String, url: String) {
@@ -51,7 +53,7 @@ public struct SceneService: Hashable, Sendable {
             .containerTokens, "https://planetarycomputer.microsoft.com/api/sas/v1/token"),
         service(
             "cdse", "https://stac.dataspace.copernicus.eu/v1", ["sentinel-2-l2a"], .storageKeys,
-            "https://eodata.dataspace.copernicus.eu", connections: 4),
+            "https://eodata.dataspace.copernicus.eu", connections: 4, clusterConnections: 4),
         service(
             SceneQuery.earthDaily, "https://api.earthdaily.com/platform/v1/stac", ["sentinel-2-c1-l2a"],
             .signedItems, nil),
@@ -59,13 +61,14 @@ public struct SceneService: Hashable, Sendable {
 
     private static func service(
         _ name: String, _ url: String, _ collections: [String], _ access: Access = .open,
-        _ files: String? = nil, connections: Int? = nil
+        _ files: String? = nil, connections: Int? = nil, clusterConnections: Int? = nil
     ) -> SceneService {
         var service = SceneService(name: name, url: url)
         service.collections = collections
         service.access = access
         service.files = files
         service.connections = connections
+        service.clusterConnections = clusterConnections
         return service
     }
 
@@ -93,6 +96,9 @@ public struct SceneService: Hashable, Sendable {
             : "if the service needs a key, set token_file and token_as in the sources section of the "
                 + "settings"
     }
+
+    /// The start of the names of the variables that hold the keys of its object storage.
+    var variablePrefix: String { String(name.uppercased().map { $0.isLetter || $0.isNumber ? $0 : "_" }) }
 
     /// Host and port of the object storage or, without one, of the API.
     public var fileHost: String? {
@@ -124,6 +130,23 @@ public struct ServiceList: Hashable, Sendable {
 
     /// - Parameter services: services with unique names.
     public init(_ services: [SceneService] = SceneService.builtIn) { self.services = services }
+
+    /// Returns the lowest `clusterConnections` of each file host.
+    ///
+    /// An unchanged built-in service counts only if its keys are in the environment. Its default would
+    /// otherwise override a higher limit on the node that has the keys.
+    public func clusterConnections(environment: [String: String]) -> [String: Int] {
+        services.reduce(into: [:]) { limits, service in
+            guard let host = service.fileHost?.lowercased(), let limit = service.clusterConnections else {
+                return
+            }
+            let lacksKeys =
+                service.access == .storageKeys
+                && environment["\(service.variablePrefix)_ACCESS_KEY_ID"] == nil
+            if lacksKeys, SceneService.builtIn.contains(service) { return }
+            limits[host] = min(limit, limits[host] ?? limit)
+        }
+    }
 
     /// A service by its name, or by the address of its API.
     ///

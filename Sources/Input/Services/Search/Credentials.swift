@@ -55,7 +55,7 @@ extension SceneSearch {
             guard let files = service.files else { return OpenFiles() }
             return ContainerTokens(try catalogue(service), at: files)
         case .storageKeys:
-            let prefix = String(service.name.uppercased().map { $0.isLetter || $0.isNumber ? $0 : "_" })
+            let prefix = service.variablePrefix
             let names = ["\(prefix)_ACCESS_KEY_ID", "\(prefix)_SECRET_ACCESS_KEY"]
             let keys = try environment.required(names, for: "the files of \(service.name) need")
             var signer = S3Signer(key: keys[0], secret: keys[1])

@@ -42,6 +42,9 @@ extension NodeLog {
             {
                 engine(theirs, of: change.id, ours: ours)
             }
+            for record in node.membership.membersIgnoringLimits {
+                warn(ClusterWarning(ignoringLimits: record))
+            }
         }
     }
 }

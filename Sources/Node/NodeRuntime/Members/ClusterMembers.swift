@@ -62,6 +62,7 @@ public struct ClusterMembers: Sendable {
         let partition = membership.suspectedPartition.map { ClusterWarning($0) }
         return [alone, partition].compactMap(\.self) + ClusterWarning.addresses(membership)
             + ClusterWarning.disks(membership) + membership.outdatedNodes.map { ClusterWarning(outdated: $0) }
+            + membership.membersIgnoringLimits.map { ClusterWarning(ignoringLimits: $0) }
     }
 
     private static func isolationReason(

@@ -104,6 +104,7 @@ public final class ClusterNode: Sendable {
             answer: { try queryHandler.answer($0) }, extensionFile: { queryHandler.nodeExtension?.path($0) })
         router = EffectRouter(
             loop: loop, network: network,
+            permits: NodePermits(setup.clusterConnections, loop: loop, logger: setup.logger),
             facts: FactWriter(storage: storage, loop: loop, logger: setup.logger),
             lifecycle: lifecycle, endpoints: endpoints, waiters: waiters, nodeLog: nodeLog, shell: shell,
             directory: directory, queryHandler: queryHandler, startTimes: startTimes,
@@ -137,6 +138,7 @@ public final class ClusterNode: Sendable {
         let owned = storage.owned.withLock { exchange(&$0, with: [:]) }
         let restored = try inventory.restoredJobs(from: storage.journal, owned: owned).map(Input.job)
         let port = try await network.open()
+        ClusterLimit.source = router.permits
         let advertised = setup.advertise.map { $0.text.hasSuffix(":0") ? $0.with(port: port) : $0 }
         let address = advertised ?? setup.listen.specific(port: port) ?? Address("")
         let keyAtStart = nodeLog.keyFile(storage.keys, beside: storage.persisted.keys)
@@ -171,6 +173,7 @@ public final class ClusterNode: Sendable {
         await queryHandler.copies?.shutDown()
         scrubber.stop()
         loop.stop()
+        router.permits.close()
         network.bulk.shutDown()
         queryHandler.live.flush()
         shell.histories.shutDown()

@@ -11,6 +11,7 @@ import Transport
 struct EffectRouter: Sendable {
     let loop: NodeLoop
     let network: NodeNetwork
+    let permits: NodePermits
     let facts: FactWriter
     let lifecycle: NodeLifecycle
     let endpoints: NodeEndpoints
@@ -50,6 +51,7 @@ struct EffectRouter: Sendable {
             logger.debug("keys: \(refusal)")
             waiters.keysRefused(refusal)
         case .job(let action): perform(action)
+        case .permit(let action): permits.perform(action)
         case .ready:
             lifecycle.noteReady()
             loop.ask { [nodeLog] _ in nodeLog.timeline.withLock { $0.hasTriedSeeds = true } }

@@ -71,6 +71,9 @@ extension NodeSetup {
             memory: MemoryNeed.forWorkers(within: limits))
         engine.isGuest = isGuest
         engine.python = python?.environment?.fingerprint
+        engine.connectionLimits = Dictionary(clusterConnections.map { (HostID(name: $0), $1) }) {
+            min($0, $1)
+        }
         // Cooperating `arbutus run` processes write one output folder, so they use no partitions.
         engine.supportsPartitions = delegate == nil
         if delegate == nil {

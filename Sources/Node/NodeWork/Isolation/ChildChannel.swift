@@ -26,6 +26,9 @@ final class ChildChannel: Sendable {
         case access(SourceAccess)
         case isOpen(Bool)
         case signed(SignedAddress)
+        case isLimited(Bool)
+        /// The ticket of a permit, or nil if the node has stopped.
+        case permit(UInt64?)
         case refused(RasterError)
     }
 
@@ -41,6 +44,10 @@ final class ChildChannel: Sendable {
         case list(node: String, path: String)
         case read(node: String, path: String, version: UInt64, offset: Int, count: Int)
         case access(SourceFile, insteadOf: SourceAccess?)
+        case isLimited(host: String)
+        case acquirePermit(host: String)
+        /// Returns the child's only permit. It gets no answer.
+        case releasePermit
         /// The work is done: a task's result is in the blob store, or a plan is in the payload.
         case finished
         case written(AssemblyWork.Written)

@@ -13,8 +13,8 @@ struct ChildDeath: Error, CustomStringConvertible {
     var isCrash = true
 }
 
-/// The node's side of one child process: it answers questions about peers' files, and charges the child's
-/// memory to the account of the calling thread.
+/// The node's side of one child process: it answers questions about peers' files, gets permits, and charges
+/// the child's memory to the account of the calling thread.
 final class ChildSession {
     /// The child is measured every 10 ms, and is not expected to grow by more than this meanwhile.
     private static let margin = 24 << 20
@@ -27,6 +27,9 @@ final class ChildSession {
     private let files: any PeerFileSource
     private var reserved: Int
     private var hasEnded = false
+    private let permits = ClusterLimit.source
+    /// The ticket of the permit that the child is using.
+    private var ticket: UInt64?
 
     /// - Throws: `RuntimeError` if the child cannot be started; `MemoryShortage`.
     init(_ command: [String], files: any PeerFileSource) throws {
@@ -63,6 +66,7 @@ final class ChildSession {
 
     deinit {
         if !hasEnded { _ = end() }
+        releasePermit()
         channel.close()
     }
 
@@ -107,6 +111,11 @@ final class ChildSession {
                         }
                         return (.bytes, bytes)
                     }
+                case .isLimited(let host): try answer { (.isLimited(permits?.isLimited(host) == true), []) }
+                case .acquirePermit(let host):
+                    ticket = permits?.acquire(for: host)
+                    try answer { (.permit(ticket), []) }
+                case .releasePermit: releasePermit()
                 default: if let value = try handle(report, bytes) { return value }
                 }
             }
@@ -126,6 +135,8 @@ final class ChildSession {
         case .failure(let error): try channel.send(ChildChannel.Order.refused(RasterError(error)))
         }
     }
+
+    private func releasePermit() { if let ticket = ticket.take() { permits?.release(ticket) } }
 
     private func followMemory() throws {
         guard let limit = MemoryBudget.shared.limit else { return }

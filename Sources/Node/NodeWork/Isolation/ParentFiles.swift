@@ -7,10 +7,13 @@ import NodeState
 import Requests
 import Scenes
 
-/// Gives a child process access to peers' files and signed URLs, by forwarding requests to its parent node.
-final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
+/// Gives a child process access to peers' files, signed URLs and permits, by forwarding requests to its
+/// parent node.
+final class ParentFiles: PeerFileSource, SourceOpener, FileSigner, PermitSource {
     private let channel: ChildChannel
     private let lock = NSLock()
+    /// The child has one permit at a time, because the node reads no message while it waits for the next.
+    private let permitLock = NSLock()
 
     init(_ channel: ChildChannel) { self.channel = channel }
 
@@ -54,6 +57,23 @@ final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
             throw unexpectedReply
         }
         return url
+    }
+
+    func isLimited(_ host: String) -> Bool {
+        if case .isLimited(true) = try? ask(.isLimited(host: host)).0 { true } else { false }
+    }
+
+    func acquire(for host: String) -> UInt64? {
+        permitLock.lock()
+        if case .permit(let ticket?) = try? ask(.acquirePermit(host: host)).0 { return ticket }
+        permitLock.unlock()
+        return nil
+    }
+
+    func release(_ ticket: UInt64) {
+        // This fails only if the node is gone, which ends this process too.
+        try? channel.send(ChildChannel.Report.releasePermit)
+        permitLock.unlock()
     }
 
     /// Returns a range of a task's result that another node holds.

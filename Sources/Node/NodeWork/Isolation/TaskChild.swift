@@ -31,6 +31,7 @@ public struct TaskChild: Sendable {
             credentials?.enforce()
             tieToParent()
             let child = TaskChild(channel: channel, parent: ParentFiles(channel))
+            ClusterLimit.source = child.parent
             let source = PeerFileSystem.begin(child.parent)
             defer { PeerFileSystem.end(source) }
             let ending = Waits.observing(

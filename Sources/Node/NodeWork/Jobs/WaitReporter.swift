@@ -27,6 +27,10 @@ struct WaitReporter: Sendable {
             JobReason(
                 "waiting for \(source), which does not answer a read by node \(resources.localID)",
                 code: .waitingForRead, nodes: [resources.localID])
+        case .connection(let host):
+            JobReason(
+                "waiting for a connection to \(host), because the nodes are using all that the setting "
+                    + "cluster_connections allows", code: .waitingForConnection)
         case .memory(let bytes, let purpose):
             JobReason(
                 "waiting for memory on node \(resources.localID): \(purpose) needs "

@@ -26,12 +26,18 @@ public struct EngineState: Hashable, Sendable {
     public var python: UInt64?
     /// The health of the node's folders, or nil for release 0.6.0.
     public var disks: DiskStates?
+    /// The node's limits on the concurrent requests of all nodes to a host. It is nil for release 0.6.0,
+    /// which asks for no permits and gives none (Permits.md).
+    public var connectionLimits: [HostID: Int]?
 
     /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.
     public static let baseMemory = 128 << 20
 
     /// The maximum number of entries in `sceneRoots`.
     public static let maxSceneRoots = 16
+
+    /// The maximum number of entries in `connectionLimits`.
+    public static let maxLimitedHosts = 10
 
     /// Whether the node accepts new roles and tasks.
     public var takesWork: Bool { hasRoom && !isDraining }

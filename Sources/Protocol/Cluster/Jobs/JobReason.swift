@@ -34,6 +34,8 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         case crashed
         /// The outputs are those of an earlier run. The tally has that run and the present one.
         case republished
+        /// Requests to a server wait, because the cluster is using all the connections that it may.
+        case waitingForConnection
 
         /// Whether the code reports progress and not a problem.
         public var isProgress: Bool {
@@ -43,9 +45,10 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         /// Whether the reason's text already says that the job is waiting, and for what.
         public var isWait: Bool { self == .waitingForNodes || self == .waitingToRetry || isWaitOfNode }
 
-        /// Whether the work waits for a resource of a node: memory, a read or a slot.
+        /// Whether the work waits for a resource of a node: memory, a read, a connection or a slot.
         var isWaitOfNode: Bool {
-            [.noMemory, .waitingForMemory, .waitingForRead, .waitingForTurn].contains(self)
+            [.noMemory, .waitingForMemory, .waitingForRead, .waitingForConnection, .waitingForTurn].contains(
+                self)
         }
     }
 

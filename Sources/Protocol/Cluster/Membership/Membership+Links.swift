@@ -180,7 +180,7 @@ extension Membership {
         case .buckets(let digests): answer(digests, slot)
         case .entries(let entries, let wanted): merge(entries, wanted, slot)
         case .keys(let table): receivedKeys(table, from: slot)
-        case .job, .jobTable: notes.append(.frame(frame, from: peer))
+        case .job, .jobTable, .permits: notes.append(.frame(frame, from: peer))
         }
     }
 

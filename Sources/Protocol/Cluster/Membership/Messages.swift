@@ -110,6 +110,8 @@ public enum Frame: Equatable, Sendable {
     case job(JobMessage)
     /// A message that synchronises job tables.
     case jobTable(JobTableMessage)
+    /// A message about the permits for requests to limited hosts.
+    case permits(PermitMessage)
 
     /// Bytes on the wire: length 4, type and stream 5, tag 16, TCP and IP headers 40, the content, and 4 that
     /// say what it is.
@@ -125,6 +127,7 @@ public enum Frame: Equatable, Sendable {
             case .keys(let table): table.encodedSize
             case .job(let message): message.encodedSize
             case .jobTable(let message): message.encodedSize
+            case .permits(let message): message.encodedSize
             }
         return 69 + content
     }

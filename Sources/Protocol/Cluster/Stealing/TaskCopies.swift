@@ -164,6 +164,8 @@ public struct TaskCopies: Equatable, Sendable {
     ) -> TaskID? {
         var stuck: [TaskID: Int] = [:]
         for (id, node) in claims.nodes.sorted(by: { $0.key < $1.key }) {
+            // A copy would wait for the same permits, and delay the original.
+            if node.wait.code == .waitingForConnection { continue }
             let rate = node.secondsPerCost > 0 ? node.secondsPerCost : model.secondsPerCost
             for (task, work) in node.running {
                 let predicted = Span.seconds(min(plan.cost(task) * rate, 1e6))

@@ -20,6 +20,8 @@ public enum MessageKind: String, CaseIterable, Sendable {
     case heartbeat, reply, ask, victim, grant, nothing, finished, failed, holdings, holdingsSeen, assemble
     case damaged, keepOutputs, outputsKept, request, answer, takeSheet, leaving, staying, partition
     case outputsNotKept, confirmReplica, replicaConfirmed
+    // Frames about the permits for limited hosts.
+    case permits
 
     init(_ message: Datagram.Message) {
         self =
@@ -57,6 +59,7 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .buckets: .buckets
             case .entries: .entries
             case .keys: .keys
+            case .permits: .permits
             case .jobTable(.root): .bookRoot
             case .jobTable(.buckets), .jobTable(.slices): .bookBuckets
             case .jobTable(.headers): .bookHeaders

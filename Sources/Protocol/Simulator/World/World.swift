@@ -230,6 +230,7 @@ final class World {
             case .persistFailed: 9
             case .keys: 10
             case .job: 13
+            case .permit: 23
             case .remove: 14
             case .seedsFound: 15
             case .shutDown: 11
@@ -267,7 +268,7 @@ final class World {
             machine.keys = keys
             checks.recordBans(keys.denied, self)
         case .job(let action): perform(action, of: machine)
-        case .lookUp, .keysRefused, .ready, .refusedOutdated, .dropped: break
+        case .lookUp, .keysRefused, .ready, .refusedOutdated, .dropped, .permit: break
         case .exit(let reason): exited(machine, reason)
         }
     }

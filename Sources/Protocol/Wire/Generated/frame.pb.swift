@@ -99,6 +99,15 @@ nonisolated struct ProtoFrame: Sendable {
     set {says = .book(newValue)}
   }
 
+  /// Only to nodes whose record has connection limits.
+  var permits: ProtoPermitMessage {
+    get {
+      if case .permits(let v)? = says {return v}
+      return ProtoPermitMessage()
+    }
+    set {says = .permits(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Says: Equatable, Sendable {
@@ -114,6 +123,8 @@ nonisolated struct ProtoFrame: Sendable {
     case keys(ProtoKeyTable)
     case job(ProtoJobMessage)
     case book(ProtoJobTableMessage)
+    /// Only to nodes whose record has connection limits.
+    case permits(ProtoPermitMessage)
 
   }
 
@@ -126,7 +137,7 @@ fileprivate nonisolated let _protobuf_package = "arbutus.wire"
 
 nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Frame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}packet\0\u{1}buckets\0\u{1}entries\0\u{1}keys\0\u{1}job\0\u{1}book\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}packet\0\u{1}buckets\0\u{1}entries\0\u{1}keys\0\u{1}job\0\u{1}book\0\u{2}\u{4}permits\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -225,6 +236,19 @@ nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageI
           self.says = .book(v)
         }
       }()
+      case 11: try {
+        var v: ProtoPermitMessage?
+        var hadOneofValue = false
+        if let current = self.says {
+          hadOneofValue = true
+          if case .permits(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.says = .permits(v)
+        }
+      }()
       default: break
       }
     }
@@ -263,6 +287,10 @@ nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     case .book?: try {
       guard case .book(let v)? = self.says else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .permits?: try {
+      guard case .permits(let v)? = self.says else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
     }()
     case nil: break
     }

@@ -38,7 +38,7 @@ public final class MemoryAccount: Sendable {
             budget.change { $0.accounts[number] = .init(kind: kind) }
             // The account is suspended while its thread is blocked in a read, which may never return.
             let result = Waits.observing { wait in
-                budget.change { $0.suspend(number, wait?.source != nil) }
+                budget.change { $0.suspend(number, wait?.isForInput == true) }
             } during: {
                 $current.withValue(account) { Result(catching: body) }
             }

@@ -1,10 +1,15 @@
 import Foundation
 
-/// The reason why a thread is blocked: a read or a memory reservation.
+/// The reason why a thread is blocked: a read, a memory reservation, or the turn of a request.
 public enum Wait: Codable, Equatable, Sendable {
     /// The source is an absolute path, a host, or another node.
     case read(source: String)
     case memory(bytes: Int, purpose: String)
+    /// The cluster is using all the connections that it may have to this host.
+    case connection(host: String)
+
+    /// Whether the thread waits for a disk, a server or another node.
+    var isForInput: Bool { if case .memory = self { false } else { true } }
 
     var source: String? { if case .read(let source) = self { source } else { nil } }
 }
@@ -45,15 +50,27 @@ public enum Waits {
 
     private struct State: Sendable {
         var threads: [pthread_t: Entry] = [:]
+        /// The queues of requests to limited hosts, by the source that they read.
+        var queues: [String: RequestQueue] = [:]
         var isWatched = false
+
+        /// Returns the wait of a thread. A reader may wait for a request of another thread, so the queue of
+        /// its source decides whether the server is to blame.
+        func wait(of entry: Entry) -> Wait? {
+            guard let source = entry.wait?.source, let queue = queues[source], queue.delaysReaders(at: .now)
+            else { return entry.wait }
+            return .connection(host: queue.host)
+        }
     }
 
     private static let state = Monitor(State())
 
     /// The reads that have not returned for a while, the oldest first.
     static var stuckReads: [(source: String, age: Duration)] {
-        state.withLock { $0.threads.values.compactMap { $0.wait?.source == nil ? nil : $0.read } }
-            .sorted { $0.since < $1.since }.map { ($0.source, .now - $0.since) }
+        state.withLock { state in
+            state.threads.values.compactMap { state.wait(of: $0)?.source == nil ? nil : $0.read }
+        }
+        .sorted { $0.since < $1.since }.map { ($0.source, .now - $0.since) }
     }
 
     /// Runs `body`, which reads from a source that may never answer.
@@ -73,6 +90,32 @@ public enum Waits {
             }
         }
         return try body()
+    }
+
+    /// Runs `request` once `admission` has returned. Until then, the readers of this thread's source wait for
+    /// a connection to `host`, and their reads do not count as stuck.
+    public static func queuing<Permit, Value>(
+        for host: String, admission: () -> Permit, request: (Permit) -> Value
+    ) -> Value {
+        let thread = pthread_self()
+        let began = ContinuousClock.now
+        let source = state.withLock { state in
+            let source = state.threads[thread]?.read?.source ?? host
+            state.queues[source, default: RequestQueue(host: host)].add()
+            return source
+        }
+        announce(.connection(host: host))
+        let permit = admission()
+        announce(nil)
+        state.withLock { state in
+            let now = ContinuousClock.now
+            guard state.queues[source]?.admit(waitingSince: began, at: now) == true else { return }
+            for (reader, entry) in state.threads where entry.read?.source == source {
+                state.threads[reader]?.read?.since = now
+            }
+        }
+        defer { state.withLock { $0.queues[source]?.finish() } }
+        return request(permit)
     }
 
     /// Reports that the calling thread waits in a polling loop or, with nil, that it continues.
@@ -123,9 +166,8 @@ public enum Waits {
             }
             var reports: [Observer] = []
             for (thread, entry) in state.threads {
-                let wait =
-                    entry.idleTicks < minIdleTicks
-                    ? nil : entry.wait ?? waiting.first { $1.group == entry.group }?.value.wait
+                let cause = entry.wait != nil ? entry : waiting.first { $1.group == entry.group }?.value
+                let wait = entry.idleTicks < minIdleTicks ? nil : cause.flatMap(state.wait)
                 for (index, observer) in entry.observers.enumerated() where observer.reported != wait {
                     state.threads[thread]?.observers[index].reported = wait
                     reports.append(Observer(report: observer.report, reported: wait))

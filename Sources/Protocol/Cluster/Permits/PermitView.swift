@@ -1,0 +1,41 @@
+/// What the members' records say about permits: which hosts are limited, and which node is the arbiter.
+struct PermitView: Equatable, Sendable {
+    var arbiter: NodeID
+    /// The lowest limit that any member has for each host.
+    var limits: [HostID: Int]
+    /// Whether another present member takes part.
+    var hasPeers: Bool
+
+    /// Chooses the arbiter: the regular node with the lowest id, or else such a guest. All nodes must choose
+    /// alike, so only their records may decide.
+    static func arbiter(among candidates: [AliveRecord]) -> NodeID? {
+        candidates.min { ($0.isGuest ? 1 : 0, $0.id) < ($1.isGuest ? 1 : 0, $1.id) }?.id
+    }
+}
+
+extension Membership {
+    /// The lowest limit that any member has for each host. Dead members count, so that a limit outlasts the
+    /// restart of the only node that has it.
+    var connectionLimits: [HostID: Int] {
+        table.rows.reduce(into: engine?.connectionLimits ?? [:]) { limits, row in
+            guard row.status != .left, let theirs = row.record.claim.engine?.connectionLimits else { return }
+            limits.merge(theirs) { min($0, $1) }
+        }
+    }
+
+    /// The present members that ignore the cluster's limits because of their release. The list is empty if no
+    /// host is limited.
+    public var membersIgnoringLimits: [AliveRecord] {
+        let records = presentRecords.filter { $0.claim.engine?.connectionLimits == nil }
+        return records.isEmpty || connectionLimits.isEmpty ? [] : records
+    }
+
+    var permitView: PermitView {
+        let peers = presentRecords.filter { $0.claim.engine?.connectionLimits != nil }
+        return PermitView(
+            arbiter: PermitView.arbiter(among: peers + [record].compactMap(\.self)) ?? me,
+            limits: connectionLimits, hasPeers: !peers.isEmpty)
+    }
+
+    private var presentRecords: [AliveRecord] { table.rows.filter(\.status.isPresent).map(\.record) }
+}
