@@ -68,7 +68,8 @@ final class EmbeddedConnection {
 
     /// Performs the peer's side of the handshake.
     func shakeHands(purpose: LinkPurpose = .control) throws {
-        var (caller, actions) = LinkHandshake.call(as: Fixture.endpoint(2), purpose: purpose)
+        var (caller, actions) = LinkHandshake.call(
+            as: Fixture.endpoint(2, terms: Fixture.unpadded), purpose: purpose)
         try send(Outcome(actions).sent)
         actions = caller.received(network.bytes)
         try #require(Outcome(actions).session != nil)

@@ -35,6 +35,9 @@ enum Fixture {
         NodeIdentity(seed: Secret(copying: [UInt8](repeating: number, count: 32)))
     }
 
+    /// The terms of release 0.6.0, whose handshake ends without padding frames.
+    static let unpadded = LinkTerms(versions: 1...1, features: LinkTerms.resumableTransfers)
+
     static func endpoint(
         _ number: UInt8, start: UInt64 = 1, _ table: KeyTable = tableA, terms: LinkTerms = .current,
         members: Set<NodeID> = []

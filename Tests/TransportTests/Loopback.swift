@@ -154,7 +154,8 @@ final class RawClient: Sendable {
     /// Performs the Noise handshake as node `number`. It returns only after the peer's first frame has
     /// confirmed the link, because earlier data would be rejected as a bad handshake.
     func shakeHands(_ number: UInt8) async throws -> LinkSession {
-        let (handshake, actions) = LinkHandshake.call(as: Fixture.endpoint(number), purpose: .control)
+        let (handshake, actions) = LinkHandshake.call(
+            as: Fixture.endpoint(number, terms: Fixture.unpadded), purpose: .control)
         var caller = handshake
         try await send(Outcome(actions).sent)
         try await eventually("the answer") { bytes.count >= 148 }

@@ -121,6 +121,8 @@ package final class BulkClient: PeerFiles, Sendable {
         } while !download.isComplete
         // The duration of a planning request is computing time, so it must not affect the link estimate.
         if case .question(.planning) = request { return }
+        // Samples are taken of far nodes too, from which this node fetches no inputs.
+        if case .sample = request { return }
         meter.answered(
             firstAfter: answered - asked, bytes: download.position - before,
             in: clock.now - asked)
@@ -188,8 +190,11 @@ package final class BulkClient: PeerFiles, Sendable {
         return multiplexer
     }
 
-    /// Registers an established outgoing link, and returns the receiver of its frames. A second link to the
-    /// same node is closed, because a node accepts only a few from each peer.
+    /// Returns whether a request waits for a link to the node.
+    package func awaitsLink(to node: NodeID) -> Bool { state.withLock { $0.dialling[node] != nil } }
+
+    /// Registers an established link on which a peer serves this node, and returns the receiver of its
+    /// frames. A second link to the same node is closed, because a node accepts only a few from each peer.
     package func linkEstablished(_ link: BulkLink) -> BulkMultiplexer {
         let multiplexer = BulkMultiplexer(link, frames: frames, clock: clock)
         let (kept, pendingDial) = state.withLock { state in

@@ -89,7 +89,7 @@ extension Frame {
     /// The label of the frame in metrics.
     var kind: String {
         switch self {
-        case .hello: "hello"
+        case .hello, .dialling: "hello"
         case .packet: "packet"
         case .buckets, .entries: "members"
         case .keys: "keys"
@@ -110,6 +110,7 @@ extension BulkRequest {
         case .output: "output"
         case .sceneStatus, .sceneRange, .sceneFolder: "scene"
         case .question: "question"
+        case .sample: "sample"
         case .instruction: "instruction"
         case .rest(let item, _), .part(let item, _, _): item.kind
         }

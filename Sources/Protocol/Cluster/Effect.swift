@@ -26,6 +26,8 @@ public enum DialFailure: Equatable, Sendable {
     case timedOut
     /// The host answered, but the attempt failed for another reason.
     case noLink
+    /// The node answered, but packets of full size did not get through.
+    case stalled
     /// The address leads to this very process.
     case ourselves
     /// The address leads to another process with this node's key.
@@ -87,6 +89,12 @@ public enum Input: Equatable, Sendable {
     case linkUp(NodeID, StartID, seenAt: Address, target: DialTarget?)
     case linkLost(NodeID, LinkEnd)
     case dialFailed(DialTarget, DialFailure)
+    /// The dial of a bulk link to this member has failed.
+    case bulkDialFailed(NodeID, DialFailure)
+    /// This peer has opened a bulk link to this node.
+    case bulkLinkAccepted(NodeID)
+    /// The answer to `.testAddress`. There is no failure if the member has answered.
+    case addressTested(Address, of: NodeID, DialFailure?)
     /// The answer to `.sign`.
     case signed(AliveRecord)
     /// The answer to `.persist` with this ticket.
@@ -113,6 +121,12 @@ public enum Effect: Equatable, Sendable {
     /// Send a frame on the established link to this peer.
     case sendFrame(Frame, to: NodeID)
     case dial(DialTarget)
+    /// Connect to a member, close the connection at once, and answer with `.addressTested`.
+    case testAddress(Address, of: NodeID)
+    /// Open a bulk link on which this node serves the member.
+    case dialBack(NodeID, at: Address)
+    /// Measure the rate of downloads from this member, and answer with `JobEvent.linkRated`.
+    case rateLink(NodeID)
     /// Ends the link with a goodbye.
     case closeLink(NodeID)
     /// Sign this with the node's key, and answer with `.signed`.

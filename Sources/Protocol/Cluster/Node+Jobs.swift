@@ -7,6 +7,8 @@ struct JobLayer: Sendable {
     var rumours = JobGossip()
     var nextGossip = Instant.never
     var nextComparison = Instant.never
+    /// The links of a coordinator are next checked for outdated rates with the first step after this time.
+    var nextRating = Instant.zero
     /// Frames that wait for a link.
     var waiting: [NodeID: [Frame]] = [:]
     /// The number of membership changes that `jobs` has seen.
@@ -88,6 +90,22 @@ extension Node {
         }
         for action in actions { perform(action, now) }
         if isTimer { gossipAndCompareTables(now) }
+        if viewChanged || now >= jobLayer.nextRating { rateLinks(now) }
+    }
+
+    /// Has the links measured whose rates a coordinator lacks. Nodes on the same machine need no measurement.
+    private mutating func rateLinks(_ now: Instant) {
+        guard jobLayer.jobs?.coordinators.isEmpty == false, membership.engine?.reachability != nil else {
+            return
+        }
+        jobLayer.nextRating = now + .seconds(1)
+        for row in membership.table.rows
+        where row.status == .alive && row.record.reachability != nil && !row.record.address.isLoopback
+            && !row.record.address.text.isEmpty && membership.isConnected(to: row.id)
+        {
+            guard jobLayer.jobs?.view.linkRates.beginMeasuring(row.id, now: now) == true else { continue }
+            membership.outbox.append(.rateLink(row.id))
+        }
     }
 
     /// Whether an operator is draining this node.
@@ -177,7 +195,10 @@ extension Node {
         jobLayer.rumours.compared()
         jobLayer.nextComparison =
             now + (jobLayer.rumours.missing > 0 ? JobLayer.compareSoon : JobLayer.compareEvery)
-        for slot in membership.table.choose(1, excluding: nil, &jobLayer.generator) {
+        let slots =
+            membership.dials.hasFaults
+            ? membership.chooseConnected(1) : membership.table.choose(1, excluding: nil, &jobLayer.generator)
+        for slot in slots {
             let peer = membership.table.rows[slot].id
             for action in jobLayer.jobs?.compareJobTables(with: peer, now: now) ?? [] { perform(action, now) }
         }

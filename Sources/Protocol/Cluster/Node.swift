@@ -61,6 +61,10 @@ public struct Node: Sendable {
             membership.linkUp(peer, start, seenAt: address, target: target)
         case .linkLost(let peer, let end): membership.linkLost(peer, end)
         case .dialFailed(let target, let failure): membership.dialFailed(target, failure)
+        case .bulkDialFailed(let peer, let failure): membership.noteFailedDial(of: peer, failure)
+        case .bulkLinkAccepted(let peer): membership.dialledBy(peer)
+        case .addressTested(let address, let peer, let failure):
+            membership.addressTested(address, of: peer, failure)
         case .signed(let record): membership.signed(record)
         case .persisted(let ticket): membership.persisted(ticket)
         case .persistFailed(let ticket): membership.persistFailed(ticket)

@@ -23,7 +23,7 @@ public final class Transport: Sendable {
         public var start: StartID
         /// The cluster keys.
         public var keys: SealingKeys
-        /// Where to listen, "0.0.0.0:7480"; port 0 takes a free one.
+        /// Where to listen. "[::]:7480" takes IPv4 and IPv6, and port 0 takes a free one.
         public var listen: Address
         /// The timeouts and size limits.
         public var limits = LinkLimits()
@@ -93,12 +93,13 @@ public final class Transport: Sendable {
     /// - Returns: the port, the same for both.
     /// - Throws: `ListenFailure` when the address cannot be bound.
     public func open() async throws(ListenFailure) -> Int {
-        guard let (host, requestedPort) = options.listen.listeningHostAndPort else {
+        guard let (requestedHost, requestedPort) = options.listen.listeningHostAndPort else {
             throw ListenFailure(
                 description:
                     "cannot listen on \(options.listen): it is not an address with a port, such "
                     + "as 0.0.0.0:7480")
         }
+        let host = requestedHost == "::" && !Address.hasIPv6 ? "0.0.0.0" : requestedHost
         // A free port of TCP need not be free for UDP; a few tries find one that is.
         var triesLeft = requestedPort == 0 ? 16 : 1
         while true {

@@ -21,6 +21,8 @@ public indirect enum BulkRequest: Hashable, Sendable {
     case instruction(PeerInstruction)
     /// A query that is answered with JSON or an image.
     case question(PeerQuestion)
+    /// Bytes without meaning, with which the speed of a link is measured.
+    case sample(count: Int)
     /// Resumes an interrupted transfer of a content, result, manifest or output at an offset of at least 1.
     case rest(of: BulkRequest, from: Int)
     /// Up to `count` bytes of such an item from an offset.
@@ -30,7 +32,7 @@ public indirect enum BulkRequest: Hashable, Sendable {
     public var isItem: Bool {
         switch self {
         case .content, .result, .manifest, .output: true
-        case .sceneStatus, .sceneRange, .sceneFolder, .instruction, .question, .rest, .part: false
+        case .sceneStatus, .sceneRange, .sceneFolder, .instruction, .question, .sample, .rest, .part: false
         }
     }
 
@@ -38,6 +40,8 @@ public indirect enum BulkRequest: Hashable, Sendable {
     public static let pathLimit = 4096
     /// The maximum size of a range in bytes.
     public static let rangeLimit = 64 << 20
+    /// The maximum size of a sample in bytes.
+    public static let sampleLimit = 4 << 20
 }
 
 /// The answer to a `BulkRequest`.

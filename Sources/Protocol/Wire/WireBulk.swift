@@ -24,8 +24,7 @@ public enum WireBulk {
             (proto.offset, proto.length) = (UInt64(clamping: offset), UInt64(clamping: count))
             return proto
         case .content, .result, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder,
-            .instruction,
-            .question:
+            .instruction, .question, .sample:
             proto.asks = asks(request)
         }
         return proto
@@ -50,6 +49,7 @@ public enum WireBulk {
         case .sceneFolder(let path): .sceneFolder(path)
         case .instruction(let instruction): .instruction(ProtoInstruction(instruction))
         case .question(let question): .question(question.proto)
+        case .sample(let count): .sample(UInt32(clamping: count))
         case .rest, .part: nil
         }
     }
@@ -83,6 +83,9 @@ public enum WireBulk {
         case .sceneFolder(let path): return .sceneFolder(path: try self.path(path))
         case .instruction(let proto): return .instruction(try proto.instruction())
         case .question(let question): return .question(try PeerQuestion(question))
+        case .sample(let count):
+            try Field.checkCount(Int(count), most: BulkRequest.sampleLimit, "sample")
+            return .sample(count: Int(count))
         }
     }
 

@@ -10,12 +10,14 @@ public import Cluster
 //   roots, partitions, Python or disk states, the name's length is always there; with roots: count 1, hashes
 //   4 each; with partitions: the letter P, free bytes 8; with Python: the letter Y, fingerprint 8; with disk
 //   states: the letter D, one byte each for cache, mosaics and journal, folder id 8; with connection limits,
-//   which also need the name's length: the letter L, count 1, each with host 4 and limit 2; then what later
-//   versions add
+//   which also need the name's length: the letter L, count 1, each with host 4 and limit 2; with
+//   reachability: the letter N, its flags 1, count 1, and for each undialable peer its id 8 and the obstacle
+//   1; then what later versions add
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
 // is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are, 128 it keeps old
-// jobs. Flags 4, 64 and 128 are always written and never read. Key ids ascend.
+// jobs. Flags 4, 64 and 128 are always written and never read. Key ids ascend. Flags of reachability: 1 the
+// address is observed, 2 the node is dial-only, 4 the list is incomplete.
 
 extension AliveClaim {
     /// The canonical bytes that the node signs. The settings limit the address to 255 bytes, and the key
@@ -50,7 +52,7 @@ extension AliveClaim {
         bytes.append(number: UInt64(clamping: engine.memory))
         guard
             engine.sceneRoots != nil || engine.supportsPartitions || engine.python != nil
-                || engine.disks != nil || engine.connectionLimits != nil
+                || engine.disks != nil || engine.connectionLimits != nil || engine.reachability != nil
         else {
             return bytes + signedName
         }
@@ -81,13 +83,26 @@ extension AliveClaim {
                 bytes.append(number: UInt16(clamping: limit))
             }
         }
-        return bytes
+        return bytes + (engine.reachability?.signedBytes ?? [])
     }
 
     private var signedName: [UInt8] {
         let text = Array(name.utf8)
         precondition(text.count <= WireRecord.nameByteLimit, "a name that cannot be told: \(name)")
         return text.isEmpty ? [] : [UInt8(text.count)] + text
+    }
+}
+
+extension Reachability {
+    fileprivate var signedBytes: [UInt8] {
+        precondition(undialable.count <= Self.maxListed, "too many peers to tell: \(self)")
+        let flags: UInt8 = (isAddressObserved ? 1 : 0) | (isDialOnly ? 2 : 0) | (hasMore ? 4 : 0)
+        var bytes = [WireRecord.reachabilityTag, flags, UInt8(undialable.count)]
+        for (peer, obstacle) in undialable.sorted(by: { $0.key < $1.key }) {
+            bytes.append(number: peer.short)
+            bytes.append(obstacle.rawValue)
+        }
+        return bytes
     }
 }
 
@@ -106,6 +121,7 @@ public enum WireRecord {
     static let pythonTag = UInt8(ascii: "Y")
     static let disksTag = UInt8(ascii: "D")
     static let limitsTag = UInt8(ascii: "L")
+    static let reachabilityTag = UInt8(ascii: "N")
     static let keyByteCount = 32
     static let signatureByteCount = 64
     /// The maximum size of a record in bytes, so that one always fits into a datagram.
@@ -199,6 +215,7 @@ private struct ClaimReader {
         if take(tag: WireRecord.pythonTag) { engine?.python = try number(UInt64.self) }
         if take(tag: WireRecord.disksTag) { engine?.disks = try disks() }
         if take(tag: WireRecord.limitsTag, followedBy: 1) { engine?.connectionLimits = try limits() }
+        if take(tag: WireRecord.reachabilityTag, followedBy: 2) { engine?.reachability = try reachability() }
         return AliveClaim(
             id: id, start: start, version: version, address: Address(address), keys: keys, engine: engine,
             name: name)
@@ -220,6 +237,22 @@ private struct ClaimReader {
             disks[folder] = DiskState.allCases.dropFirst(Int(code)).first ?? .failing
         }
         return disks
+    }
+
+    /// An obstacle that a later release adds counts as no answer.
+    private mutating func reachability() throws(WireError) -> Reachability {
+        let flags = try number(UInt8.self)
+        var reachability = Reachability()
+        reachability.isAddressObserved = flags & 1 != 0
+        reachability.isDialOnly = flags & 2 != 0
+        reachability.hasMore = flags & 4 != 0
+        let count = Int(try number(UInt8.self))
+        try Field.checkCount(count, most: Reachability.maxListed, "record.undialable")
+        for _ in 0..<count {
+            let peer = NodeID(short: try number(UInt64.self))
+            reachability.undialable[peer] = DialObstacle(rawValue: try number(UInt8.self)) ?? .noAnswer
+        }
+        return reachability
     }
 
     /// A limit of zero counts as one, because no request could ever start.

@@ -127,7 +127,7 @@ struct NodeSettings: Equatable {
         isGuest = try Self.isGuest(table)
         leaveWhenIdle = try Self.idleTime(table, isGuest: isGuest)
         keyFile = try table.path("cluster.key_file")
-        let defaultHost = keyFile == nil ? "127.0.0.1" : "0.0.0.0"
+        let defaultHost = keyFile == nil ? "127.0.0.1" : "::"
         listen =
             try Self.address("cluster.listen", table, lowest: 0)
             ?? HostPort(host: defaultHost, port: isGuest ? 0 : 7480)

@@ -189,7 +189,7 @@ final class NodeLog: Sendable {
             }
             metadata["remedy"] = "start a node there, or correct cluster.seeds; retrying"
             logger.warning("a seed does not answer, and this node knows no other node", metadata: metadata)
-        case .handshake, .unresolved, .otherNode, .rejected:
+        case .handshake, .unresolved, .otherNode, .rejected, .stalled:
             warnThrottled("no connection to a node", [address.text, failure.description], metadata)
         }
     }

@@ -26,13 +26,19 @@ final class NodeLinks: Sendable {
 
     private enum Purpose {
         case control(DialTarget)
-        case bulk(NodeID)
+        case bulk(NodeID, DialBack)
+        /// A bulk link on which this node serves a peer that has asked for it.
+        case reverseBulk(NodeID)
+        case test(NodeID, Address)
     }
+
+    /// Whether a peer can be asked to dial back if the dial of a bulk link fails.
+    enum DialBack { case possible, impossible }
 
     /// A transport event, translated for the node.
     enum Meaning {
         case input(Input)
-        case bulkFailed(NodeID, isLost: Bool)
+        case bulkFailed(NodeID, FailedDial, DialBack)
         case nothing
     }
 
@@ -78,8 +84,17 @@ final class NodeLinks: Sendable {
         transport.dial(number, target.address, expecting: expected)
     }
 
-    func dialBulk(_ peer: NodeID, at address: Address) {
-        transport.dial(registerDial(.bulk(peer)), address, expecting: peer, purpose: .bulk)
+    func dialBulk(_ peer: NodeID, at address: Address, _ dialBack: DialBack) {
+        transport.dial(registerDial(.bulk(peer, dialBack)), address, expecting: peer, purpose: .bulk)
+    }
+
+    func dialBack(_ peer: NodeID, at address: Address) {
+        transport.dial(registerDial(.reverseBulk(peer)), address, expecting: peer, purpose: .reverseBulk)
+    }
+
+    /// Dials a bulk link, because that leaves the control link alone.
+    func test(_ address: Address, of peer: NodeID) {
+        transport.dial(registerDial(.test(peer, address)), address, expecting: peer, purpose: .bulk)
     }
 
     func sign(_ claim: AliveClaim) -> AliveRecord {
@@ -102,11 +117,19 @@ final class NodeLinks: Sendable {
 
     // MARK: In
 
-    /// Forgets the pending dial of an established bulk link. If the wrong node answered, the entry stays,
-    /// because the transport reports the dial as failed next.
-    func bulkEstablished(_ dial: UInt64, with peer: NodeID) {
+    /// Forgets the pending dial of an established bulk link, and returns the address if it was a test. If the
+    /// wrong node answered, the entry stays, because the transport reports the dial as failed next.
+    func bulkEstablished(_ dial: UInt64, with peer: NodeID) -> Address? {
         dials.withLock { dials in
-            if case .bulk(peer)? = dials.pending[dial] { dials.pending[dial] = nil }
+            switch dials.pending[dial] {
+            case .bulk(peer, _)?, .reverseBulk(peer)?:
+                dials.pending[dial] = nil
+                return nil
+            case .test(peer, let address)?:
+                dials.pending[dial] = nil
+                return address
+            default: return nil
+            }
         }
     }
 
@@ -141,9 +164,12 @@ final class NodeLinks: Sendable {
                 selfAddresses.withLock { $0 = $0.suffix(15) + [target.address] }
             }
             return .input(.dialFailed(target, DialFailure(failure)))
-        case .bulk(let peer)?:
-            let isLost = [.timedOut, .mute, .cut, .rejected].contains(failure)
-            return .bulkFailed(peer, isLost: isLost)
+        case .bulk(let peer, let dialBack)?: return .bulkFailed(peer, failure, dialBack)
+        case .reverseBulk(let peer)?: return .input(.bulkDialFailed(peer, DialFailure(failure)))
+        case .test(let peer, let address)?:
+            // Behind NAT, the address may lead to another node.
+            let outcome = if case .otherNode = failure { DialFailure.refused } else { DialFailure(failure) }
+            return .input(.addressTested(address, of: peer, outcome))
         case nil: return .nothing
         }
     }
@@ -205,6 +231,7 @@ extension DialFailure {
     init(_ problem: FailedDial) {
         switch problem {
         case .refused: self = .refused
+        case .stalled: self = .stalled
         case .handshake(.ourselves): self = .ourselves
         case .handshake(.otherStart): self = .otherStart
         case .timedOut, .unreachable, .unresolved: self = .timedOut

@@ -15,6 +15,7 @@ final class NodeNetwork: Sendable {
     let uplink: UplinkWatch
     /// Downloads data from other nodes.
     let bulk: BulkClient
+    let gauge: LinkGauge
     /// All past and present members. After a ban, only they may use the old key, to get the new one.
     private let knownMembers: Mutex<Set<NodeID>>
     private let servingThreads = TransferQueue(atOnce: 8)
@@ -24,6 +25,9 @@ final class NodeNetwork: Sendable {
     private let clock: NodeClock
     private let logger: Logger
     private let services: @Sendable () -> PeerServices?
+
+    /// A peer that may be behind a firewall is asked to dial back if it has not answered a dial by this time.
+    private static let dialBackDelay = Duration.milliseconds(250)
 
     /// What the node serves to its peers.
     struct PeerServices: Sendable {
@@ -44,6 +48,7 @@ final class NodeNetwork: Sendable {
         let network = LateReference<NodeNetwork>()
         let meter = LinkMeter(clock: clock) { loop.post(.job(.linkMeasured($0))) }
         bulk = BulkClient(tally: tally, meter: meter, clock: clock) { network.target?.dialBulk($0) }
+        gauge = LinkGauge(bulk, clock: clock) { loop.post(.job(.linkRated($0, $1))) }
         uplink = UplinkWatch(clock: clock, logger: logger) { loop.post(.job(.saturated($0))) }
         let members = Set(storage.persisted.peers.map(\.id))
         knownMembers = Mutex(members)
@@ -73,9 +78,10 @@ final class NodeNetwork: Sendable {
 
     func use(_ keys: KeyTable) { transport.use(SealingKeys(keys, members: knownMembers.withLock { $0 })) }
 
-    /// Waits for the transfers to other nodes, and closes all sockets.
+    /// Waits for the transfers to other nodes, and closes all sockets. Call it after `bulk.shutDown`.
     func shutDown() async {
         isClosed.store(true, ordering: .relaxed)
+        gauge.shutDown()
         servingThreads.shutDown()
         await uplink.shutDown()
         await transport.shutDown()
@@ -97,30 +103,67 @@ final class NodeNetwork: Sendable {
     private func handle(_ event: TransportEvent) {
         switch links.meaning(of: event) {
         case .input(let input): loop.post(input)
-        case .bulkFailed(let peer, let isLost): bulk.linkFailed(peer, isLost: isLost)
+        case .bulkFailed(let peer, let failure, let dialBack): bulkDialFailed(peer, failure, dialBack)
         case .nothing: break
         }
     }
 
-    /// Returns the receiver for a bulk link: the client for an outgoing link, or else a new server.
+    /// Returns the receiver for a bulk link: a new server if the peer makes the requests, or else the client.
     private func receiver(of link: BulkLink) -> (any BulkReceiver)? {
-        guard let dial = link.dial else {
-            guard let services = services() else { return nil }
-            return BulkServer(
-                link, items: services.items, instructions: services.instructions, tally: tally,
-                threads: servingThreads,
-                uplink: uplink, logger: logger)
+        let peer = link.peer.id
+        if link.dial == nil { loop.post(.bulkLinkAccepted(peer)) }
+        if let address = link.dial.flatMap({ links.bulkEstablished($0, with: peer) }) {
+            loop.post(.addressTested(address, of: peer, nil))
+            link.close()
+            return UnusedLink()
         }
-        links.bulkEstablished(dial, with: link.peer.id)
-        return bulk.linkEstablished(link)
+        guard link.isServedHere else { return bulk.linkEstablished(link) }
+        guard let services = services() else { return nil }
+        return BulkServer(
+            link, items: services.items, instructions: services.instructions, tally: tally,
+            threads: servingThreads, uplink: uplink, logger: logger)
     }
 
-    /// Dials a bulk link to a member at the address of its record.
+    /// Gets a bulk link on which a member serves this node, from whichever side can dial.
     private func dialBulk(_ peer: NodeID) {
-        loop.ask { [links, bulk] node in
-            guard let address = node.membership.table[peer]?.record.claim.address, !address.text.isEmpty
-            else { return bulk.linkFailed(peer) }
-            links.dialBulk(peer, at: address)
+        loop.ask { [weak self] node in
+            guard let self else { return }
+            switch node.membership.bulkRoute(to: peer) {
+            case .dial(let address, let mayDialBack):
+                links.dialBulk(peer, at: address, mayDialBack ? .possible : .impossible)
+                guard mayDialBack else { return }
+                clock.after(Self.dialBackDelay) { [weak self] in
+                    if self?.bulk.awaitsLink(to: peer) == true { self?.askToDialBack(peer) }
+                }
+            case .dialBack: links.send(.dialling(.dialBack), to: peer)
+            case .later: bulk.linkFailed(peer, isLost: true)
+            case .impossible: bulk.linkFailed(peer)
+            }
         }
     }
+
+    private func bulkDialFailed(_ peer: NodeID, _ failure: FailedDial, _ dialBack: NodeLinks.DialBack) {
+        loop.post(.bulkDialFailed(peer, DialFailure(failure)))
+        let isLost = [.timedOut, .mute, .stalled, .cut, .rejected].contains(failure)
+        guard dialBack == .possible, !isLost else { return bulk.linkFailed(peer, isLost: isLost) }
+        // A NAT router refuses connections as a machine without a node does, but the control link is up.
+        askToDialBack(peer) { [bulk] in bulk.linkFailed(peer) }
+    }
+
+    /// Asks a peer for a bulk link if its control link is still up, and otherwise calls `fail`.
+    private func askToDialBack(_ peer: NodeID, else fail: @escaping @Sendable () -> Void = {}) {
+        loop.ask { [links] node in
+            switch node.membership.bulkRoute(to: peer) {
+            case .dialBack, .dial(_, mayDialBack: true): links.send(.dialling(.dialBack), to: peer)
+            case .dial, .later, .impossible: fail()
+            }
+        }
+    }
+}
+
+/// Receives nothing, because its link was opened only to test an address.
+private final class UnusedLink: BulkReceiver {
+    func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {}
+    func writabilityChanged(_ isWritable: Bool) {}
+    func ended(_ loss: LinkLoss) {}
 }

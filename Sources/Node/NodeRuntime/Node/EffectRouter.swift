@@ -4,6 +4,7 @@ import Logging
 import NodeState
 import NodeWork
 import Synchronization
+import Transfers
 import Transport
 
 /// Hands each effect of the protocol to the part of the node that carries it out. It runs on the protocol's
@@ -31,6 +32,9 @@ struct EffectRouter: Sendable {
         case .lookUp(let address): network.transport.forget(address)
         case .sendFrame(let frame, let peer): network.links.send(frame, to: peer)
         case .dial(let target): network.links.dial(target)
+        case .testAddress(let address, let peer): network.links.test(address, of: peer)
+        case .dialBack(let peer, let address): network.links.dialBack(peer, at: address)
+        case .rateLink(let peer): network.gauge.measure(peer)
         case .closeLink(let peer): network.transport.close(peer)
         case .sign(let claim):
             endpoints.web.withLock { $0.clusterAddress = claim.address.text }

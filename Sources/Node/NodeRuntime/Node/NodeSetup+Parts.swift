@@ -70,6 +70,7 @@ extension NodeSetup {
             fingerprint: Digest(of: Array(storage.fingerprint.utf8)), slots: limits.threads,
             memory: MemoryNeed.forWorkers(within: limits))
         engine.isGuest = isGuest
+        engine.reachability = Reachability()
         engine.python = python?.environment?.fingerprint
         engine.connectionLimits = Dictionary(clusterConnections.map { (HostID(name: $0), $1) }) {
             min($0, $1)

@@ -162,6 +162,7 @@ package final class TaskRunner: Sendable {
         switch outcome {
         case .finished(let entry, _):
             pins.adopt(entry.key, plan: plan, of: job)
+            post(.resultSized(job, plan: plan, task, bytes: entry.length))
             post(.finished(job, plan: plan, TaskResult(task: task, digest: Digest(entry.digest))))
         case .unreadable(let errors, _): post(.failed(job, plan: plan, task, FailureKind(errors)))
         case .failed(let reason): post(.failed(job, plan: plan, task, .error(reason: JobReason(reason))))

@@ -3,12 +3,27 @@
 // also granted to nodes.
 
 extension ActiveRun {
+    /// Returns the nodes that should rather coordinate the job: those that can assemble it if this one
+    /// cannot, or else those for which more nodes can work. A child job stays, since its home was chosen.
+    func betterCoordinators(_ view: PeerView, isChild: Bool) -> [NodeID] {
+        let larger = betterAssemblers(view)
+        guard larger.isEmpty, view.hasNetworkFaults, !isChild, stage == .granting || stage == .children,
+            !publication.isWritingOrWritten
+        else { return larger }
+        let need = assemblyNeed
+        return view.betterConnected(among: view.assemblers(with: plan.fingerprint, need).filter(need.isMet))
+    }
+
+    /// What the coordinator needs. Its disk must hold both the task results and the output files.
+    private var assemblyNeed: AssemblyNeed {
+        AssemblyNeed(
+            memory: plan.assemblyMemory, diskBytes: isPartitioned ? 0 : 2 * plan.resultBytes(plan.all))
+    }
+
     /// Returns the nodes that could assemble the job, if this one lacks the memory or the disk space.
     func betterAssemblers(_ view: PeerView) -> [NodeID] {
         guard stage == .granting, !publication.isWritingOrWritten else { return [] }
-        // The disk must hold both the task results and the output files.
-        let need = AssemblyNeed(
-            memory: plan.assemblyMemory, diskBytes: isPartitioned ? 0 : 2 * plan.resultBytes(plan.all))
+        let need = assemblyNeed
         var remainingNeed = need
         remainingNeed.diskBytes -= plan.resultBytes(results.here(view.me))
         guard !remainingNeed.isMet(by: view.localPeer) else { return [] }

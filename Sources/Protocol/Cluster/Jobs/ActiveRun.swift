@@ -188,7 +188,7 @@ struct ActiveRun: Sendable {
     ) -> [JobAction] {
         let peer = view[thief]
         guard stage == .granting, let peer, peer.start == ask.start || thief == record.me, peer.hasRoom,
-            peer.fingerprint == record.header.termState.fingerprint,
+            peer.fingerprint == record.header.termState.fingerprint, view.isConnected(thief),
             view.localPeer.hasRoom || thief == record.me
         else { return [record.send(.peer(.nothing(request: ask.request, byVictim: false)), to: thief)] }
         return scheduler.asked(ask, by: thief, record, view, now: now)

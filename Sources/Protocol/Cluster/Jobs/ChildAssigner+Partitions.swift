@@ -48,7 +48,7 @@ extension ChildAssigner {
         guard view.isAliveOrSuspect(home), now - assignment.heard < silence,
             view[home]?.start == assignment.start
         else { return view.hasStopped(home) ? .homeFailed : .homeDied }
-        guard view[home]?.keepsData == true else { return .homeFailed }
+        guard view[home]?.keepsData == true, view.isConnected(home) else { return .homeFailed }
         return isOutdated ? .outdated : nil
     }
 
@@ -82,6 +82,18 @@ extension ChildAssigner {
         }
         children[index].retryAt = children[index].backOff?.until ?? now + ActiveRun.reviewEvery
         return .retry(order)
+    }
+
+    /// Returns the nodes that can fetch all results from `sources`, or all nodes if none can.
+    private static func connected(_ nodes: [NodeID], to sources: [NodeID: TaskSet], _ view: PeerView)
+        -> [NodeID]
+    {
+        guard view.hasNetworkFaults else { return nodes }
+        let all = sources.values.reduce(TaskSet()) { $0.union($1) }
+        let connected = nodes.filter { node in
+            sources.reduce(all) { view.areConnected(node, $1.key) ? $0.subtracting($1.value) : $0 }.isEmpty
+        }
+        return connected.isEmpty ? nodes : connected
     }
 
     /// Chooses the node with the fewest bytes to move: the partitions that it is assembling, the results that
@@ -118,7 +130,8 @@ extension ChildAssigner {
             )
         }
         let need = AssemblyNeed(memory: plan.assemblyMemory, diskBytes: partition.bytes)
-        let homes = view.assemblers(with: plan.fingerprint, need).sorted { rank($0) < rank($1) }.map(\.id)
+        let ranked = view.assemblers(with: plan.fingerprint, need).sorted { rank($0) < rank($1) }.map(\.id)
+        let homes = view.withoutSlowNodes(Self.connected(ranked, to: sources, view), for: plan)
         guard let home = homes.first else {
             children[index].retryAt = now + ActiveRun.reviewEvery
             return
@@ -126,9 +139,15 @@ extension ChildAssigner {
         // With two or three nodes, each already has many of a whole mosaic's results, so a second assembly
         // transfers less than a replica would.
         let hasManyResults = (2...3).contains(homes.count) && partition.tasks == plan.all
-        let secondHome = homes.count >= 2 * children.count || hasManyResults ? homes[1] : nil
+        let secondHome =
+            homes.count >= 2 * children.count || hasManyResults
+            ? homes.dropFirst().first { view.areConnected(home, $0) } : nil
         let others = view.replicaNodes(besides: [home], bytes: partition.bytes).map(\.id).filter(view.isAlive)
-        let replica = secondHome ?? others.min { (replicaBytes[$0] ?? 0, $0) < (replicaBytes[$1] ?? 0, $1) }
+        let replica =
+            secondHome
+            ?? view.withoutSlowNodes(others, for: plan).min {
+                (replicaBytes[$0] ?? 0, $0) < (replicaBytes[$1] ?? 0, $1)
+            }
         if let replica { replicaBytes[replica, default: 0] += partition.bytes }
         for case (let node?, let partner) in [(home, replica), (secondHome, home)] {
             let order = PartitionOrder(

@@ -25,7 +25,8 @@ extension ChildAssigner {
     mutating func placeSheets(
         _ ready: [Int], of parent: JobHeader, _ jobTable: JobTable, _ view: PeerView, _ now: Instant
     ) {
-        let homes = view.assemblers(with: plan.fingerprint, plan.sheetNeed).map(\.id)
+        let assemblers = view.assemblers(with: plan.fingerprint, plan.sheetNeed).map(\.id)
+        let homes = view.withoutSlowNodes(assemblers, for: plan)
         var free = vacancies(on: homes)
         // A node gets a sheet with remote scenes only when none with its own scenes is left.
         for needsLocalScenes in [true, false] {

@@ -131,9 +131,11 @@ public struct Coordinator: Sendable {
 
     private func betterNodes(_ view: PeerView) -> [NodeID] {
         if case .working(let work) = phase {
-            work.betterAssemblers(view)
+            work.betterCoordinators(view, isChild: header.origin != nil)
         } else {
-            largerPlanners(view).filter { view.isAlive($0.id) && $0.canCoordinateAndStore }.map(\.id)
+            largerPlanners(view).filter {
+                view.isAlive($0.id) && $0.canCoordinateAndStore && view.isConnected($0.id)
+            }.map(\.id)
         }
     }
 

@@ -29,6 +29,9 @@ public struct EngineState: Hashable, Sendable {
     /// The node's limits on the concurrent requests of all nodes to a host. It is nil for release 0.6.0,
     /// which asks for no permits and gives none (Permits.md).
     public var connectionLimits: [HostID: Int]?
+    /// The node's findings about its connections, or nil for release 0.6.0. The runtime passes an empty
+    /// value, which the protocol fills in.
+    public var reachability: Reachability?
 
     /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.
     public static let baseMemory = 128 << 20

@@ -54,6 +54,10 @@ public enum JobEvent: Equatable, Sendable {
     case saturated(Bool)
     /// Reports the recently measured speed of transfers to this node.
     case linkMeasured(LinkMeasure)
+    /// The answer to `Effect.rateLink`. There is no measure if the download has failed.
+    case linkRated(NodeID, LinkMeasure?)
+    /// Reports the size of a result that this node has computed.
+    case resultSized(JobID, plan: Digest, TaskID, bytes: Int)
     /// Slots, memory or disk space changed; the record is signed anew.
     case engineChanged(EngineState)
 
@@ -61,7 +65,7 @@ public enum JobEvent: Equatable, Sendable {
     var workedOn: JobID? {
         switch self {
         case .submit, .request, .delete, .keepEnded, .drain, .restore, .saturated, .linkMeasured,
-            .engineChanged, .cacheLost:
+            .linkRated, .engineChanged, .cacheLost:
             nil
         // The partition of a deleted job still needs a header, because its files are deleted through it.
         case .partitionAssembled, .partitionFailed: nil
@@ -72,7 +76,8 @@ public enum JobEvent: Equatable, Sendable {
             .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _),
             .outputsLost(let id, _), .dated(let id, _), .taskWaits(let id, _, _),
             .planNeedsMemory(let id, _, _, _), .childDied(let id, _, _), .outputsNotStored(let id, _, _),
-            .outputsFound(let id, _, _), .outputsChecked(let id, _), .outputsRemoved(let id):
+            .outputsFound(let id, _, _), .outputsChecked(let id, _), .outputsRemoved(let id),
+            .resultSized(let id, _, _, _):
             id
         case .persisted(let header, _), .persistFailed(let header, _): header.id
         }

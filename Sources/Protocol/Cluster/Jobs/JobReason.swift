@@ -36,6 +36,8 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         case republished
         /// Requests to a server wait, because the cluster is using all the connections that it may.
         case waitingForConnection
+        /// The only nodes that can do the work have no connection to the coordinator.
+        case waitingForLink
 
         /// Whether the code reports progress and not a problem.
         public var isProgress: Bool {
@@ -43,7 +45,9 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         }
 
         /// Whether the reason's text already says that the job is waiting, and for what.
-        public var isWait: Bool { self == .waitingForNodes || self == .waitingToRetry || isWaitOfNode }
+        public var isWait: Bool {
+            [.waitingForNodes, .waitingToRetry, .waitingForLink].contains(self) || isWaitOfNode
+        }
 
         /// Whether the work waits for a resource of a node: memory, a read, a connection or a slot.
         var isWaitOfNode: Bool {

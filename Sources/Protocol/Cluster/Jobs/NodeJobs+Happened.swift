@@ -62,6 +62,14 @@ extension NodeJobs {
             return sheetPrepared(id, sheet, title: title, request: request, now: now)
         case .saturated(let isSaturated): saturated(isSaturated)
         case .linkMeasured(let link): measured = (link, now)
+        case .linkRated(let peer, let link): view.linkRates.measured(peer, link, now: now)
+        case .resultSized(let id, let plan, let task, let bytes):
+            return coordinate(id, now) { coordinator, _ in
+                coordinator.work(on: plan) { run, _ in
+                    run.scheduler.slowWorkers.noteResult(of: task, bytes: bytes)
+                    return []
+                }
+            }
         // `Node.stepJobs` signs a new membership record, and the resulting `PeerView` updates the jobs.
         case .engineChanged: break
         }

@@ -218,9 +218,12 @@ extension NodeJobs {
         return conflictActions + (new.isEmpty ? [] : [.persistResults(id, plan: plan, new)])
     }
 
-    /// Whether a node has the Python environment that a job of this worker needs.
+    /// Whether a node has the Python environment that this worker's tasks of a job need, and can get their
+    /// inputs.
     func canRun(_ job: JobID, on node: NodeID) -> Bool {
-        worker.claimedWork[job]?.plan?.canRun(on: view[node]) != false
+        guard let work = worker.claimedWork[job], let plan = work.plan else { return true }
+        return plan.canRun(on: view[node])
+            && view.tasksOutOfReach(of: node, in: plan).intersection(work.claimedTasks).isEmpty
     }
 
     /// Handles an idle node's request to steal tasks from this one.

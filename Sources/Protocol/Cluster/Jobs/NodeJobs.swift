@@ -425,6 +425,7 @@ public struct NodeJobs: Sendable {
             // run begins.
             let isUsable =
                 view.isAliveOrSuspect(coordinator) && view[coordinator]?.state(of: .journal).keepsData == true
+                && view.isConnected(coordinator)
             let isOrphan = !isUsable && !header.isLive
             let target = isOrphan || coordinators[request.job] != nil ? me : coordinator
             let body = JobMessage.Body.peer(.request(request.kind, number: number))
@@ -468,7 +469,7 @@ public struct NodeJobs: Sendable {
         return jobs.sorted().compactMap { id in
             guard let header = jobTable[id], header.isLive, header.termState.fingerprint == fingerprint,
                 working.contains(header.termState.phase), !header.waitsForSheets, !isBusyAtHome(with: header),
-                !worker.isStalled(id)
+                !worker.isStalled(id), !view.isAlive(header.term.node) || view.isConnected(header.term.node)
             else { return nil }
             let coordinator = header.term.node
             let liveCoordinator = view.isAliveOrSuspect(coordinator) ? coordinator : nil

@@ -28,6 +28,8 @@ public struct Peer: Hashable, Sendable {
     public var freeBytes = Int.max
     /// See `EngineState.disks`.
     public var disks: DiskStates?
+    /// See `EngineState.reachability`.
+    public var reachability: Reachability?
     /// Whether the node is dead after announcing its shutdown.
     var hasShutDown = false
     /// Whether the node is a guest while a regular node is present.
@@ -67,6 +69,7 @@ public struct Peer: Hashable, Sendable {
         supportsPartitions = engine?.supportsPartitions ?? true
         freeBytes = engine?.freeBytes ?? .max
         disks = engine?.disks
+        reachability = engine?.reachability
     }
 }
 
@@ -78,6 +81,10 @@ public struct PeerView: Equatable, Sendable {
     public let peers: [Peer]
     /// The time of each node's last message about any job.
     private var lastMessageTimes: [NodeID: Instant] = [:]
+    /// The speeds of this node's links, which are measured while it coordinates a job.
+    var linkRates = LinkRates()
+    /// Whether some connection between present nodes is known to fail.
+    let hasNetworkFaults: Bool
 
     /// Sorts the peers; `me` must be one of them.
     public init(me: NodeID, peers: [Peer]) {
@@ -86,6 +93,7 @@ public struct PeerView: Equatable, Sendable {
         let hasRegularNode = sorted.contains { !$0.isGuest && $0.status.isPresent }
         for at in sorted.indices { sorted[at].isRenderOnlyGuest = hasRegularNode && sorted[at].isGuest }
         self.peers = sorted
+        hasNetworkFaults = sorted.contains { $0.status.isPresent && $0.reachability?.hasFaults == true }
         precondition(
             peers.contains { $0.id == me }, "node \(me) is missing in its own view of \(peers.count) peers")
     }
@@ -93,12 +101,14 @@ public struct PeerView: Equatable, Sendable {
     /// Records a message from `id`, which shows that its process is alive.
     mutating func noteMessage(from id: NodeID, now: Instant) { lastMessageTimes[id] = now }
 
-    /// Returns this view with the last-heard times of `older`, except for restarted nodes.
+    /// Returns this view with the last-heard times and link rates of `older`, except for restarted nodes.
     func keepingMessageTimes(of older: PeerView) -> PeerView {
         var view = self
         view.lastMessageTimes = older.lastMessageTimes.filter { id, _ in
             self[id].map { $0.start == older[id]?.start } ?? false
         }
+        view.linkRates = older.linkRates
+        view.linkRates.keep { id in older[id].map { isSameStart(id, $0.start) } ?? false }
         return view
     }
 
@@ -144,7 +154,7 @@ public struct PeerView: Equatable, Sendable {
     /// Returns whether the blobs that a process has reported can be read. A read from a hung cache would
     /// block, so its blobs are computed again.
     func canServeBlobs(_ id: NodeID, _ start: UInt64) -> Bool {
-        isSameStart(id, start) && (id == me || self[id]?.state(of: .cache) != .hung)
+        isSameStart(id, start) && (id == me || self[id]?.state(of: .cache) != .hung && isConnected(id))
     }
 
     /// Returns whether a node has said that it stops. A node that has restarted since counts as having
@@ -154,10 +164,10 @@ public struct PeerView: Equatable, Sendable {
     /// Returns whether a replica on a node counts: it is alive or suspect, and does not only render.
     func isReliable(_ id: NodeID) -> Bool { isAliveOrSuspect(id) && self[id]?.isRenderOnlyGuest == false }
 
-    /// The other live nodes, sorted.
-    public var others: [Peer] { peers.filter { $0.id != me && $0.status == .alive } }
+    /// The other live nodes to which this one is connected, sorted.
+    public var others: [Peer] { peers.filter { $0.id != me && $0.status == .alive && isConnected($0.id) } }
 
-    /// Others that are alive, in the order of the rendezvous hash of `job`: the same order on every node.
+    /// The `others` in the order of the rendezvous hash of `job`: the same order on every node.
     public func ranked(for job: JobID) -> [Peer] {
         func score(_ peer: Peer) -> UInt64 {
             scrambled(job.high ^ scrambled(job.low ^ scrambled(peer.id.short)))

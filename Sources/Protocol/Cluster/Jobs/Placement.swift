@@ -19,7 +19,9 @@ extension PeerView {
     /// Returns the live nodes that can assemble with an engine. Sizes are upper estimates, so if no node has
     /// the disk space, those with the most get the work. If no node has the memory, any of them reports that.
     func assemblers(with engine: Digest?, _ need: AssemblyNeed) -> [Peer] {
-        let eligible = peers.filter { isAlive($0.id) && $0.canCoordinateAndStore && $0.fingerprint == engine }
+        let eligible = peers.filter {
+            isAlive($0.id) && $0.canCoordinateAndStore && $0.fingerprint == engine && isConnected($0.id)
+        }
         let withMemory = eligible.filter { need.memory <= $0.memory }
         guard let mostFreeBytes = withMemory.map(\.freeBytes).max() else { return eligible }
         return withMemory.filter {
@@ -34,6 +36,7 @@ extension PeerView {
         return peers.filter { peer in
             isAliveOrSuspect(peer.id) && peer.canCoordinateAndStore && peer.freeBytes >= bytes
                 && !existing.contains(peer.id)
+                && (existing.isEmpty || existing.contains { areConnected($0, peer.id) })
                 && (lasting.count < ReplicaSet.wanted || !lasting.contains { $0.folderID == peer.folderID })
         }
     }

@@ -183,10 +183,11 @@ public struct RecordReplicas: Equatable, Sendable {
 
     /// Returns the further nodes that could store the record and have not just refused it.
     private func candidates(_ view: PeerView, _ fingerprint: Digest?) -> [Peer] {
-        view.ranked(for: job).filter { peer in
+        let able = view.ranked(for: job).filter { peer in
             !confirmed.contains { $0.id == peer.id } && refused[peer.id] == nil
                 && peer.canStoreRecord(for: fingerprint)
         }
+        return able.filter { !view.isSlow($0.id) } + able.filter { view.isSlow($0.id) }
     }
 
     private func isUsable(_ replica: RecordReplica, _ view: PeerView, _ fingerprint: Digest?, _ now: Instant)
@@ -195,6 +196,7 @@ public struct RecordReplicas: Equatable, Sendable {
         if fault.isInjected.keepersNeverReplaced { return true }
         guard view.isAliveOrSuspect(replica.id), let peer = view[replica.id] else { return false }
         return now - replica.heard < Self.silence && peer.canStoreRecord(for: fingerprint)
+            && view.isConnected(peer.id)
     }
 
     private mutating func setDeadline(candidates: [Peer], usable: [RecordReplica], _ now: Instant) {

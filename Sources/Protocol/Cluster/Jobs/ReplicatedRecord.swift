@@ -61,9 +61,11 @@ struct ReplicatedRecord: Sendable {
     /// When the next heartbeat or search for a replica node is due.
     var nextDeadline: Instant { min(nextHeartbeat, recordReplicas.nextDeadline ?? nextHeartbeat) }
 
-    /// Live nodes whose engine can do this job.
+    /// The live nodes whose engine can do this job, and to which this one is connected.
     func nodesWithEngine(_ view: PeerView) -> [NodeID] {
-        view.peers.filter { view.isAlive($0.id) && $0.fingerprint == header.termState.fingerprint }.map(\.id)
+        view.peers.filter {
+            view.isAlive($0.id) && $0.fingerprint == header.termState.fingerprint && view.isConnected($0.id)
+        }.map(\.id)
     }
 
     // MARK: Messages

@@ -12,6 +12,12 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
         text.hasPrefix("127.") || text.hasPrefix("localhost:") || text.hasPrefix("[::1]")
     }
 
+    /// The text before the port.
+    var host: Substring { text[..<(text.lastIndex(of: ":") ?? text.endIndex)] }
+
+    /// Returns the address of the same port on another host.
+    func with(host other: Substring) -> Address { Address(String(other) + text[host.endIndex...]) }
+
     public var description: String { text }
 }
 
@@ -80,6 +86,9 @@ public struct AliveRecord: Equatable, Sendable {
     /// Whether the node is a guest (Members.md, Guests).
     public var isGuest: Bool { content.claim.engine?.isGuest == true }
 
+    /// What the node has found out about its connections, or nil for release 0.6.0.
+    public var reachability: Reachability? { content.claim.engine?.reachability }
+
     /// Returns whether this record supersedes another. The higher version wins, then the higher start id.
     public func beats(_ version: Version, _ start: StartID) -> Bool {
         self.version == version ? self.start > start : self.version > version
@@ -95,7 +104,7 @@ public struct AliveRecord: Equatable, Sendable {
     public var encodedSize: Int {
         let known =
             32 + 64 + 8 + 8 + 8 + claim.address.text.utf8.count + KeyID.encodedSize * claim.keys.count + 4
-            + (claim.engine == nil ? 0 : EngineState.encodedSize)
+            + (claim.engine == nil ? 0 : EngineState.encodedSize) + (reachability?.encodedSize ?? 0)
             + (claim.name.isEmpty ? 0 : 1 + claim.name.utf8.count)
         return max(sealed.count, known)
     }

@@ -19,23 +19,28 @@ extension Membership {
     /// The addresses that several nodes advertise, with those nodes.
     public var sharedAddresses: [Address: [NodeID]] {
         var nodes: [Address: [NodeID]] = [:]
-        if let record { nodes[record.address] = [me] }
+        if let record, !record.mayShareAddress { nodes[record.address] = [me] }
         for slot in table.ring where table.rows[Int(slot)].status.isPresent {
             let row = table.rows[Int(slot)]
-            nodes[row.record.address, default: []].append(row.id)
+            if !row.record.mayShareAddress { nodes[row.record.address, default: []].append(row.id) }
         }
         return nodes.filter { !$0.key.text.isEmpty && $0.value.count > 1 }
     }
 
+    /// Whether this node has an address that no other node should have.
+    private var isAddressExclusive: Bool {
+        !address.text.isEmpty && localNetworkNode.reachability?.isAddressObserved != true
+    }
+
     /// Dials a member that advertises our address, to find out which node answers there.
     mutating func checkDuplicateAddress(_ slot: Int) {
-        guard table.rows[slot].record.address == address, !address.text.isEmpty else { return }
+        guard table.rows[slot].record.address == address, isAddressExclusive else { return }
         dial(slot)
     }
 
     /// Handles the outcome of dialling a peer. If the target was our own address, we need another one.
     mutating func dialled(_ target: Address, of peer: NodeID, isAnswered: Bool) {
-        guard target == address, !address.text.isEmpty, addressConflict == nil else { return }
+        guard target == address, isAddressExclusive, addressConflict == nil else { return }
         addressConflict = MistakenAddress(address: address, other: peer, isAnswered: isAnswered)
         adoptAddress(seenAt)
     }
@@ -51,4 +56,9 @@ extension Membership {
         addressConflict?.instead = seen
         raiseIncarnation(above: version.incarnation)
     }
+}
+
+extension AliveRecord {
+    /// Whether other nodes may have the same address, as all nodes behind one NAT router do.
+    var mayShareAddress: Bool { reachability?.isAddressObserved == true }
 }

@@ -30,7 +30,7 @@ extension Membership {
                 from: configuration.antiEntropyInterval * 0.75, to: configuration.antiEntropyInterval * 1.25)
         closeIdleLinks()
         guard !configuration.fault.isInjected.noAntiEntropy else { return }
-        for slot in table.choose(1, excluding: nil, &generator) {
+        for slot in chooseConnected(1) {
             send(.digest(root, keys: keys.table.digest), [], to: slot)
         }
     }
@@ -39,7 +39,9 @@ extension Membership {
         let keep = ringSuccessor()
         for slot in 0..<table.count where table.rows[slot].link == .dialled && slot != keep {
             let row = table.rows[slot]
-            if !row.prefersLink, now - row.linkUsed >= configuration.idleLink { close(slot) }
+            if !row.prefersLink, now - row.linkUsed >= configuration.idleLink, !keepsLink(to: slot) {
+                close(slot)
+            }
         }
     }
 

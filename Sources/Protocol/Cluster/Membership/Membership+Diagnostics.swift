@@ -28,8 +28,9 @@ extension Membership {
 
     /// Where live nodes listen, ourselves among them.
     var addressesInUse: Set<Address> {
-        let others = table.rows.lazy.filter { $0.status == .alive }.map(\.record.address)
-        return Set(others).union([record?.address].compactMap(\.self))
+        let alive = table.rows.filter { $0.status == .alive }.map(\.record) + [record].compactMap(\.self)
+        // The address of a dial-only node may be that of a NAT router, with other nodes behind it.
+        return Set(alive.filter { $0.reachability?.isDialOnly != true }.map(\.address))
     }
 
     /// Whether half of the cluster fell silent within the last five minutes.

@@ -48,7 +48,7 @@ extension Membership {
         nextGossip = .never
         let everybody = table.present <= configuration.gossipToAllUpTo
         let fanout = everybody ? table.present : configuration.gossipFanout
-        let targets = table.choose(fanout, excluding: nil, &generator)
+        let targets = chooseConnected(fanout)
         guard !targets.isEmpty else { return }
         for batch in makeBatches() {
             for slot in targets { send(.gossip, batch, to: slot) }
@@ -121,7 +121,7 @@ extension Membership {
     /// Sends to a member by datagram, or over its link where datagrams do not get through.
     mutating func send(_ message: Datagram.Message, _ rumours: [Rumour], to slot: Int) {
         let row = table.rows[slot]
-        if row.prefersLink, row.link.isUp {
+        if usesLink(row) {
             send(message, rumours, overLinkTo: slot)
             return
         }
@@ -151,7 +151,7 @@ extension Membership {
                 first = [.alive(row.record)]
             }
             // The link may lead to another process with the same key.
-            if row.prefersLink, row.link.isUp, row.start == asked.start {
+            if usesLink(row), row.start == asked.start {
                 send(message, first, overLinkTo: slot)
                 return
             }

@@ -189,6 +189,7 @@ extension Membership {
             }
         }
         propagateChange(slot, was: nil)
+        reachabilityChanged(slot, from: nil)
         remember(record)
     }
 
@@ -207,6 +208,7 @@ extension Membership {
         hasShutDown: Bool? = nil
     ) {
         let was = table.rows[slot].status
+        let old = table.rows[slot].record
         let now = now
         let suspectedSince = suspicions[record.id]?.since
         table.update(slot) {
@@ -221,6 +223,7 @@ extension Membership {
             $0.start = record.start
         }
         propagateChange(slot, was: was)
+        reachabilityChanged(slot, from: old)
     }
 
     /// Propagates a status change to gossip, the suspicion timer, redialling and the published view.

@@ -20,7 +20,9 @@ extension Membership {
             peer.hasShutDown = $0.hasShutDown
             return peer
         }
-        var peers = others + [Peer(id: me, start: start, status: .alive, engine: engine)]
+        var local = Peer(id: me, start: start, status: .alive, engine: engine)
+        local.reachability = localNetworkNode.reachability
+        var peers = others + [local]
         if configuration.fault.isInjected.guestsTakeRoles {
             for at in peers.indices { peers[at].isGuest = false }
         }
@@ -45,6 +47,13 @@ extension Membership {
     mutating func gossip(_ rumour: JobRumour, isNew: Bool) {
         let everybody = isNew && rumour.term.node == me && table.present <= configuration.gossipToAllUpTo
         let fanout = everybody ? table.present : min(table.present, configuration.gossipFanout)
-        for slot in table.choose(fanout, excluding: nil, &generator) { send(.job(rumour), [], to: slot) }
+        var slots = chooseConnected(fanout)
+        if isNew, rumour.term.node == me {
+            // Dial-only nodes cannot pass the rumour on to each other.
+            slots += dials.faulty.sorted().compactMap(table.slot).filter {
+                usesLink(table.rows[$0]) && !slots.contains($0)
+            }
+        }
+        for slot in slots { send(.job(rumour), [], to: slot) }
     }
 }

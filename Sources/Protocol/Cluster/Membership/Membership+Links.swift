@@ -62,6 +62,7 @@ extension Membership {
         let hello = Frame.hello(
             record, root, keys: keys.table.digest, ofYou: rumourForHello(peer, start), seenAt: address)
         outbox.append(.sendFrame(hello, to: peer))
+        if let target { tellNewAddress(to: peer, dialledAt: target.address) }
     }
 
     /// Returns a rumour for a peer that we do not consider alive, or whose key we know from another process.
@@ -89,7 +90,7 @@ extension Membership {
         case .otherStart:
             reconnector.failed(target, at: now, &generator)
             noticeOtherStart(nil, at: target.address)
-        case .refused, .timedOut, .noLink: reconnector.failed(target, at: now, &generator)
+        case .refused, .timedOut, .noLink, .stalled: reconnector.failed(target, at: now, &generator)
         }
         guard case .member(let id, _) = target else { return }
         // Some networks have no route from a node to its own public address, so a timeout proves nothing.
@@ -103,6 +104,7 @@ extension Membership {
             }
         }
         notes.append(.linkFailed(id))
+        noteFailedDial(of: id, failure)
         reportDialOutcome(id, refused: failure == .refused)
         if failure == .refused {
             if fastPath.isFollowing(id) { notes.append(.refused(id)) }
@@ -119,7 +121,7 @@ extension Membership {
             case .redial(let id):
                 if let slot = table.slot(of: id) { dial(slot) }
             case .askWitnesses(let id, let nonce):
-                for slot in table.choose(configuration.refusalWitnesses, excluding: id, &generator) {
+                for slot in chooseConnected(configuration.refusalWitnesses, besides: id) {
                     send(.dialRequest(id, nonce), [], to: slot)
                 }
             case .suspect(let id):
@@ -157,7 +159,9 @@ extension Membership {
         if keys.table.isDenied(peer), !configuration.fault.isInjected.deniedLetIn {
             return outbox.append(.dropped(peer, .deniedNode))
         }
+        var isNewProcess = false
         if case .hello(let record, _, _, let ofUs, let seen) = frame {
+            isNewProcess = table[peer]?.start != peerStart
             // A guest without an address would refuse the record of a node that listens on loopback.
             if engine?.isGuest == true { adoptAddress(seen) }
             hear(.alive(record), from: peer)
@@ -176,10 +180,12 @@ extension Membership {
         switch frame {
         case .hello(_, let root, let keyDigest, let ofUs, let seen):
             handleHello(slot, root, keyDigest, ofUs, seen)
+            testAddressAfterHello(of: peer, isNew: isNewProcess)
         case .packet(let message, let rumours): received(message, rumours, overLinkFrom: slot)
         case .buckets(let digests): answer(digests, slot)
         case .entries(let entries, let wanted): merge(entries, wanted, slot)
         case .keys(let table): receivedKeys(table, from: slot)
+        case .dialling(let message): received(message, from: slot)
         case .job, .jobTable, .permits: notes.append(.frame(frame, from: peer))
         }
     }
@@ -221,6 +227,7 @@ extension Membership {
             table.updateLocalFields(slot) { $0.link = ours ? .dialled : .accepted }
         }
         notes.append(.linkUp(peer))
+        if table.rows[slot].link == .accepted { dialledBy(peer) } else { concludeDialOnly(listedBy: slot) }
         adoptAddress(seen)
         if let ofUs, ofUs.subject == me { hear(ofUs, from: peer) }
         if root != self.root, me < peer { sendBuckets(slot) }

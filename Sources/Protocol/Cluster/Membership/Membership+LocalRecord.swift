@@ -4,6 +4,8 @@
 extension Membership {
     /// Asks for our record at the current version to be signed.
     mutating func sign() {
+        var engine = engine
+        engine?.reachability = localNetworkNode.reachability?.shortened
         outbox.append(
             .sign(
                 AliveClaim(

@@ -4,6 +4,7 @@
 extension Membership {
     mutating func probeRound() {
         nextProbe = now + configuration.probePeriod * health.scale
+        reviewDials()
         let random = nextProbeTarget()
         let ring = ringSuccessor()
         if let random { probe(random) }
@@ -47,14 +48,16 @@ extension Membership {
             case .ping(let id, let nonce):
                 if let slot = table.slot(of: id) { send(.ping(nonce), [], to: slot) }
             case .askRelays(let id, let nonce): askRelays(id, nonce)
-            case .answered: health.probeAnswered()
+            case .answered(let id):
+                health.probeAnswered()
+                probeEnded(of: id, isAnswered: true)
             case .failed(let id, let silent): probeFailed(id, silent: silent)
             }
         }
     }
 
     private mutating func askRelays(_ id: NodeID, _ nonce: UInt64) {
-        let relays = table.choose(configuration.relays, excluding: id, &generator)
+        let relays = chooseConnected(configuration.relays, besides: id)
         for relay in relays { send(.pingRequest(id, nonce), [], to: relay) }
         prober.relaysAsked(relays.count, nonce: nonce)
         guard let slot = table.slot(of: id), table.rows[slot].link.isUp else { return }
@@ -64,6 +67,7 @@ extension Membership {
     /// Suspects the member, and dials it so that it can refute that even if datagrams are lost.
     private mutating func probeFailed(_ id: NodeID, silent: Int) {
         health.probeFailed(silentRelays: table.present > 1 ? silent : 1)
+        probeEnded(of: id, isAnswered: false)
         guard let slot = table.slot(of: id), table.rows[slot].status.isPresent else { return }
         lookUp(slot)
         suspect(slot, refused: false)
@@ -140,6 +144,7 @@ extension Membership {
             return
         }
         if table.rows[slot].prefersLink { table.updateLocalFields(slot) { $0.prefersLink = false } }
+        if table.rows[slot].start == datagram.start { noteSource(address, of: slot) }
         if configuration.fault.isInjected.recordMadeForAnother, table.rows[slot].status == .suspect {
             let old = table.rows[slot].record.claim
             let raised = Version(epoch: old.version.epoch, incarnation: old.version.incarnation + 1)
@@ -160,6 +165,10 @@ extension Membership {
         let actions = prober.acked(nonce, by: sender)
         run(actions)
         run(probeRelay.acked(nonce))
+        // Only a relay has reached the member, so the way from here may be cut.
+        if case .answered(let id)? = actions.first, id != sender, isConnected(to: id) {
+            noteFailedDial(of: id, .timedOut)
+        }
         if overLink, let slot = table.slot(of: sender), case .answered(sender)? = actions.first {
             table.updateLocalFields(slot) { $0.prefersLink = true }
         }
@@ -182,7 +191,7 @@ extension Membership {
     }
 
     private mutating func sendReply(_ message: Datagram.Message, to id: NodeID, at address: Address) {
-        if let slot = table.slot(of: id), table.rows[slot].prefersLink, table.rows[slot].link.isUp {
+        if let slot = table.slot(of: id), usesLink(table.rows[slot]) {
             send(message, [], overLinkTo: slot)
         } else {
             outbox.append(.sendDatagram(datagram(message, to: id), to: address))

@@ -84,6 +84,7 @@ public struct Membership: Sendable {
     public internal(set) var health: LocalHealth
     var fastPath: FastPath
     var reconnector: Reconnector
+    var dials = DialChecks()
     var cloneDetector: CloneDetector
     public internal(set) var keys: KeyRing
     /// The connection attempts that this node makes as a witness for others.
@@ -132,6 +133,8 @@ public struct Membership: Sendable {
         fastPath = FastPath(configuration)
         reconnector = Reconnector(configuration)
         cloneDetector = CloneDetector(configuration)
+        dials.local.isAddressObserved = identity.address.text.isEmpty
+        dials.announced = dials.local
         keysOnDisk = persisted.keys.held
         remembered = persisted.peers.filter { $0.id != identity.id }
         keys = KeyRing(me: me, table: persisted.keys, fault: configuration.fault)
@@ -244,7 +247,7 @@ public struct Membership: Sendable {
     }
 
     mutating func sayFarewell(_ farewell: Farewell, _ record: AliveRecord) {
-        for slot in table.choose(32, excluding: nil, &generator) {
+        for slot in chooseConnected(32) {
             send(.gossip, [farewellRumour(farewell, record)], to: slot)
         }
     }

@@ -112,6 +112,8 @@ public enum Frame: Equatable, Sendable {
     case jobTable(JobTableMessage)
     /// A message about the permits for requests to limited hosts.
     case permits(PermitMessage)
+    /// A message about opening connections.
+    case dialling(DialMessage)
 
     /// Bytes on the wire: length 4, type and stream 5, tag 16, TCP and IP headers 40, the content, and 4 that
     /// say what it is.
@@ -128,6 +130,8 @@ public enum Frame: Equatable, Sendable {
             case .job(let message): message.encodedSize
             case .jobTable(let message): message.encodedSize
             case .permits(let message): message.encodedSize
+            case .dialling(.dialBack): 2
+            case .dialling(.reached(let address)): 2 + address.text.utf8.count
             }
         return 69 + content
     }

@@ -6,10 +6,16 @@ struct PermitView: Equatable, Sendable {
     /// Whether another present member takes part.
     var hasPeers: Bool
 
-    /// Chooses the arbiter: the regular node with the lowest id, or else such a guest. All nodes must choose
-    /// alike, so only their records may decide.
+    /// Chooses the arbiter: the node with the lowest id, among the regular ones that all others can connect
+    /// to if there are any. All nodes must choose alike, so only their records may decide.
     static func arbiter(among candidates: [AliveRecord]) -> NodeID? {
-        candidates.min { ($0.isGuest ? 1 : 0, $0.id) < ($1.isGuest ? 1 : 0, $1.id) }?.id
+        func rank(_ record: AliveRecord) -> (Int, Int, Int, NodeID) {
+            (
+                record.reachability?.isDialOnly == true ? 1 : 0, record.isGuest ? 1 : 0,
+                record.reachability?.hasFaults == true ? 1 : 0, record.id
+            )
+        }
+        return candidates.min { rank($0) < rank($1) }?.id
     }
 }
 

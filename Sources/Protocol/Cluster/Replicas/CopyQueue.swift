@@ -125,7 +125,9 @@ struct CopyQueue: Sendable {
         var actions: [ReplicaReconciler.Action] = []
         for (job, request) in requests.sorted(by: { $0.key < $1.key }) {
             guard let name = entries[job]?.set.name else { continue }
-            if !view.isAlive(request.node) || view[request.node]?.canCoordinateAndStore != true {
+            if !view.isAlive(request.node) || view[request.node]?.canCoordinateAndStore != true
+                || !view.isConnected(request.node)
+            {
                 requests[job] = nil
                 enqueue(job)
             } else if request.deadline <= now {

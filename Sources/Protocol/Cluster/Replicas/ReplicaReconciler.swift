@@ -59,6 +59,7 @@ struct ReplicaReconciler: Sendable {
             plain.isDraining = peer.isDraining
             plain.isRenderOnlyGuest = peer.isRenderOnlyGuest
             plain.disks = peer.disks
+            plain.reachability = peer.reachability
             return plain
         }
         defer { reviewedFor = present }

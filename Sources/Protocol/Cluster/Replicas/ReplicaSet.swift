@@ -45,16 +45,19 @@ struct ReplicaSet: Equatable, Sendable {
         // A draining node hands superseded files over too, because its view of what replaces them may be old.
         if kind == .superseded, !view.localPeer.isDraining { return .forget }
         let lasting = view.lastingReplicas(among: nodes)
-        guard Set(lasting.map(folder)).count >= Self.wanted else {
+        guard Set(lasting.map(folder)).count >= Self.wanted, !lacksOpenNode(lasting, view) else {
             return copyRequester(view) == view.me ? .copy : .keep
         }
         let local = view.localPeer
         guard kind == .outputs, !local.isDraining, local.state(of: .mosaics).keepsData else { return .keep }
         // The others do not count on a replica that is not listed, or is on a guest, so it gives way to all.
         let isCountedOn = lasting.contains { $0.folderID == local.folderID }
-        let confirmers = lasting.filter {
-            view.isAlive($0.id) && $0.disks != nil && (!isCountedOn || rank($0) < rank(local))
+        let able = lasting.filter {
+            view.isAlive($0.id) && view.isConnected($0.id) && $0.disks != nil
+                && (!isCountedOn || rank($0) < rank(local))
         }
+        // One of the two replicas that stay has to be on a node that can be dialled.
+        let confirmers = able.filter { !$0.isDialOnly } + able.filter(\.isDialOnly).prefix(1)
         return Set(confirmers.map(folder)).count >= Self.wanted
             ? .trim(confirmers: confirmers.map(\.id)) : .keep
     }
@@ -65,11 +68,11 @@ struct ReplicaSet: Equatable, Sendable {
         let usedFolders = Set(lasting.map(folder))
         // Release 0.6.0 copies only from the node that asks, and does not report a failure.
         let source = kind == .contents ? .ok : view.localPeer.state(of: .mosaics)
-        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int) {
+        func order(_ peer: Peer) -> (Int, Int, Int, Int, Int, Int) {
             (
                 peer.disks == nil && !source.keepsData ? 1 : 0,
                 usedFolders.contains(folder(peer)) ? 1 : 0, peer.freeBytes < bytes ?? 0 ? 1 : 0,
-                preferred.firstIndex(of: peer.id) ?? .max,
+                view.isSlow(peer.id) ? 1 : 0, preferred.firstIndex(of: peer.id) ?? .max,
                 peer.freeBytes < Self.lowSpace ? 1 : 0
             )
         }
@@ -79,6 +82,12 @@ struct ReplicaSet: Equatable, Sendable {
                 && ($0.disks != nil || source != .missing && source != .hung)
                 && (lasting.count < Self.wanted || !usedFolders.contains(folder($0)))
         }.sorted { order($0) < order($1) }.map(\.id)
+    }
+
+    /// Returns whether all replicas are on dial-only nodes, although another node could store one.
+    private func lacksOpenNode(_ lasting: [Peer], _ view: PeerView) -> Bool {
+        lasting.allSatisfy(\.isDialOnly)
+            && view.others.contains { $0.canCoordinateAndStore && !$0.isDialOnly }
     }
 
     /// A node with fewer free bytes is asked after the others.

@@ -19,7 +19,8 @@ struct BestVictim {
     ) {
         var best: BestVictim?
         // The order of this loop does not matter: the ranks decide.
-        for id in claims.possibleVictims where id != thief && view.isAlive(id) {
+        for id in claims.possibleVictims where id != thief && view.isAlive(id) && view.areConnected(thief, id)
+        {
             guard let node = claims.nodes[id], !node.isSaturated else { continue }
             let cost = node.queuedCost - node.costPromisedToThieves
             guard cost > 1e-9 else { continue }

@@ -19,11 +19,15 @@ struct Scheduler: Sendable {
     private(set) var taskCopies: TaskCopies
     private(set) var speeds: Speeds
     private var probes = SpeedProbe()
+    var slowWorkers: SlowWorkers
+    /// Names the link that keeps the job from the only nodes that can work on it, and is empty otherwise.
+    private var missingLink = JobReason.none
     private var events: [TaskEvent] = []
 
     init(of plan: JobPlan, _ speeds: Speeds, fault: DeliberateFault?) {
         self.plan = plan
         self.speeds = speeds
+        slowWorkers = SlowWorkers(of: plan)
         claims = Claims(open: TaskSet(), count: plan.count, fault: fault)
         taskCopies = TaskCopies(fault: fault)
     }
@@ -43,6 +47,7 @@ struct Scheduler: Sendable {
 
     /// Says why no task makes progress, and is empty otherwise.
     var wait: JobReason {
+        guard missingLink.isEmpty else { return missingLink }
         if lacksInputs, let task = failures.waiting.union(failures.retried).ranges.first,
             case let reason = failures.reason(TaskID(task.lower)), reason.code == .noMemory
         {
@@ -63,6 +68,7 @@ struct Scheduler: Sendable {
         claims.stalled(length)
         probes.stalled(length)
         failures.stalled(length)
+        slowWorkers.stalled(length)
     }
 
     // MARK: Events
@@ -101,6 +107,7 @@ struct Scheduler: Sendable {
     /// Records a finished task. If the result `isNew`, its duration updates the cost model.
     mutating func finished(_ task: TaskID, on node: NodeID, took: Span, isNew: Bool) {
         taskCopies.measured(took)
+        slowWorkers.noteProgress()
         taskCopies.finished(task, on: node, took: took)
         if isNew { speeds.model.learn(predicted: plan.cost(task), took: took) }
     }
@@ -139,6 +146,7 @@ struct Scheduler: Sendable {
         if !retry.isEmpty { claims.reopen(retry) }
         if !poisoned.isEmpty { claims.close(poisoned) }
         holdBackTooLarge(record, view, now: now)
+        missingLink = findMissingLink(record, view)
         return reassignments
     }
 
@@ -168,28 +176,26 @@ struct Scheduler: Sendable {
 
     /// Assigns the first ranges of tasks in a new run, without waiting for requests.
     mutating func offer(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        let nodes = view.peers.filter { peer in
-            view.isAlive(peer.id) && peer.hasRoom && peer.slots > 0
-                && peer.fingerprint == record.header.termState.fingerprint
-                && plan.largestMemory <= peer.memory && plan.canRun(on: peer)
-        }
+        let able = ableNodes(record, view).filter(view.isConnected)
+        let nodes = view.withoutSlowNodes(able, for: plan)
         // The home node of a sheet starts with all tasks, because the other nodes have sheets of their own.
         // That does not pay if it would receive more inputs than results.
         let received = WorkCost(of: claims.free, on: record.me, in: plan).received
-        if record.header.origin?.kind == .sheet, nodes.contains(where: { $0.id == record.me }),
+        if record.header.origin?.kind == .sheet, nodes.contains(record.me),
             !claims.free.isEmpty,
             received <= plan.resultBytes(claims.free)
         {
             return [grant(claims.free, to: record.me, record, now: now)]
         }
-        let order = Offers.preference(nodes.map(\.id), holdingInputs: plan.inputProviders)
+        let order = Offers.preference(nodes, holdingInputs: plan.inputProviders)
         let probeOffers = probes.assignProbeTasks(
             claims.free, of: plan, among: order.map { ($0, view[$0]?.slots ?? 1) }, now: now)
         let offers =
             probeOffers.isEmpty
             ? Offers.split(claims.free, of: plan, among: order) { view[$0]?.slots ?? 1 } : probeOffers
-        return BlockOffers.regroup(offers, of: plan) { view[$0]?.slots ?? 1 }.map {
-            grant($0.tasks, to: $0.node, record, now: now)
+        return BlockOffers.regroup(offers, of: plan) { view[$0]?.slots ?? 1 }.compactMap { offer in
+            let tasks = offer.tasks.subtracting(view.tasksOutOfReach(of: offer.node, in: plan))
+            return tasks.isEmpty ? nil : grant(tasks, to: offer.node, record, now: now)
         }
     }
 
@@ -261,7 +267,8 @@ struct Scheduler: Sendable {
         let left = tasks.intersection(claims.free)
         guard !left.isEmpty else { return [] }
         var takers: [(node: NodeID, cost: Double)] = []
-        for node in eligibleNodes(record, view) where speeds.median.isFast(node, now: now) {
+        let near = view.withoutSlowNodes(eligibleNodes(record, view), for: plan)
+        for node in near where speeds.median.isFast(node, now: now) {
             guard plan.largestMemory <= view[node]?.memory ?? 0 else { continue }
             takers.append((node, plan.cost(claims.claimedTasks(by: node))))
         }
@@ -284,6 +291,12 @@ struct Scheduler: Sendable {
         _ ask: AskForWork, for thief: NodeID, _ record: ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> Choice? {
         guard plan.canRun(on: view[thief]) else { return nil }
+        if case let slowNodes = slowNodes(record, view), slowNodes.contains(thief) {
+            let allowed = allowed(for: thief, memory: ask.memory, record, view)
+            let tasks = slowWorkers.tasks(
+                for: thief, ask, among: allowed, slowNodes: slowNodes, claims, speeds.model, view, now: now)
+            return tasks.isEmpty ? nil : .free(tasks)
+        }
         speeds.median.note(thief, ask.secondsPerCost)
         let isSlow = speeds.median.isSlow(ask.secondsPerCost, now: now)
         let reserved = isSlow ? TaskSet() : probes.claim(by: thief)
@@ -330,7 +343,8 @@ struct Scheduler: Sendable {
     ) -> TaskSet {
         let pool = claims.free.intersection(allowed).subtracting(probes.keptTasks)
         guard !pool.isEmpty else { return pool }
-        let fair = plan.cost(claims.open) / Double(max(1, workers(record, view).count))
+        let near = view.withoutSlowNodes(workers(record, view), for: plan)
+        let fair = plan.cost(claims.open) / Double(max(1, near.count))
         guard speeds.median.isSlow(ask.secondsPerCost, now: now) else {
             return plan.sharedBlocks?.wholeGroups(of: pool, cost: fair) { plan.cost($0) }
                 ?? plan.head(of: pool, cost: fair)
@@ -386,7 +400,9 @@ struct Scheduler: Sendable {
     func grantable(
         to thief: NodeID, _ ask: AskForWork, _ record: ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> TaskSet {
-        guard !claims.free.isEmpty else { return TaskSet() }
+        guard !claims.free.isEmpty, view.isConnected(thief), !slowNodes(record, view).contains(thief) else {
+            return TaskSet()
+        }
         var copy = self
         let allowed = allowed(for: thief, memory: ask.memory, record, view)
         let reserved = claims.free.intersection(allowed).intersection(probes.keptTasks)
@@ -405,14 +421,42 @@ struct Scheduler: Sendable {
         for node: NodeID, memory: Int, _ record: ReplicatedRecord, _ view: PeerView
     ) -> TaskSet {
         guard plan.canRun(on: view[node]) else { return TaskSet() }
-        let tried = failures.avoided(by: node)
+        let tried = avoidedTasks(of: node, view)
         let avoided = tried.isEmpty ? tried : tried.subtracting(tasksAvoidedByAll(record, view))
         return plan.all.subtracting(avoided).fitting(memory: memory, in: plan)
     }
 
+    /// Returns the tasks that have failed on a node, and those whose inputs it cannot get.
+    private func avoidedTasks(of node: NodeID, _ view: PeerView) -> TaskSet {
+        failures.avoided(by: node).union(view.tasksOutOfReach(of: node, in: plan))
+    }
+
+    /// Returns the live nodes that could run every task, whether or not they are connected to this one.
+    private func ableNodes(_ record: ReplicatedRecord, _ view: PeerView) -> [NodeID] {
+        view.peers.filter { peer in
+            view.isAlive(peer.id) && peer.hasRoom && peer.slots > 0
+                && peer.fingerprint == record.header.termState.fingerprint
+                && plan.largestMemory <= peer.memory && plan.canRun(on: peer)
+        }.map(\.id)
+    }
+
+    /// Returns the nodes behind slow links, if other nodes can do the job.
+    private func slowNodes(_ record: ReplicatedRecord, _ view: PeerView) -> [NodeID] {
+        guard !view.linkRates.slow.isEmpty else { return [] }
+        let near = view.withoutSlowNodes(ableNodes(record, view).filter(view.isConnected), for: plan)
+        return near.isEmpty ? [] : workers(record, view).filter { view.isSlow($0) && !near.contains($0) }
+    }
+
+    private func findMissingLink(_ record: ReplicatedRecord, _ view: PeerView) -> JobReason {
+        guard view.hasNetworkFaults, !claims.open.isEmpty || lacksInputs else { return .none }
+        let able = ableNodes(record, view)
+        guard let node = able.first, !able.contains(where: view.isConnected) else { return .none }
+        return .noLink(between: view.me, and: node)
+    }
+
     /// Returns the tasks that all eligible nodes should avoid. One of them has to try again regardless.
     private func tasksAvoidedByAll(_ record: ReplicatedRecord, _ view: PeerView) -> TaskSet {
-        eligibleNodes(record, view).map { failures.avoided(by: $0) }
+        eligibleNodes(record, view).map { avoidedTasks(of: $0, view) }
             .reduce(nil as TaskSet?) { $0?.intersection($1) ?? $1 } ?? TaskSet()
     }
 

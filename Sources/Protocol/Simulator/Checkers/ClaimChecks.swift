@@ -243,7 +243,7 @@ extension Checks {
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
             .partitionAssembled, .partitionFailed,
             .outputsStored, .outputsNotStored, .outputsFound, .outputsChecked, .outputsRemoved, .outputsLost,
-            .cacheLost, .dated, .saturated, .linkMeasured, .engineChanged:
+            .cacheLost, .dated, .saturated, .linkMeasured, .linkRated, .resultSized, .engineChanged:
             break
         }
     }

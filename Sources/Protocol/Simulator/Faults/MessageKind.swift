@@ -54,7 +54,7 @@ public enum MessageKind: String, CaseIterable, Sendable {
     init(_ frame: Frame) {
         self =
             switch frame {
-            case .hello: .hello
+            case .hello, .dialling: .hello
             case .packet: .packet
             case .buckets: .buckets
             case .entries: .entries

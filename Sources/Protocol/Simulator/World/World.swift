@@ -224,7 +224,9 @@ final class World {
             case .frame(let frame, let peer, _): 3 &+ peer.short &+ UInt64(frame.encodedSize)
             case .linkUp(let peer, _, _, _): 4 &+ peer.short
             case .linkLost(let peer, _): 5 &+ peer.short
-            case .dialFailed: 6
+            case .dialFailed, .bulkDialFailed: 6
+            case .bulkLinkAccepted: 16
+            case .addressTested: 17
             case .signed(let record): 7 &+ record.version.bits
             case .persisted: 8
             case .persistFailed: 9
@@ -268,6 +270,7 @@ final class World {
             machine.keys = keys
             checks.recordBans(keys.denied, self)
         case .job(let action): perform(action, of: machine)
+        case .testAddress, .dialBack, .rateLink: break
         case .lookUp, .keysRefused, .ready, .refusedOutdated, .dropped, .permit: break
         case .exit(let reason): exited(machine, reason)
         }

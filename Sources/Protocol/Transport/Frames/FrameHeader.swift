@@ -18,6 +18,8 @@ public enum FrameKind: UInt8, Sendable, CaseIterable {
     case goodbye = 3
     /// A keep-alive without content.
     case alive = 4
+    /// Fills a packet at the end of the handshake, to show that packets of full size get through.
+    case padding = 5
 
     /// The maximum size of a payload in bytes.
     public var payloadLimit: Int {
@@ -25,6 +27,7 @@ public enum FrameKind: UInt8, Sendable, CaseIterable {
         case .control: 1 << 20
         case .data: 256 << 10
         case .goodbye, .alive: 64
+        case .padding: 16 << 10
         }
     }
 }

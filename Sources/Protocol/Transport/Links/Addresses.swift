@@ -7,6 +7,14 @@ import NIOPosix
 // translates socket errors. Host names are resolved when used, because their IP addresses can change.
 
 extension Address {
+    /// Whether the kernel has IPv6, which a boot option can remove.
+    static var hasIPv6: Bool {
+        let file = socket(AF_INET6, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard file >= 0 else { return errno != EAFNOSUPPORT }
+        close(file)
+        return true
+    }
+
     /// The host and port, or nil unless the text has both.
     var hostAndPort: (host: String, port: Int)? {
         guard let parts = listeningHostAndPort, parts.port > 0 else { return nil }

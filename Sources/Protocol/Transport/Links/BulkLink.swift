@@ -34,6 +34,8 @@ public final class BulkLink: Sendable {
     public let seenAt: Address
     /// The number of the connection attempt, or nil for an incoming connection.
     public let dial: UInt64?
+    /// Whether this node answers the requests on the link. Otherwise it makes them.
+    public let isServedHere: Bool
     private let connection: Connection
     /// The senders that are paused by back-pressure.
     private let waiting = Mutex<[SendCompletion]>([])
@@ -43,6 +45,7 @@ public final class BulkLink: Sendable {
         self.seenAt = seenAt
         self.dial = dial
         peer = session.peer
+        isServedHere = session.isCaller == (session.purpose == .reverseBulk)
     }
 
     /// Sends one frame, and returns once the send buffer can take the next one.

@@ -30,6 +30,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     enum End: Equatable, Sendable {
         case handshakeFailed(HandshakeFailure)
         case handshakeTimedOut
+        /// The peer is authenticated, but a packet of full size did not get through in time.
+        case stalled
         /// The connection was cut before it was a link.
         case cut
         /// The peer closed the connection after learning this node's identity.
@@ -80,6 +82,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     /// Whether the next check is more than a second away, because the link carries only keep-alives.
     private var isIdle = false
     private var usesBBR = false
+    /// Whether the caller is authenticated, but its padding frame has not arrived yet.
+    private var awaitsPadding = false
     private(set) var bulk: (link: BulkLink, receiver: any BulkReceiver)?
 
     /// - Parameter gate: counts the handshake of an incoming connection.
@@ -175,12 +179,13 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         guard let context else { return }
         let link = OpenLink(session, context: context, limits: limits)
         phase = .asking(link, proof: proof)
-        if session.purpose == .bulk {
-            decide(.keep)
-        } else {
-            delegate.requestDecision(self, session)
-        }
+        awaitsPadding = link.isPadded && !session.isCaller
+        if !awaitsPadding { requestDecision(session) }
         if !rest.isEmpty { rest.withUnsafeBytes { feed($0, to: link) } }
+    }
+
+    private func requestDecision(_ session: LinkSession) {
+        if session.purpose.isBulk { decide(.keep) } else { delegate.requestDecision(self, session) }
     }
 
     /// Applies the delegate's decision, on the event loop.
@@ -193,18 +198,20 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         case (.keep, true):
             phase = .confirming(link)
             write(proof)
+            if link.isPadded { link.sendPadding() }
         case (.keep, false):
             // The delegate learns of the link before the peer does, and thus before any of the peer's frames.
             phase = .open(link)
             opened(link)
-            send(.alive, stream: 0, [])
+            guard isOpen else { return }
+            if link.isPadded { link.sendPadding() } else { send(.alive, stream: 0, []) }
         }
     }
 
     private func opened(_ link: OpenLink) {
         handshakeIsOver()
         scheduleTick(idleUntil: nil)
-        if link.session.purpose == .bulk {
+        if link.session.purpose.isBulk {
             let bulkLink = BulkLink(self, link.session, seenAt: remote, dial: dial)
             guard let receiver = delegate.bulkReceiver(bulkLink) else {
                 leave(.unwelcome, as: .closedHere)
@@ -212,7 +219,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             }
             bulk = (bulkLink, receiver)
         }
-        if link.session.purpose == .bulk || link.session.isCaller { delegate.established(self, link.session) }
+        if link.session.purpose.isBulk || link.session.isCaller { delegate.established(self, link.session) }
     }
 
     private func handshakeIsOver() {
@@ -224,7 +231,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     private func handshakeTimedOut() {
         guard deadline != nil else { return }
-        finish(.handshakeTimedOut)
+        if case .confirming(let link) = phase, link.isPadded { return finish(.stalled) }
+        finish(awaitsPadding ? .stalled : .handshakeTimedOut)
     }
 
     // MARK: Frames
@@ -257,6 +265,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         case .confirming:
             phase = .open(link)
             opened(link)
+        case .asking where kind == .padding && awaitsPadding:
+            awaitsPadding = false
+            requestDecision(link.session)
         case .asking where kind != .alive:
             // The peer must not send messages before the link is confirmed.
             finish(.handshakeFailed(.malformed))

@@ -73,7 +73,7 @@ final class ConnectionRegistry: ConnectionDelegate, @unchecked Sendable {
     private func linkEstablished(_ connection: Connection, _ session: LinkSession) {
         connections[connection.number] = (connection, session)
         guard !isClosing else { return leave(connection, .done, .closedHere) }
-        if session.purpose == .bulk { return bulkLinkEstablished(connection, session) }
+        if session.purpose.isBulk { return bulkLinkEstablished(connection, session) }
         for action in table.confirmed(connection.number, by: session.peer.id, at: seconds()) { run(action) }
     }
 
@@ -133,7 +133,7 @@ final class ConnectionRegistry: ConnectionDelegate, @unchecked Sendable {
 
     private func connectionEnded(_ connection: Connection, _ session: LinkSession?, _ end: Connection.End) {
         if case .link(let loss) = end, let session {
-            if session.purpose == .bulk { forgetBulk(session.peer.id) }
+            if session.purpose.isBulk { forgetBulk(session.peer.id) }
             if case .cut(let reason) = loss { report(.refused(connection.remote, reason)) }
             for action in table.ended(connection.number, of: session.peer.id, loss) { run(action) }
         } else {
@@ -172,6 +172,7 @@ final class ConnectionRegistry: ConnectionDelegate, @unchecked Sendable {
         case .handshakeFailed(let failure): report(.refused(connection.remote, failure.description))
         case .handshakeTimedOut:
             report(.refused(connection.remote, "the handshake took longer than \(limits.handshake) s"))
+        case .stalled: report(.refused(connection.remote, FailedDial.stalled.description))
         case .cut, .rejected, .gaveWay, .unwelcome, .link: break
         }
     }
@@ -180,6 +181,7 @@ final class ConnectionRegistry: ConnectionDelegate, @unchecked Sendable {
         switch end {
         case .handshakeFailed(let failure): .handshake(failure)
         case .handshakeTimedOut: .mute
+        case .stalled: .stalled
         case .cut: .cut
         case .rejected: .rejected
         case .gaveWay: .crossed

@@ -18,8 +18,11 @@ public struct LinkTerms: Equatable, Sendable {
     /// but release 0.6.0 still reads the bit.
     public static let resumableTransfers: UInt32 = 1
 
+    /// The feature bit for ending the handshake with a packet of full size in each direction.
+    public static let paddedHandshake: UInt32 = 2
+
     /// The versions and features of this release.
-    public static let current = LinkTerms(versions: 1...1, features: resumableTransfers)
+    public static let current = LinkTerms(versions: 1...1, features: resumableTransfers | paddedHandshake)
 
     /// Creates the offer of another release, for tests of mixed versions.
     public init(versions: ClosedRange<UInt8>, features: UInt32) {
@@ -37,7 +40,12 @@ public struct LinkTerms: Equatable, Sendable {
 /// The traffic that a link carries. Bulk data has separate links, so that it never delays control messages.
 public enum LinkPurpose: UInt8, Sendable {
     case control = 0
+    /// The node that is dialled serves the caller.
     case bulk = 1
+    /// The caller serves the node that it dials, which cannot dial it and has asked for this link.
+    case reverseBulk = 2
+
+    var isBulk: Bool { self != .control }
 }
 
 /// The authenticated node at the other end of a link.

@@ -103,6 +103,15 @@ final class OpenLink {
         }
     }
 
+    /// Whether the handshake ends with a padding frame in each direction.
+    var isPadded: Bool { session.features & LinkTerms.paddedHandshake != 0 }
+
+    /// Sends a frame that fills a packet.
+    func sendPadding() {
+        let count = min(TCPStatistics.segmentSize(of: context.channel), FrameKind.padding.payloadLimit)
+        send(.padding, stream: 0, [UInt8](repeating: 0, count: count))
+    }
+
     /// Records the bytes acknowledged by TCP. A kernel acknowledges for a hung process too, until its buffer
     /// is full, so the few bytes of keep-alives do not count as progress.
     func recordAcknowledged(_ bytes: UInt64) {
@@ -134,7 +143,7 @@ final class OpenLink {
     /// Returns the reason to close the link if a timeout has expired.
     func timeoutReason() -> String? {
         let now = loop.now
-        let canResume = session.purpose == .bulk
+        let canResume = session.purpose.isBulk
         let silence = canResume ? limits.bulkSilence : limits.silence
         let lastSignOfLife = canResume ? max(lastReceived, acknowledged.at) : lastReceived
         if isReading, now - lastSignOfLife > .nanoseconds(seconds: silence) {

@@ -36,6 +36,17 @@ struct TCPStatistics: Sendable {
             level: .tcp, name: NIOBSDSocket.Option(rawValue: TCP_CONGESTION), value: name)
     }
 
+    /// Returns the size of a full segment, or that of Ethernet if the kernel does not tell it. It must be
+    /// called on the channel's event loop.
+    static func segmentSize(of channel: any Channel) -> Int {
+        var size: CInt = 1460
+        let answer: EventLoopFuture<CInt>? = (channel as? any SocketOptionProvider)?.unsafeGetSocketOption(
+            level: .tcp, name: NIOBSDSocket.Option(rawValue: TCP_MAXSEG))
+        // The future has completed already.
+        answer?.assumeIsolated().whenSuccess { size = $0 }
+        return Int(size)
+    }
+
     /// Asks the kernel; the result fails when the connection is gone.
     static func read(of channel: any Channel) -> EventLoopFuture<TCPStatistics> {
         guard let provider = channel as? any SocketOptionProvider else {

@@ -76,6 +76,8 @@ public enum FailedDial: Error, Equatable, Sendable, CustomStringConvertible {
     case timedOut
     /// The host accepted the connection, but the handshake timed out, as with a stopped process.
     case mute
+    /// The node answered, but the handshake timed out when packets of full size had to get through.
+    case stalled
     /// There is no route to the host.
     case unreachable(String)
     /// The name has no address.
@@ -101,6 +103,8 @@ public enum FailedDial: Error, Equatable, Sendable, CustomStringConvertible {
         case .refused: "nothing listens at this address"
         case .timedOut: "no answer in time"
         case .mute: "the machine answers, but the node does not"
+        case .stalled:
+            "small packets get through, but large ones do not; lower the MTU of the network interfaces"
         case .unreachable(let reason): "no route: \(reason)"
         case .unresolved(let name): "the host name \(name) cannot be resolved"
         case .handshake(let failure): failure.description

@@ -124,6 +124,15 @@ nonisolated struct ProtoBulkRequest: Sendable {
     set {asks = .question(newValue)}
   }
 
+  /// So many bytes without meaning, to measure the link; at most 4 MiB. Only for nodes whose records have the letter N.
+  var sample: UInt32 {
+    get {
+      if case .sample(let v)? = asks {return v}
+      return 0
+    }
+    set {asks = .sample(newValue)}
+  }
+
   /// Content, result, manifest and output: only the bytes from here on, after a link that broke.
   var offset: UInt64 = 0
 
@@ -152,6 +161,8 @@ nonisolated struct ProtoBulkRequest: Sendable {
     case instruction(ProtoInstruction)
     /// What do you know of this? (The web API of any node answers for the whole cluster.)
     case question(ProtoPeerQuestion)
+    /// So many bytes without meaning, to measure the link; at most 4 MiB. Only for nodes whose records have the letter N.
+    case sample(UInt32)
 
   }
 
@@ -637,7 +648,7 @@ fileprivate nonisolated let _protobuf_package = "arbutus.wire"
 
 nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BulkRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0\u{1}result\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0\u{1}result\0\u{1}sample\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -742,6 +753,14 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.asks = .result(v)
         }
       }()
+      case 28: try {
+        var v: UInt32?
+        try decoder.decodeSingularUInt32Field(value: &v)
+        if let v = v {
+          if self.asks != nil {try decoder.handleConflictingOneOf()}
+          self.asks = .sample(v)
+        }
+      }()
       default: break
       }
     }
@@ -797,9 +816,17 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.length != 0 {
       try visitor.visitSingularUInt64Field(value: self.length, fieldNumber: 26)
     }
-    try { if case .result(let v)? = self.asks {
+    switch self.asks {
+    case .result?: try {
+      guard case .result(let v)? = self.asks else { preconditionFailure() }
       try visitor.visitSingularBytesField(value: v, fieldNumber: 27)
-    } }()
+    }()
+    case .sample?: try {
+      guard case .sample(let v)? = self.asks else { preconditionFailure() }
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 28)
+    }()
+    default: break
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 

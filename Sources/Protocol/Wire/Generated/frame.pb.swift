@@ -99,6 +99,24 @@ nonisolated struct ProtoFrame: Sendable {
     set {says = .book(newValue)}
   }
 
+  /// Open a bulk connection on which you serve me. Always true. Only for nodes whose records have the letter N.
+  var dialBack: Bool {
+    get {
+      if case .dialBack(let v)? = says {return v}
+      return false
+    }
+    set {says = .dialBack(newValue)}
+  }
+
+  /// I have dialled you at this address, and cannot at the one in your record; at most 255 bytes. For the same nodes.
+  var reachedAt: String {
+    get {
+      if case .reachedAt(let v)? = says {return v}
+      return String()
+    }
+    set {says = .reachedAt(newValue)}
+  }
+
   /// Only to nodes whose record has connection limits.
   var permits: ProtoPermitMessage {
     get {
@@ -123,6 +141,10 @@ nonisolated struct ProtoFrame: Sendable {
     case keys(ProtoKeyTable)
     case job(ProtoJobMessage)
     case book(ProtoJobTableMessage)
+    /// Open a bulk connection on which you serve me. Always true. Only for nodes whose records have the letter N.
+    case dialBack(Bool)
+    /// I have dialled you at this address, and cannot at the one in your record; at most 255 bytes. For the same nodes.
+    case reachedAt(String)
     /// Only to nodes whose record has connection limits.
     case permits(ProtoPermitMessage)
 
@@ -137,7 +159,7 @@ fileprivate nonisolated let _protobuf_package = "arbutus.wire"
 
 nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Frame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}packet\0\u{1}buckets\0\u{1}entries\0\u{1}keys\0\u{1}job\0\u{1}book\0\u{2}\u{4}permits\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}packet\0\u{1}buckets\0\u{1}entries\0\u{1}keys\0\u{1}job\0\u{1}book\0\u{3}dial_back\0\u{3}reached_at\0\u{2}\u{2}permits\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -236,6 +258,22 @@ nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageI
           self.says = .book(v)
         }
       }()
+      case 8: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.says != nil {try decoder.handleConflictingOneOf()}
+          self.says = .dialBack(v)
+        }
+      }()
+      case 9: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.says != nil {try decoder.handleConflictingOneOf()}
+          self.says = .reachedAt(v)
+        }
+      }()
       case 11: try {
         var v: ProtoPermitMessage?
         var hadOneofValue = false
@@ -287,6 +325,14 @@ nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     case .book?: try {
       guard case .book(let v)? = self.says else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .dialBack?: try {
+      guard case .dialBack(let v)? = self.says else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
+    }()
+    case .reachedAt?: try {
+      guard case .reachedAt(let v)? = self.says else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 9)
     }()
     case .permits?: try {
       guard case .permits(let v)? = self.says else { preconditionFailure() }

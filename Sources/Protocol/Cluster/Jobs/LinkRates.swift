@@ -1,0 +1,40 @@
+/// The speeds of a coordinator's links to the other nodes. Only slow links matter, because the cost rule
+/// assumes a local network for the others (Networks.md, Slow links).
+public struct LinkRates: Equatable, Sendable {
+    /// A link below this many bytes per second is slow.
+    public static let fastEnough = 8e6
+    /// A fast link is measured again after this time.
+    static let fastFor = Span.seconds(300)
+    /// A slow link is measured again sooner, because other traffic may have spoilt the measurement.
+    static let slowFor = Span.seconds(30)
+
+    /// The measurements of the slow links. The rate is 0 until the first one has ended.
+    private(set) var slow: [NodeID: LinkMeasure] = [:]
+    private var expiry: [NodeID: Instant] = [:]
+
+    /// Returns whether the link to a node is due to be measured, and records that it is. It counts as slow
+    /// until its first measurement has ended.
+    mutating func beginMeasuring(_ node: NodeID, now: Instant) -> Bool {
+        guard expiry[node] ?? now <= now else { return false }
+        if expiry[node] == nil { slow[node] = LinkMeasure(roundTrip: .zero, bytesPerSecond: 0) }
+        expiry[node] = now + Self.fastFor
+        return true
+    }
+
+    /// Records a measurement. If it has failed, the link counts as it did before the first one.
+    mutating func measured(_ node: NodeID, _ link: LinkMeasure?, now: Instant) {
+        guard expiry[node] != nil else { return }
+        if let link {
+            slow[node] = link.bytesPerSecond < Self.fastEnough ? link : nil
+        } else if slow[node]?.bytesPerSecond == 0 {
+            slow[node] = nil
+        }
+        expiry[node] = now + (link == nil || slow[node] != nil ? Self.slowFor : Self.fastFor)
+    }
+
+    /// Forgets the other nodes, such as those that have restarted.
+    mutating func keep(where isKept: (NodeID) -> Bool) {
+        expiry = expiry.filter { isKept($0.key) }
+        slow = slow.filter { expiry[$0.key] != nil }
+    }
+}

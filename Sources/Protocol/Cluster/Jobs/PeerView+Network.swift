@@ -1,0 +1,63 @@
+// These rules keep tasks and data away from pairs of nodes that cannot connect, and from slow links
+// (Networks.md).
+
+extension Peer {
+    /// Whether no other node can dial this one.
+    var isDialOnly: Bool { reachability?.isDialOnly == true }
+
+    /// Returns whether two nodes can exchange tasks and data.
+    func isConnected(to other: Peer) -> Bool {
+        NetworkNode(id, reachability).isConnected(to: NetworkNode(other.id, other.reachability))
+    }
+}
+
+extension PeerView {
+    /// Returns whether two nodes can exchange tasks and data, as far as is known.
+    public func areConnected(_ one: NodeID, _ other: NodeID) -> Bool {
+        guard hasNetworkFaults, let one = self[one], let other = self[other] else { return true }
+        return one.isConnected(to: other)
+    }
+
+    /// Returns whether this node can exchange tasks and data with another.
+    public func isConnected(_ id: NodeID) -> Bool { areConnected(me, id) }
+
+    /// Returns whether the link to a node is slow, or is being measured for the first time.
+    public func isSlow(_ id: NodeID) -> Bool { linkRates.slow[id] != nil }
+
+    /// Returns those of `candidates` that are connected to more live nodes than this one is.
+    func betterConnected(among candidates: [Peer]) -> [NodeID] {
+        guard hasNetworkFaults else { return [] }
+        let live = peers.filter { isAlive($0.id) }
+        func lacking(_ peer: Peer) -> Int { live.count { !peer.isConnected(to: $0) } }
+        let lackingHere = lacking(localPeer)
+        return lackingHere == 0 ? [] : candidates.filter { lacking($0) < lackingHere }.map(\.id)
+    }
+
+    /// Leaves out the nodes behind slow links, unless there are no others or only they have some of the
+    /// plan's scenes.
+    func withoutSlowNodes(_ nodes: [NodeID], for plan: JobPlan) -> [NodeID] {
+        guard !linkRates.slow.isEmpty else { return nodes }
+        let near = Set(nodes.filter { !isSlow($0) })
+        guard !near.isEmpty else { return nodes }
+        let readers = plan.inputs.map(\.readers).filter { $0.isDisjoint(with: near) }
+        return nodes.filter { node in near.contains(node) || readers.contains { $0.contains(node) } }
+    }
+
+    /// Returns the tasks whose main inputs a node can neither read nor fetch.
+    func tasksOutOfReach(of node: NodeID, in plan: JobPlan) -> TaskSet {
+        guard hasNetworkFaults else { return TaskSet() }
+        return zip(plan.inputs, plan.tasksByInput).reduce(TaskSet()) { all, pair in
+            let (group, tasks) = pair
+            return group.readers.contains(node) || areConnected(node, group.provider) ? all : all.union(tasks)
+        }
+    }
+}
+
+extension JobReason {
+    /// Says that a job needs a node to which its coordinator has no connection.
+    static func noLink(between coordinator: NodeID, and node: NodeID) -> JobReason {
+        JobReason(
+            "waiting for a connection between node \(coordinator) and node \(node); `arbutus members` says "
+                + "what is wrong with it", code: .waitingForLink, nodes: [coordinator, node])
+    }
+}

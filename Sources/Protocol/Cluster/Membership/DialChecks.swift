@@ -1,0 +1,80 @@
+/// Tracks which live peers this node cannot dial, and whether any peer can dial it (Networks.md).
+///
+/// A failed dial proves little, because the peer may have died. It leads to a test dial, and if that fails
+/// too, the peer has to answer a probe before it is listed.
+struct DialChecks: Sendable {
+    /// The progress of the check of one peer.
+    enum Step: Equatable, Sendable {
+        /// A test dial begins once the peer is alive and has an address.
+        case due
+        case testing(Address)
+        /// The test has failed, and the peer is probed.
+        case confirming(DialObstacle)
+        /// The peer has answered at another address than that of its record, and is dialled there.
+        case moving(Address)
+    }
+
+    /// The listed peers are tested again in turn, one at this interval.
+    static let retestInterval = Span.seconds(5)
+
+    /// The findings, with a complete list.
+    var local = Reachability()
+    /// The findings that the newest record was to carry.
+    var announced = Reachability()
+    var steps: [NodeID: Step] = [:]
+    /// The peers that have dialled this node, and have not reported a failure since.
+    var dialledBy: Set<NodeID> = []
+    /// The present peers that report that they cannot dial this node.
+    var listedBy: Set<NodeID> = []
+    /// The present peers that report any fault.
+    var faulty: Set<NodeID> = []
+    /// The peers whose datagrams used to come from the address in their records.
+    var seenAtAddress: Set<NodeID> = []
+    /// For those whose datagrams now come from another host, the address at which they would listen there.
+    var seenElsewhere: [NodeID: Address] = [:]
+    private var lastRetest: (peer: NodeID, at: Instant)?
+
+    /// Whether some connection in the cluster is known to fail.
+    var hasFaults: Bool { local.hasFaults || !faulty.isEmpty }
+
+    /// Begins a check, unless one is under way.
+    mutating func doubt(_ peer: NodeID) { steps[peer] = steps[peer] ?? .due }
+
+    /// Begins the check of the next listed peer, if it is time.
+    mutating func retest(now: Instant) {
+        guard !local.undialable.isEmpty, lastRetest.map({ now - $0.at >= Self.retestInterval }) ?? true
+        else { return }
+        let listed = local.undialable.keys.sorted()
+        let next = listed.first { id in lastRetest.map { id > $0.peer } ?? true } ?? listed[0]
+        lastRetest = (next, now)
+        doubt(next)
+    }
+
+    /// Forgets what was found out about a peer's address.
+    mutating func forgetAddress(of peer: NodeID) {
+        steps[peer] = nil
+        local.undialable[peer] = nil
+        seenAtAddress.remove(peer)
+        seenElsewhere[peer] = nil
+    }
+
+    /// Forgets a peer whose process has ended.
+    mutating func forget(_ peer: NodeID) {
+        forgetAddress(of: peer)
+        dialledBy.remove(peer)
+        listedBy.remove(peer)
+        faulty.remove(peer)
+    }
+}
+
+extension DialObstacle {
+    /// Returns nil for a failure that the network has not caused.
+    init?(_ failure: DialFailure) {
+        switch failure {
+        case .timedOut: self = .noAnswer
+        case .refused, .ourselves, .otherStart: self = .refused
+        case .stalled: self = .largePackets
+        case .noLink: return nil
+        }
+    }
+}
