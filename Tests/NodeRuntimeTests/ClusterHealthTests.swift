@@ -54,6 +54,19 @@ import Testing
         #expect([one, two, three].map { Responsibilities(risk[$0]).resultReplicas } == [3, 3, 0])
     }
 
+    @Test func theOnlyNodeBetweenTwoDialOnlyNodesMustStay() {
+        func text(dialOnly: Set<Int>) -> String {
+            answer(results: [[one, two]: 1]) { members in
+                for index in members.indices {
+                    members[index].reachability = Reachability()
+                    members[index].reachability?.isDialOnly = dialOnly.contains(index)
+                }
+            }
+        }
+        #expect(text(dialOnly: [2]).hasPrefix("Yes."))
+        #expect(text(dialOnly: [1, 2]) == "No. Without vm1, no node would be connected to all the others.")
+    }
+
     @Test func aReplicaOnAFailedNodeDoesNotCount() {
         #expect(
             answer([job(on: one, standby: [two])], results: [[one, two]: 3]) { $0[0].status = .dead }

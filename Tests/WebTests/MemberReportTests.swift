@@ -12,18 +12,29 @@ import Transport
 
 /// Tests how the API describes the state and readiness of members.
 @Suite(.tags(.sockets), .serialized) struct MemberReportTests {
-    private func member(_ id: UInt64, _ name: String, _ status: MemberStatus = .alive) -> Member {
+    private func member(
+        _ id: UInt64, _ name: String, _ status: MemberStatus = .alive, isDialOnly: Bool = false
+    ) -> Member {
+        var engine = EngineState(fingerprint: Digest(1, 2, 3, 4), slots: 8, memory: 1)
+        engine.reachability = Reachability()
+        engine.reachability?.isDialOnly = isDialOnly
         let version = Version(epoch: 1, incarnation: 0)
         let claim = AliveClaim(
             id: NodeID(short: id), start: StartID(bits: 1), version: version,
             address: Address("\(name):7480"),
-            keys: [], engine: EngineState(fingerprint: Digest(1, 2, 3, 4), slots: 8, memory: 1), name: name)
+            keys: [], engine: engine, name: name)
         let record = AliveRecord(claim: claim, sealed: [])
         return Member(record: record, status: status, version: version, now: .zero)
     }
 
-    private func answer(_ member: Member, isDenied: Bool = false) -> MemberReport {
-        MemberReport(MemberView(member, isDenied: isDenied, at: .zero + .seconds(12)))
+    private func answer(
+        _ member: Member, isDenied: Bool = false, local: Reachability = Reachability(),
+        facts: NodeFacts? = nil
+    ) -> MemberReport {
+        let view = MemberView(
+            member, seenBy: NetworkNode(NodeID(short: 99), local), isDenied: isDenied,
+            at: .zero + .seconds(12))
+        return MemberReport(view, facts: facts)
     }
 
     @Test func eachStateHasAnExplanation() {
@@ -38,6 +49,30 @@ import Transport
         #expect(answer(member(1, "vm1", .left)).why == "removed from the cluster")
         #expect(answer(member(1, "vm1", .left), isDenied: true).why == "banned from the cluster")
         #expect([119, 150, 8000, 200_000].map(DurationText.of) == ["119 s", "2 min", "2 h", "2 days"])
+    }
+
+    @Test func aMemberThatCannotBeDialledIsNotCalledReachable() {
+        let dialOnly = member(1, "vm1", isDialOnly: true)
+        #expect(answer(dialOnly).why == "dials out only")
+        #expect(answer(dialOnly).isDialOnly == true && answer(dialOnly).isConnected == true)
+        var local = Reachability()
+        local.undialable[dialOnly.id] = .refused
+        #expect(
+            answer(member(1, "vm1"), local: local).why
+                == "one-way link: this node cannot connect to it (refused)")
+        local.isDialOnly = true
+        let unconnected = answer(member(1, "vm1"), local: local)
+        #expect(unconnected.why == "not connected to this node (refused), so its statistics are unknown")
+        #expect(unconnected.isConnected == false)
+    }
+
+    @Test func clientsAreNotSentToADialOnlyNode() {
+        let facts = NodeFacts(
+            node: "", version: "", load: 0, cores: 1, memory: 0, memoryLimit: 1, slots: 1, running: 0,
+            queued: 0, coordinates: 0, uptime: 0, web: "vm1:8480", pages: "http://vm1:8480", steals: [])
+        #expect(answer(member(1, "vm1"), facts: facts).facts == facts)
+        let withheld = answer(member(1, "vm1", isDialOnly: true), facts: facts).facts
+        #expect(withheld?.slots == 1 && withheld?.web == nil && withheld?.pages == nil)
     }
 
     @Test func deadMembersReportNoCapacity() {

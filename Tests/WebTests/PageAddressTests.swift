@@ -42,6 +42,7 @@ import Testing
         #expect(offered(at: "vm2:7480", host: "0.0.0.0", to: .elsewhere) == "http://vm2:8480")
         #expect(offered(at: "[fe80::2]:7480", host: "::", to: .elsewhere) == "http://[fe80::2]:8480")
         #expect(offered(at: "", host: "0.0.0.0", to: .here) == nil)
+        #expect(offered(at: "[fd00::2]:7480", host: "0.0.0.0", to: .elsewhere) == nil)
         #expect(offered(at: "127.0.0.1:7481", host: "0.0.0.0", to: .elsewhere) == nil)
     }
 

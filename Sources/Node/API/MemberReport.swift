@@ -34,9 +34,14 @@ public struct MemberReport: Codable, Equatable, Sendable {
     public var isDraining: Bool?
     /// True if the member is a guest node; otherwise nil, as for a node of an older version.
     public var isGuest: Bool?
+    /// True if no node can connect to the member, which only dials out; otherwise nil.
+    public var isDialOnly: Bool?
+    /// Whether the responding node can exchange tasks and data with the member; nil unless it is alive, and
+    /// from releases up to 0.6.0.
+    public var isConnected: Bool?
     /// Why it is in this state, in a sentence.
     public var why: String?
-    /// The statistics that the member reports; nil until it has responded.
+    /// The statistics that the member reports; nil until it has responded, and while it is not connected.
     public var facts: NodeFacts?
     /// What the member coordinates and stores; nil from releases up to 0.5.0.
     public var responsibilities: Responsibilities?
@@ -74,6 +79,11 @@ public struct MembersReport: Codable, Equatable, Sendable {
     public var members: [MemberReport]
     /// What is wrong with the cluster as a whole; nil from a node of an older version.
     public var warnings: [String]?
+    /// Describes the dial-only nodes and the one-way links, which work; nil from releases up to 0.6.0.
+    public var notes: [String]?
+    /// The directions in which live nodes cannot connect, except towards dial-only nodes; nil from releases
+    /// up to 0.6.0.
+    public var links: [LinkReport]?
     /// Whether a node may fail now; nil from releases up to 0.5.0.
     public var resilience: Resilience?
     /// The number of the latest event in `GET /members/history`; nil from releases up to 0.5.0.

@@ -18,6 +18,7 @@ struct MembersCommand: ParsableCommand {
     mutating func run() throws {
         let (members, bytes) = try cluster.run { try await $0.members() }
         try Terminal.print(json ? try JSONText.indented(bytes) : MemberListing.text(members))
+        for note in members.notes ?? [] { Terminal.say("note: " + Terminal.printable(note)) }
         for warning in members.warnings ?? [] { Terminal.say("warning: " + Terminal.printable(warning)) }
     }
 }

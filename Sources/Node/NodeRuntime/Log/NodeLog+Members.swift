@@ -13,6 +13,9 @@ extension NodeLog {
         }
     }
 
+    /// Logs what has changed about the dial-only nodes and the faulty links.
+    func noteLinks(_ loop: NodeLoop) { loop.ask { [self] in links(NetworkHealth($0.membership)) } }
+
     /// Adds this node's start, or a change of its drain, to the timeline.
     func signed(_ claim: AliveClaim) {
         let state = ClusterTimeline.MemberState(
@@ -46,5 +49,6 @@ extension NodeLog {
                 warn(ClusterWarning(ignoringLimits: record))
             }
         }
+        noteLinks(loop)
     }
 }

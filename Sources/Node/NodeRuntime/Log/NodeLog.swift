@@ -21,6 +21,8 @@ final class NodeLog: Sendable {
         var lastWarned: [String: NodeClock.Instant] = [:]
         /// The number of unanswered connection attempts to each seed.
         var failedDials: [Address: Int] = [:]
+        /// The message that was last logged about each dial-only node and each faulty link.
+        var linkFindings: [Set<NodeID>: String] = [:]
     }
 
     private let logger: Logger
@@ -165,6 +167,19 @@ final class NodeLog: Sendable {
     }
 
     // MARK: Connections
+
+    /// Logs the dial-only nodes and the faulty links that have appeared, changed or recovered.
+    func links(_ network: NetworkHealth) {
+        let findings = network.findings
+        let current = Dictionary(findings.map { ($0.subject, $0.text) }) { first, _ in first }
+        let old = state.withLock { exchange(&$0.linkFindings, with: current) }
+        for finding in findings where old[finding.subject] != finding.text {
+            logger.log(level: finding.isWarning ? .warning : .info, "\(finding.text)")
+        }
+        for text in old.keys.filter({ current[$0] == nil }).compactMap(network.recovery).sorted() {
+            logger.info("\(text)")
+        }
+    }
 
     /// Logs a rejected incoming connection.
     func refused(_ address: Address, _ reason: String) {

@@ -34,12 +34,14 @@ public struct ClusterMembers: Sendable {
             let membership = node.membership
             let replaced = membership.replaced
             let others = membership.table.rows.filter { !replaced.contains($0.id) }.map {
-                MemberView($0, isDenied: membership.keys.table.isDenied($0.id), at: now.protocolTime)
+                MemberView(
+                    $0, seenBy: membership.localNetworkNode, isDenied: membership.keys.table.isDenied($0.id),
+                    at: now.protocolTime)
             }
             let local = membership.record.map { [MemberView(local: $0)] } ?? []
             return ClusterView(
                 members: (others + local).sorted { $0.id < $1.id },
-                warnings: Self.warnings(of: membership, missed, at: now))
+                warnings: Self.warnings(of: membership, missed, at: now), network: NetworkHealth(membership))
         }
     }
 
@@ -52,7 +54,7 @@ public struct ClusterMembers: Sendable {
         return await loop.readState { Self.isolationReason(of: $0.membership, missed, at: loop.clock.now) }
     }
 
-    /// Returns the warnings about isolation, network partitions, addresses, disks and releases.
+    /// Returns the warnings about isolation, network partitions, links, addresses, disks and releases.
     static func warnings(of membership: Membership, _ missed: MissedDials, at now: NodeClock.Instant)
         -> [ClusterWarning]
     {
@@ -60,7 +62,8 @@ public struct ClusterMembers: Sendable {
             ClusterWarning(kind: .alone, text: $0.reason)
         }
         let partition = membership.suspectedPartition.map { ClusterWarning($0) }
-        return [alone, partition].compactMap(\.self) + ClusterWarning.addresses(membership)
+        return [alone, partition].compactMap(\.self) + NetworkHealth(membership).warnings
+            + ClusterWarning.addresses(membership)
             + ClusterWarning.disks(membership) + membership.outdatedNodes.map { ClusterWarning(outdated: $0) }
             + membership.membersIgnoringLimits.map { ClusterWarning(ignoringLimits: $0) }
     }

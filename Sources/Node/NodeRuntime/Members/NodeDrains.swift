@@ -51,6 +51,11 @@ public struct NodeDrains: Sendable {
         guard member.status.isPresent else {
             throw RuntimeError("node \(node) is \(member.status), so there is nothing to drain")
         }
+        guard await loop.readState({ $0.membership.isConnected(to: node) }) else {
+            throw RuntimeError(
+                "this node has no connection to node \(node); send the command to that node, or to one that "
+                    + "is connected to it")
+        }
         do {
             _ = try await orders.instruct(node, .drain(order))
         } catch BulkFailure.refused(_, let reason) {

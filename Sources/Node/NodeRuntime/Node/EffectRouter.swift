@@ -43,6 +43,7 @@ struct EffectRouter: Sendable {
             loop.post(.signed(network.links.sign(claim)))
             // This node may have dropped a conflicting address since the last member joined.
             nodeLog.warnOfAddresses(loop)
+            nodeLog.noteLinks(loop)
         case .persist(let fact, let ticket): facts.persist(fact, ticket: ticket)
         case .publish(let change):
             nodeLog.published(change, loop)

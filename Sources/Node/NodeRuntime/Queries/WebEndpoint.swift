@@ -20,6 +20,8 @@ struct WebEndpoint: Sendable {
         guard let end = clusterAddress.lastIndex(of: ":"), !Self.isWildcard(clusterAddress[..<end]) else {
             return nil
         }
+        // A server that listens on IPv4 only cannot be reached at the node's IPv6 address.
+        guard host != "0.0.0.0" || !clusterAddress.hasPrefix("[") else { return nil }
         return "\(clusterAddress[..<end]):\(port)"
     }
 

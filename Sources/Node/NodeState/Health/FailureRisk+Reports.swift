@@ -25,19 +25,21 @@ extension Resilience {
             NodeOrder(name: name($0), id: "\($0)") < NodeOrder(name: name($1), id: "\($1)")
         }
         .map { "\(name($0)) \(Self.reason(toKeep: risk[$0]))" }
-        var sentences = [risk.canLoseNode ? "Yes." : "No."]
+        let hubs = Self.indispensableHubs(among: regular).map(name).sorted()
+        let canLoseNode = risk.canLoseNode && hubs.isEmpty
+        var sentences = [canLoseNode ? "Yes." : "No."]
         if regular.count < 2 {
             let guests = regular.count < risk.alive.count ? " that is not a guest" : ""
             sentences.append(
                 regular.first.map { "\(name($0.id)) is the only live node\(guests)." }
                     ?? "Only guest nodes are alive.")
-        } else if risk.canLoseNode {
+        } else if canLoseNode {
             let kind = risk.offlineResults > 0 ? "available" : "finished"
             sentences.append(
                 "Another node can take over every running job, and every \(kind) result is "
                     + (risk.resultsInSharedFolder > 0 ? "served by two nodes." : "stored twice."))
         } else {
-            sentences += Self.obstacles(risk, needed: needed)
+            sentences += Self.obstacles(risk, needed: needed, hubs: hubs)
         }
         if risk.resultsInSharedFolder > 0 {
             sentences.append(
@@ -48,14 +50,29 @@ extension Resilience {
             sentences.append(
                 "All replicas of \(Self.count(risk.offlineResults, "finished result")) are offline.")
         }
-        self.init(canLoseNode: risk.canLoseNode, text: sentences.joined(separator: " "))
+        self.init(canLoseNode: canLoseNode, text: sentences.joined(separator: " "))
     }
 
-    private static func obstacles(_ risk: FailureRisk, needed: [String]) -> [String] {
+    /// Returns the nodes without which no node would be connected to all the others. Nodes relay no data, so
+    /// a job might then not find a coordinator that can reach its scenes and results.
+    private static func indispensableHubs(among peers: [Peer]) -> [NodeID] {
+        guard peers.contains(where: { $0.reachability?.hasFaults == true }) else { return [] }
+        let nodes = peers.map { NetworkNode($0.id, $0.reachability) }
+        let lacking = nodes.map { node in (node.id, nodes.filter { !node.isConnected(to: $0) }.map(\.id)) }
+        return nodes.map(\.id).filter { lost in
+            !lacking.contains { node, unconnected in node != lost && unconnected.allSatisfy { $0 == lost } }
+        }
+    }
+
+    private static func obstacles(_ risk: FailureRisk, needed: [String], hubs: [String]) -> [String] {
         var sentences: [String] = []
         if !needed.isEmpty {
             let rest = needed.count > 3 ? "; and \(count(needed.count - 3, "more node")) must stay" : ""
             sentences.append(needed.prefix(3).joined(separator: "; ") + rest + ".")
+        }
+        if let hub = hubs.first {
+            let others = hubs.count > 1 ? " or one of \(count(hubs.count - 1, "more node"))" : ""
+            sentences.append("Without \(hub)\(others), no node would be connected to all the others.")
         }
         if risk.stuckJobs > 0 {
             sentences.append(
@@ -68,7 +85,7 @@ extension Resilience {
                     + "That is known once a node of this release has planned a job."
             )
         }
-        if risk.stuckJobs + risk.unknownJobs == 0, needed.count < risk.alive.count {
+        if risk.stuckJobs + risk.unknownJobs == 0, hubs.isEmpty, needed.count < risk.alive.count {
             sentences.append("Any other node may fail.")
         }
         return sentences

@@ -19,6 +19,8 @@ public struct ClusterWarning: Equatable, Sendable {
         case release
         /// A node ignores the cluster's limits on the requests to a host.
         case limit
+        /// Two nodes that should work together cannot connect.
+        case link
     }
 
     public let kind: Kind

@@ -21,6 +21,15 @@ public struct MemberView: Sendable {
     public var isDenied = false
     /// Whether the member is the queried node.
     public let isSelf: Bool
+    /// Whether the queried node can exchange tasks and data with the member.
+    public private(set) var isConnected = true
+    /// Whether the queried node can open a connection to the member.
+    public private(set) var canBeDialled = true
+    /// Why the queried node cannot dial the member, if it has found that out itself.
+    public private(set) var obstacle: DialObstacle?
+
+    /// Whether the member is present, and no node can dial it.
+    public var isDialOnly: Bool { status.isPresent && engine?.reachability?.isDialOnly == true }
 
     /// Creates the view of the queried node itself.
     package init(local record: AliveRecord) {
@@ -34,7 +43,8 @@ public struct MemberView: Sendable {
         isSelf = true
     }
 
-    package init(_ member: Member, isDenied: Bool, at now: Instant) {
+    /// Creates the view that the node `local` has of another member.
+    package init(_ member: Member, seenBy local: NetworkNode, isDenied: Bool, at now: Instant) {
         let record = member.record
         id = member.id
         name = record.claim.name
@@ -48,6 +58,9 @@ public struct MemberView: Sendable {
         hasShutDown = member.hasShutDown
         isRefused = member.dialFailure == .refused
         self.isDenied = isDenied
+        isConnected = local.isConnected(to: member.networkNode)
+        canBeDialled = local.canDial(member.networkNode)
+        obstacle = local.reachability?.undialable[member.id]
     }
 }
 
@@ -57,9 +70,11 @@ public struct ClusterView: Sendable {
     public let members: [MemberView]
     /// The cluster-wide warnings.
     public let warnings: [ClusterWarning]
+    package let network: NetworkHealth
 
-    package init(members: [MemberView], warnings: [ClusterWarning]) {
+    package init(members: [MemberView], warnings: [ClusterWarning], network: NetworkHealth) {
         self.members = members
         self.warnings = warnings
+        self.network = network
     }
 }

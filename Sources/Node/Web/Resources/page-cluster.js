@@ -17,6 +17,7 @@ import { Timeline } from './cluster-timeline.js';
  * @property {Member[]} members
  * @property {number} heard Milliseconds since 1970.
  * @property {string[]} [warnings]
+ * @property {string[]} [notes] About dial-only nodes and one-way links, which work.
  * @property {{ canLoseNode: boolean, text: string }} [resilience]
  * @property {number} [lastEvent]
  */
@@ -31,6 +32,7 @@ export async function show(main) {
   const status = h('p', { class: 'soft small', role: 'status' });
   const answer = h('p', { class: 'resilience', 'aria-live': 'polite' });
   const warnings = h('div', { role: 'alert' });
+  const notes = h('div', {});
   const body = h('tbody', {});
   const timeline = new Timeline();
   const steals = h('div', { class: 'scroll' });
@@ -40,6 +42,7 @@ export async function show(main) {
     h('div', { class: 'head' }, h('h1', { class: 'grow' }, 'Cluster'), status),
     answer,
     warnings,
+    notes,
     timeline.element,
     h('section', { class: 'panel scroll member-table' }, table, explanations()),
     h('div', { class: 'two' }, h('section', { class: 'panel' }, h('h2', {}, 'Work stealing'), steals, cover)),
@@ -51,7 +54,8 @@ export async function show(main) {
     if (!known.members.length) return;
     status.textContent = summary(known, isUp);
     showAnswer(answer, known, isUp);
-    warn(warnings, isUp ? (known.warnings ?? []) : []);
+    showMessages(warnings, isUp ? (known.warnings ?? []) : [], 'banner warn');
+    showMessages(notes, isUp ? (known.notes ?? []) : [], 'small soft');
     const counts = countSteals(known.members);
     const old = new Map([...body.querySelectorAll('tr')].map((row) => [row.dataset.node, row]));
     fill(
@@ -116,17 +120,16 @@ function showAnswer(element, { node, resilience }, isUp) {
 }
 
 /**
- * Shows the warnings. Unchanged ones are left alone, so that screen readers say them once.
+ * Shows warnings or notes. Unchanged ones are left alone, so that screen readers say them once.
  * @param {HTMLElement} element
  * @param {string[]} sentences
+ * @param {string} look the class of each paragraph
  */
-function warn(element, sentences) {
+function showMessages(element, sentences, look) {
   const shown = [...element.children].map((line) => line.textContent);
   if (JSON.stringify(shown) === JSON.stringify(sentences)) return;
   fill(
     element,
-    sentences.map((sentence) =>
-      h('p', { class: 'banner warn', style: { 'margin-bottom': '16px' } }, sentence),
-    ),
+    sentences.map((sentence) => h('p', { class: look, style: { 'margin-bottom': '16px' } }, sentence)),
   );
 }

@@ -45,12 +45,13 @@ final class MemberCache: Sendable {
     }
 
     /// Returns the members with statistics at most some seconds old, without waiting for unresponsive ones.
+    /// Members that are not connected to this node are not asked, and have no statistics.
     func list() async -> MembersReport {
         let cluster = await node.cluster.view()
         let views = cluster.members
-        let alive = views.filter { $0.status == .alive }.map(\.id)
+        let connected = views.filter { $0.status == .alive && $0.isConnected }.map(\.id)
         let outdated = state.withLock { state in
-            alive.filter { id in
+            connected.filter { id in
                 guard let cached = state.cached[id] else { return true }
                 return !cached.isPending && node.clock.now - cached.requestedAt > Self.refreshInterval
             }
@@ -75,12 +76,13 @@ final class MemberCache: Sendable {
             MembersReport(
                 node: "\(node.id)",
                 unordered: views.map { view in
-                    let cached = state.cached[view.id]
+                    let cached = view.isConnected || !view.status.isPresent ? state.cached[view.id] : nil
                     let facts = cached?.facts?.offered(to: location, at: view.address, beside: localAddress)
                     return MemberReport(
                         view, facts: facts, roundTrip: cached?.roundTrip, clockOffset: cached?.clockOffset)
                 }, warnings: cluster.warnings, now: node.clock.unixTime)
         }
+        report.add(cluster.network)
         report.add(await node.cluster.failureRisk(), members: views)
         if let local = report.members.firstIndex(where: { $0.isSelf == true && $0.isDraining == true }),
             await node.cluster.isHandedOver()

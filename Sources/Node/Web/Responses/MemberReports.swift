@@ -19,12 +19,19 @@ extension MemberReport {
         }
         self.clockOffset = view.status == .alive ? clockOffset : nil
         isGuest = view.engine?.isGuest == true ? true : nil
+        isDialOnly = view.isDialOnly ? true : nil
+        isConnected = view.status == .alive ? view.isConnected : nil
         hasShutDown = view.status == .dead ? view.hasShutDown : nil
         why =
             (isGuest == nil ? "" : "guest; ") + Self.reason(view, facts)
             + Self.hungReadsText(view.status == .alive ? facts?.hungReads ?? [] : [])
         self.roundTrip = view.isSelf ? nil : roundTrip
         self.facts = facts
+        // A client probably cannot connect to a dial-only node either, and its host may be a NAT router.
+        if view.isDialOnly, !view.isSelf {
+            self.facts?.web = nil
+            self.facts?.pages = nil
+        }
     }
 
     private static func hungReadsText(_ reads: [NodeFacts.HungRead]) -> String {
@@ -33,11 +40,24 @@ extension MemberReport {
             + (reads.count > 1 ? " (and \(reads.count - 1) more)" : "")
     }
 
+    /// Describes the connection to a live member.
+    private static func connection(_ view: MemberView) -> String {
+        let dialsOut = "dials out only"
+        if view.isSelf { return view.isDialOnly ? "this node; \(dialsOut)" : "this node" }
+        let obstacle = view.obstacle.map { " (\($0.text))" } ?? ""
+        guard view.isConnected else {
+            return (view.isDialOnly ? "\(dialsOut); " : "")
+                + "not connected to this node\(obstacle), so its statistics are unknown"
+        }
+        if view.isDialOnly { return dialsOut }
+        return view.canBeDialled ? "reachable" : "one-way link: this node cannot connect to it\(obstacle)"
+    }
+
     private static func reason(_ view: MemberView, _ facts: NodeFacts?) -> String {
         let silence = "no answer for \(DurationText.of(view.silence))"
         switch view.status {
         case .alive:
-            let reachability = view.isSelf ? "this node" : "reachable"
+            let reachability = connection(view)
             guard let engine = view.engine, !engine.takesWork else { return reachability }
             if engine.isDraining {
                 return "\(reachability); draining" + (facts?.drain.map { ", \($0)" } ?? "")
@@ -70,6 +90,17 @@ extension MembersReport {
         self.init(
             node: node, members: members,
             warnings: (warnings + expiring).map(\.text) + ClusterWarning.clocks(offsets))
+    }
+
+    /// Adds the dial-only nodes, and the links that fail in one or both directions.
+    mutating func add(_ network: NetworkHealth) {
+        notes = network.notes
+        links = network.links
+        for index in members.indices {
+            guard let names = NodeID(hexadecimal: members[index].node).flatMap(network.undialableNames)
+            else { continue }
+            members[index].why? += "; cannot connect to \(names)"
+        }
     }
 
     /// Adds what each member is responsible for, and whether the cluster can lose one.
