@@ -47,6 +47,19 @@ import Web
         }
     }
 
+    @Test func aNodeListensOnBothIPVersionsOrWarns() throws {
+        func warnings(_ cluster: String) throws -> [String] {
+            SettingsAdvice.ipVersionWarnings(try settings("cluster: {key_file: /key, \(cluster)}"))
+        }
+        #expect(try settings("cluster: {key_file: /key}").listen == HostPort(host: "::", port: 7480))
+        #expect(try warnings("advertise: '[fd00::1]:7480'").isEmpty)
+        #expect(try warnings("listen: '0.0.0.0:7480', seeds: ['[fd00::1]:7480', 'vm1:7480']").isEmpty)
+        for other in ["advertise: '[fd00::1]:7480'", "seeds: ['[fd00::1]:7480']"] {
+            let text = try warnings("listen: '0.0.0.0:7480', \(other)").joined()
+            #expect(text.hasSuffix("set cluster.listen to [::]:7480"), "\(other)")
+        }
+    }
+
     @Test func guestsTakeFreePorts() throws {
         let guest = try settings("node: {guest: true, leave_when_idle: 5m}\ncluster: {advertise: 'vm1:0'}")
         #expect(guest.isGuest && guest.leaveWhenIdle == 300)

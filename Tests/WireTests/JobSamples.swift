@@ -202,7 +202,7 @@ extension Samples {
                 path: path, version: word(),
                 offset: number(areExtreme ? Int.max - BulkRequest.rangeLimit : 1 << 40),
                 count: 1 + number(BulkRequest.rangeLimit)),
-            .sceneFolder(path: path),
+            .sceneFolder(path: path), .portTest(Address(":7480")),
             .instruction(.drain(.begin(forced: flag()))), .instruction(.drain(.cancel)),
             .instruction(.made(job())), .instruction(.check(job())),
             .instruction(.render(job(), plan: digest(), TaskID(number(WireLimit.tasks - 1)))),

@@ -10,7 +10,7 @@ write_files:
     permissions: "0600"
     content: |
       ARBUTUS_NODE_GUEST=true
-      ARBUTUS_CLUSTER_LISTEN=0.0.0.0:7480
+      ARBUTUS_CLUSTER_LISTEN=[::]:7480
       ARBUTUS_CLUSTER_SEEDS=vm1:7480,vm2:7480
       ARBUTUS_CLUSTER_KEY_FILE=/etc/arbutus/cluster.key
   - path: /etc/arbutus/cluster.key

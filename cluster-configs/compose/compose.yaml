@@ -17,7 +17,7 @@ x-node: &node
   cap_add: [DAC_OVERRIDE]
   security_opt: ["no-new-privileges:true"]
   environment: &settings
-    ARBUTUS_CLUSTER_LISTEN: "0.0.0.0:7480"
+    ARBUTUS_CLUSTER_LISTEN: "[::]:7480"
     ARBUTUS_CLUSTER_SEEDS: "vm1:7480,vm2:7480"
     ARBUTUS_CLUSTER_KEY_FILE: /run/secrets/cluster.key
     ARBUTUS_NODE_DATA: /var/lib/arbutus

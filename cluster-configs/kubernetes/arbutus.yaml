@@ -10,7 +10,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: { name: arbutus }
 data:
-  ARBUTUS_CLUSTER_LISTEN: "0.0.0.0:7480"
+  ARBUTUS_CLUSTER_LISTEN: "[::]:7480"
   ARBUTUS_CLUSTER_SEEDS: "arbutus-nodes:7480"
   ARBUTUS_CLUSTER_KEY_FILE: /run/secrets/arbutus/cluster.key
   ARBUTUS_WEB_LISTEN: "0.0.0.0:8480"

@@ -7,7 +7,7 @@ node:
   name: vm1                       # this VM's name in logs and in the web UI
   data: /var/lib/arbutus          # a local disk with free space for the results of running jobs
 cluster:
-  listen: "0.0.0.0:7480"
+  listen: "[::]:7480"             # IPv4 and IPv6
   advertise: "vm1:7480"           # the host name or IP address at which other nodes reach this VM
   seeds: ["vm1:7480", "vm2:7480"] # the same list everywhere; two or three nodes that are usually up
   key_file: /etc/arbutus/cluster.key

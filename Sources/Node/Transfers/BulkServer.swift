@@ -1,4 +1,4 @@
-import Cluster
+package import Cluster
 import Foundation
 package import Logging
 import Platform
@@ -11,9 +11,13 @@ import Wire
 ///
 /// Each request has its own stream. Streams run concurrently, limited by the network's backpressure.
 package final class BulkServer: BulkReceiver, Sendable {
+    /// Dials the peer at an address, and passes the encoded outcome to the closure. It must not block.
+    package typealias PortTester = @Sendable (Address, @escaping @Sendable ([UInt8]) -> Void) -> Void
+
     private let link: BulkLink
     private let items: LocalItems
     private let instructions: PeerInstructions
+    private let testPort: PortTester?
     private let tally: NodeCounters
     private let threads: TransferQueue
     private let uplink: UplinkWatch
@@ -26,11 +30,12 @@ package final class BulkServer: BulkReceiver, Sendable {
 
     package init(
         _ link: BulkLink, items: LocalItems, instructions: @escaping PeerInstructions, tally: NodeCounters,
-        threads: TransferQueue, uplink: UplinkWatch, logger: Logger
+        threads: TransferQueue, uplink: UplinkWatch, logger: Logger, testPort: PortTester? = nil
     ) {
         self.link = link
         self.items = items
         self.instructions = instructions
+        self.testPort = testPort
         self.tally = tally
         self.threads = threads
         self.uplink = uplink
@@ -69,6 +74,9 @@ package final class BulkServer: BulkReceiver, Sendable {
     private func answer(_ request: BulkRequest, _ stream: UInt32) {
         guard !ended.isSet else { return }
         if case .instruction(let instruction) = request { return execute(instruction, stream) }
+        if case .portTest(let address) = request, let testPort {
+            return testPort(address) { [self] in sendItem(BulkItemReader(.bytes($0)), request, stream) }
+        }
         do {
             switch request {
             case .sceneStatus, .sceneFolder:

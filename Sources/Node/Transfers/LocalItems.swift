@@ -77,7 +77,7 @@ package struct LocalItems: Sendable {
         case .question(let question): return try answer(question).map(Source.bytes)
         case .sample(let count): return .bytes([UInt8](repeating: 0, count: count))
         case .rest(let item, _), .part(let item, _, _): return try open(item)
-        case .sceneStatus, .sceneFolder, .instruction: return nil
+        case .sceneStatus, .sceneFolder, .instruction, .portTest: return nil
         }
     }
 

@@ -109,7 +109,7 @@ extension BulkRequest {
         case .manifest: "manifest"
         case .output: "output"
         case .sceneStatus, .sceneRange, .sceneFolder: "scene"
-        case .question: "question"
+        case .question, .portTest: "question"
         case .sample: "sample"
         case .instruction: "instruction"
         case .rest(let item, _), .part(let item, _, _): item.kind

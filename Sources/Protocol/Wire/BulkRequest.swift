@@ -23,6 +23,9 @@ public indirect enum BulkRequest: Hashable, Sendable {
     case question(PeerQuestion)
     /// Bytes without meaning, with which the speed of a link is measured.
     case sample(count: Int)
+    /// Asks to be dialled at this address, and to be told the outcome. An address without a host, such as
+    /// ":7480", stands for the host that the request comes from.
+    case portTest(Address)
     /// Resumes an interrupted transfer of a content, result, manifest or output at an offset of at least 1.
     case rest(of: BulkRequest, from: Int)
     /// Up to `count` bytes of such an item from an offset.
@@ -32,7 +35,9 @@ public indirect enum BulkRequest: Hashable, Sendable {
     public var isItem: Bool {
         switch self {
         case .content, .result, .manifest, .output: true
-        case .sceneStatus, .sceneRange, .sceneFolder, .instruction, .question, .sample, .rest, .part: false
+        case .sceneStatus, .sceneRange, .sceneFolder, .instruction, .question, .sample, .portTest, .rest,
+            .part:
+            false
         }
     }
 

@@ -24,7 +24,7 @@ public enum WireBulk {
             (proto.offset, proto.length) = (UInt64(clamping: offset), UInt64(clamping: count))
             return proto
         case .content, .result, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder,
-            .instruction, .question, .sample:
+            .instruction, .question, .sample, .portTest:
             proto.asks = asks(request)
         }
         return proto
@@ -50,6 +50,7 @@ public enum WireBulk {
         case .instruction(let instruction): .instruction(ProtoInstruction(instruction))
         case .question(let question): .question(question.proto)
         case .sample(let count): .sample(UInt32(clamping: count))
+        case .portTest(let address): .portTest(address.text)
         case .rest, .part: nil
         }
     }
@@ -86,6 +87,7 @@ public enum WireBulk {
         case .sample(let count):
             try Field.checkCount(Int(count), most: BulkRequest.sampleLimit, "sample")
             return .sample(count: Int(count))
+        case .portTest(let text): return .portTest(Address(try Field.text(text, most: 255, "portTest")))
         }
     }
 

@@ -37,7 +37,10 @@ struct NodeCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Address and port for other nodes, TCP and UDP; port 0 selects a free port.",
+            """
+            Address and port for other nodes, TCP and UDP; port 0 selects a free port (default with a key \
+            file: [::]:7480, for IPv4 and IPv6).
+            """,
             valueName: "host:port")
     )
     var listen: String?
@@ -136,8 +139,8 @@ struct NodeCommand: ParsableCommand {
     @Flag(
         help: ArgumentHelp(
             """
-            Check the settings, files and addresses, report all problems, and exit without starting the \
-            node.
+            Check the settings, files, addresses and the connections to and from the seeds, report all \
+            problems, and exit without starting the node.
             """,
             discussion: "Exit codes: 0 the node can start, 2 it cannot."))
     var check = false
@@ -156,9 +159,8 @@ struct NodeCommand: ParsableCommand {
         defer { log.flush() }
         let logger = Logger(label: settings.name) { LogfmtHandler(node: $0, level: level, write: log.add) }
         HostOutages.shared.observe { logger.warning("\($0)") }
-        for text in SettingsAdvice.warnings(table, from: config, Self.environment) {
-            logger.warning("\(text)")
-        }
+        let advice = SettingsAdvice.warnings(table, from: config, Self.environment)
+        for text in advice + SettingsAdvice.ipVersionWarnings(settings) { logger.warning("\(text)") }
         let token = try Self.token(settings)
         var setup = try Self.setup(settings, logger, secret: try Self.secret(settings))
         setup.isTemporary = temporary != nil
@@ -228,6 +230,7 @@ struct NodeCommand: ParsableCommand {
             if let table = check.attempt({ try table { _ in } }) {
                 check.warn(SettingsAdvice.warnings(table, from: config, Self.environment))
             }
+            check.warn(SettingsAdvice.ipVersionWarnings(settings))
             _ = check.attempt { try Self.token(settings) }
             _ = check.attempt { try settings.pythonSetup(config: config) }
             let secret = check.attempt { try Self.secret(settings) }
@@ -238,6 +241,7 @@ struct NodeCommand: ParsableCommand {
                 try Self.setup(settings, logger, secret: secret ?? Array(repeating: 0, count: 32))
             }
             if let setup { check.record(setup.preflight(web: Address("\(settings.web)"))) }
+            if let setup, secret != nil { check.record(setup.checkSeeds()) }
         }
         try check.report()
     }

@@ -9,6 +9,8 @@ import NodeRuntime
 struct NodeCheck {
     private(set) var errors: [String] = []
     private(set) var warnings: [String] = []
+    /// What the tests of the seeds have found to be in order, or could not test.
+    private var notes: [String] = []
 
     /// Reads the settings, recording each invalid value and using its default instead. Returns nil if the
     /// remaining settings are still unusable.
@@ -48,10 +50,16 @@ struct NodeCheck {
         }
     }
 
+    mutating func record(_ findings: [SeedFinding]) {
+        warnings += findings.filter(\.isWarning).map(\.text)
+        notes += findings.filter { !$0.isWarning }.map(\.text)
+    }
+
     /// Prints what was found.
     ///
     /// - Throws: the exit code for wrong settings, when the node would not start.
     func report() throws {
+        for text in notes { try Terminal.print(Terminal.printable(text)) }
         for text in errors { Terminal.say("error: " + Terminal.printable(text)) }
         for text in warnings { Terminal.say("warning: " + Terminal.printable(text)) }
         guard errors.isEmpty else { throw ExitCode(ExitStatus.usage) }
@@ -72,6 +80,23 @@ enum SettingsAdvice {
         }
         return unknown + [file.flatMap { exposedPassword(table, in: $0) }].compactMap(\.self)
             + literalTildes(table) + exposedTLSKey(table)
+    }
+
+    /// Warns if a node listens on IPv4 only, although it advertises an IPv6 address or has only such seeds.
+    static func ipVersionWarnings(_ settings: NodeSettings) -> [String] {
+        guard settings.listen.isIPv4 else { return [] }
+        let conflict: String
+        if let advertise = settings.advertise, advertise.isIPv6 {
+            conflict = "cluster.advertise is the IPv6 address \(advertise)"
+        } else {
+            guard !settings.seeds.isEmpty, settings.seeds.allSatisfy(\.isIPv6) else { return [] }
+            conflict = "all of cluster.seeds are IPv6 addresses"
+        }
+        let host = settings.keyFile == nil ? "::1" : "::"
+        return [
+            "cluster.listen: \(settings.listen) accepts IPv4 only, but \(conflict); set cluster.listen to "
+                + "\(HostPort(host: host, port: settings.listen.port))"
+        ]
     }
 
     private static func exposedTLSKey(_ table: SettingsTable) -> [String] {

@@ -43,6 +43,12 @@ struct HostPort: Equatable, CustomStringConvertible {
     /// Whether the host is the wildcard address, which stands for all interfaces.
     var isWildcard: Bool { ["0.0.0.0", "::"].contains(host) }
 
+    /// Whether the host is written as an IPv4 address.
+    var isIPv4: Bool { host.allSatisfy { $0.isNumber || $0 == "." } }
+
+    /// Whether the host is written as an IPv6 address.
+    var isIPv6: Bool { host.contains(":") }
+
     var isLoopback: Bool { HostName(host)?.isLoopback ?? false }
 }
 

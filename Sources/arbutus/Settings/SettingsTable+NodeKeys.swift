@@ -8,7 +8,7 @@ extension SettingsTable {
         "node.data": "the path of a folder",
         "node.guest": "true (the node only computes tasks, and may disappear at any time) or false",
         "node.leave_when_idle": "a time such as 90s, 5m or 2h",
-        "cluster.listen": "an address with its port, such as 0.0.0.0:7480",
+        "cluster.listen": "an address with its port, such as [::]:7480 or 10.0.0.7:7480",
         "cluster.advertise": "the address and port at which other nodes reach this one, such as vm1:7480",
         "cluster.seeds": "a list of addresses with ports, such as [\"vm1:7480\", \"vm2:7480\"]",
         "cluster.key_file": "the path of a cluster key file (create a key with: arbutus key new)",

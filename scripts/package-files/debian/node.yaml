@@ -11,7 +11,7 @@ web:
   listen: "127.0.0.1:8480"
   users: all                          # all users of this machine may connect
 # cluster:
-#   listen: "0.0.0.0:7480"
+#   listen: "[::]:7480"               # IPv4 and IPv6
 #   advertise: "vm1:7480"             # the address at which other nodes reach this one
 #   seeds: ["vm1:7480", "vm2:7480"]   # two or three nodes that are usually up
 #   key_file: /etc/arbutus/cluster.key

@@ -30,6 +30,8 @@ final class NodeLinks: Sendable {
         /// A bulk link on which this node serves a peer that has asked for it.
         case reverseBulk(NodeID)
         case test(NodeID, Address)
+        /// A dial that a process has asked for, to check its own port. The closure receives the outcome.
+        case portTest(@Sendable (Result<NodeID, FailedDial>) -> Void)
     }
 
     /// Whether a peer can be asked to dial back if the dial of a bulk link fails.
@@ -97,6 +99,12 @@ final class NodeLinks: Sendable {
         transport.dial(registerDial(.test(peer, address)), address, expecting: peer, purpose: .bulk)
     }
 
+    /// Dials a process that checks its port, and reports who has answered there.
+    func testPort(at address: Address, then report: @escaping @Sendable (Result<NodeID, FailedDial>) -> Void)
+    {
+        transport.dial(registerDial(.portTest(report)), address, purpose: .bulk)
+    }
+
     func sign(_ claim: AliveClaim) -> AliveRecord {
         WireRecord.make(
             claim, publicKey: identity.publicKey.bytes,
@@ -131,6 +139,14 @@ final class NodeLinks: Sendable {
             default: return nil
             }
         }
+    }
+
+    /// Reports the success of a dial if it was a port test, and returns whether it was one.
+    func completePortTest(_ dial: UInt64, with peer: NodeID) -> Bool {
+        guard case .portTest(let report)? = dials.withLock({ $0.pending[dial] }) else { return false }
+        _ = takePendingDial(dial)
+        report(.success(peer))
+        return true
     }
 
     func meaning(of event: TransportEvent) -> Meaning {
@@ -170,6 +186,9 @@ final class NodeLinks: Sendable {
             // Behind NAT, the address may lead to another node.
             let outcome = if case .otherNode = failure { DialFailure.refused } else { DialFailure(failure) }
             return .input(.addressTested(address, of: peer, outcome))
+        case .portTest(let report)?:
+            report(.failure(failure))
+            return .nothing
         case nil: return .nothing
         }
     }

@@ -117,11 +117,19 @@ final class NodeNetwork: Sendable {
             link.close()
             return UnusedLink()
         }
+        if let dial = link.dial, links.completePortTest(dial, with: peer) {
+            link.close()
+            return UnusedLink()
+        }
         guard link.isServedHere else { return bulk.linkEstablished(link) }
         guard let services = services() else { return nil }
         return BulkServer(
             link, items: services.items, instructions: services.instructions, tally: tally,
-            threads: servingThreads, uplink: uplink, logger: logger)
+            threads: servingThreads, uplink: uplink, logger: logger
+        ) { [links, source = link.seenAt] asked, reply in
+            let address = asked.text.hasPrefix(":") ? source.with(port: asked.port ?? 0) : asked
+            links.testPort(at: address) { reply(PortTestOutcome($0, at: address).encoded) }
+        }
     }
 
     /// Gets a bulk link on which a member serves this node, from whichever side can dial.

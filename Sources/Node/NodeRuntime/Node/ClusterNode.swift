@@ -139,8 +139,7 @@ public final class ClusterNode: Sendable {
         let restored = try inventory.restoredJobs(from: storage.journal, owned: owned).map(Input.job)
         let port = try await network.open()
         ClusterLimit.source = router.permits
-        let advertised = setup.advertise.map { $0.text.hasSuffix(":0") ? $0.with(port: port) : $0 }
-        let address = advertised ?? setup.listen.specific(port: port) ?? Address("")
+        let address = setup.announcedAddress(port: port) ?? Address("")
         let keyAtStart = nodeLog.keyFile(storage.keys, beside: storage.persisted.keys)
         credentialHosts.restore(from: storage.persisted.keys)
         loop.start(setup.node(id, startID, at: address, engine, storage.persisted), first: restored)

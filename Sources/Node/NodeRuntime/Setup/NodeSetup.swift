@@ -117,6 +117,12 @@ public struct NodeSetup: Sendable {
         }
     }
 
+    /// Returns the address that the node announces if it listens on `port`, or nil if peers have to observe
+    /// it.
+    func announcedAddress(port: Int) -> Address? {
+        advertise.map { $0.port == 0 ? $0.with(port: port) : $0 } ?? listen.specific(port: port)
+    }
+
     /// The folder of mosaics, where the operator named one outside the data folder.
     var namedOutputs: ExternalFolder? {
         let (named, dataFolder) = (ExternalFolder(outputs), ExternalFolder(data))

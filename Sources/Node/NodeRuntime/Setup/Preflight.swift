@@ -36,7 +36,8 @@ extension NodeSetup {
         if isRunning {
             found.append(
                 PreflightFinding(
-                    "a node is running with the data folder \(data), so its addresses were not checked"))
+                    "a node is running with the data folder \(data), so it was not checked whether its ports "
+                        + "are free"))
         } else {
             for (key, address, kinds) in [
                 ("cluster.listen", listen, [SOCK_STREAM, SOCK_DGRAM]), ("web.listen", web, [SOCK_STREAM]),

@@ -36,6 +36,8 @@ public final class BulkLink: Sendable {
     public let dial: UInt64?
     /// Whether this node answers the requests on the link. Otherwise it makes them.
     public let isServedHere: Bool
+    /// The features that both nodes have.
+    public let features: UInt32
     private let connection: Connection
     /// The senders that are paused by back-pressure.
     private let waiting = Mutex<[SendCompletion]>([])
@@ -45,6 +47,7 @@ public final class BulkLink: Sendable {
         self.seenAt = seenAt
         self.dial = dial
         peer = session.peer
+        features = session.features
         isServedHere = session.isCaller == (session.purpose == .reverseBulk)
     }
 

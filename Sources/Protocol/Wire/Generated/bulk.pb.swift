@@ -133,6 +133,16 @@ nonisolated struct ProtoBulkRequest: Sendable {
     set {asks = .sample(newValue)}
   }
 
+  /// Dial me at this address, and tell me the outcome as JSON (PortTestOutcome); at most 255 bytes. Without a host, as in
+  /// ":7480", it is the host that this request comes from. Only on links with a padded handshake.
+  var portTest: String {
+    get {
+      if case .portTest(let v)? = asks {return v}
+      return String()
+    }
+    set {asks = .portTest(newValue)}
+  }
+
   /// Content, result, manifest and output: only the bytes from here on, after a link that broke.
   var offset: UInt64 = 0
 
@@ -163,6 +173,9 @@ nonisolated struct ProtoBulkRequest: Sendable {
     case question(ProtoPeerQuestion)
     /// So many bytes without meaning, to measure the link; at most 4 MiB. Only for nodes whose records have the letter N.
     case sample(UInt32)
+    /// Dial me at this address, and tell me the outcome as JSON (PortTestOutcome); at most 255 bytes. Without a host, as in
+    /// ":7480", it is the host that this request comes from. Only on links with a padded handshake.
+    case portTest(String)
 
   }
 
@@ -648,7 +661,7 @@ fileprivate nonisolated let _protobuf_package = "arbutus.wire"
 
 nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BulkRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0\u{1}result\0\u{1}sample\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0\u{1}result\0\u{1}sample\0\u{3}port_test\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -761,6 +774,14 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.asks = .sample(v)
         }
       }()
+      case 29: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.asks != nil {try decoder.handleConflictingOneOf()}
+          self.asks = .portTest(v)
+        }
+      }()
       default: break
       }
     }
@@ -824,6 +845,10 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
     case .sample?: try {
       guard case .sample(let v)? = self.asks else { preconditionFailure() }
       try visitor.visitSingularUInt32Field(value: v, fieldNumber: 28)
+    }()
+    case .portTest?: try {
+      guard case .portTest(let v)? = self.asks else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 29)
     }()
     default: break
     }
