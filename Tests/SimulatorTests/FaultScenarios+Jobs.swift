@@ -60,6 +60,7 @@ extension FaultScenarios {
             // Node 2 is away when the job is deleted.
             let events: [(Double, Fault)] = [(30, .crash(2)), (45, .delete(job: 0, 1)), (50, .start(2))]
             return [job(fault, nodes: 3, tasks: 12, events)]
+        case .missingLinkUnnamed: return [jobBehindACut(fault)]
         case .speculationUncapped, .tooManyCopies:
             return [16, 24, 40, 64].flatMap { tasks in
                 [0.2, 0.1, 0.05].map { slow in
@@ -139,6 +140,15 @@ extension FaultScenarios {
         }
     }
 
+    /// Only machine 2 has the job's Python environment, and it is cut off from the only regular node.
+    static func jobBehindACut(_ fault: DeliberateFault?) -> Simulation.Options {
+        var options = job(fault, nodes: 3, tasks: 4, [(2, .topology(.path(0, 2, .cut)))])
+        options.hosts = 1
+        options.jobs[0].python = 7
+        options.pythons = [2: 7]
+        return options
+    }
+
     /// The coordinator dies and its replica nodes cannot reach each other, so both take term 2. At least one
     /// of the two splits separates them. The job outlasts the partition by far.
     private static func twoSuccessors(_ fault: DeliberateFault) -> [Simulation.Options] {
@@ -166,7 +176,7 @@ extension FaultScenarios {
 
     /// Returns a run in which machine 0 gets a job after five seconds. Each task takes `seconds`.
     private static func job(
-        _ fault: DeliberateFault, nodes: Int, tasks: Int, of seconds: Double = 1,
+        _ fault: DeliberateFault?, nodes: Int, tasks: Int, of seconds: Double = 1,
         _ extra: [(Double, Fault)] = []
     ) -> Simulation.Options {
         var options = Simulation.Options()

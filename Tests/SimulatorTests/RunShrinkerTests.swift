@@ -64,7 +64,10 @@ import Testing
         }
     }
 
-    @Test(arguments: ["delete/0/", "damage/0/", "submitAgain/0/", "deny/0/", "remove/0/"])
+    @Test(arguments: [
+        "delete/0/", "damage/0/", "submitAgain/0/", "deny/0/", "remove/0/", "newAddress/",
+        "slowLink/40/1250000/",
+    ])
     func aNegativeMachineIndexIsRefused(_ fault: String) {
         #expect(ScheduledFault(text: "1000/\(fault)1") != nil)
         #expect(ScheduledFault(text: "1000/\(fault)-1") == nil)
@@ -78,6 +81,13 @@ import Testing
         let spelled = try RunOptions(command: options.withExplicitFaults.command)
         #expect(spelled.faultNames.allSatisfy { $0.source == "extra" })
         #expect(Simulation.run(spelled).trace == Simulation.run(options).trace)
+    }
+
+    @Test(arguments: [
+        "firewall/1/open", "path/1/1/cut", "path/0/1/slow", "slowLink/40/0/1", "slowLink/40/1250000",
+    ])
+    func anInvalidFaultOfTheTopologyIsRefused(_ fault: String) {
+        #expect(ScheduledFault(text: "1000/\(fault)") == nil)
     }
 
     @Test func invalidOptionsAreRejected() {

@@ -76,6 +76,7 @@
     /// | `trimmedUnconfirmed` | a surplus replica is deleted before others confirm theirs | S19 |
     /// | `resultsNeverReturn` | a failed run hides the outputs of an earlier one for good | L12 |
     /// | `surplusCopiesStay` | surplus replicas are never deleted | L13 |
+    /// | `missingLinkUnnamed` | a job does not say that it has no connection to the nodes it needs | L14 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
         case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -93,6 +94,7 @@
         case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
         case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount, completeWithoutReplica
         case badDisksCount, requirementsIgnored, trimmedUnconfirmed, resultsNeverReturn, surplusCopiesStay
+        case missingLinkUnnamed
     }
 #else
     /// A type without values: no fault can be switched on.

@@ -106,6 +106,8 @@ public struct Simulation {
         world.schedule = world.schedule.map { ScheduledFault(at: $0.at, .network(NetworkConditions())) }
         world.network.conditions = NetworkConditions()
         for index in world.network.ports.indices { world.network.ports[index] = VirtualNetwork.Port() }
+        world.network.topology.heal()
+        if world.testsConnections { world.checks.observed.lastDisturbance = world.time }
         var chance = SeededGenerator(seed: options.seed ^ 0x6865_616C)
         world.messageFaults = [:]
         for machine in world.machines {

@@ -56,7 +56,7 @@ struct SimulateCommand: ParsableCommand {
                 drains (nodes are drained), replacements (every machine is replaced), sheets (jobs are split \
                 into sub-jobs), guests (guest nodes vanish), years (replicas become corrupt over time), \
                 homes (several nodes assemble a job's files), deadlyJobs (jobs kill the processes that plan \
-                or assemble them).
+                or assemble them), topology (firewalls, NAT, faulty paths, a slow link, a new address).
                 """, valueName: "list"))
     var schedule: String?
 

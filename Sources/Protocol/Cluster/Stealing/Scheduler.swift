@@ -146,7 +146,7 @@ struct Scheduler: Sendable {
         if !retry.isEmpty { claims.reopen(retry) }
         if !poisoned.isEmpty { claims.close(poisoned) }
         holdBackTooLarge(record, view, now: now)
-        missingLink = findMissingLink(record, view)
+        if !record.fault.isInjected.missingLinkUnnamed { missingLink = findMissingLink(record, view) }
         return reassignments
     }
 

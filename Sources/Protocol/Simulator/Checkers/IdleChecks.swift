@@ -17,6 +17,12 @@ extension Checks {
 
     /// Returns whether all running machines reach each other in both directions and none is stalled.
     func isConnected(_ world: World, loss: Double) -> Bool {
+        observed.lastTopologyFault.map { world.time - $0 > Checks.settlingTime } ?? true
+            && isConnectedApartFromTopology(world, loss: loss)
+    }
+
+    /// Returns whether nothing but a `TopologyFault` keeps running machines from reaching each other.
+    func isConnectedApartFromTopology(_ world: World, loss: Double) -> Bool {
         world.network.conditions.loss <= loss
             && world.network.ports.allSatisfy { $0 == VirtualNetwork.Port() }
             && world.machines.allSatisfy { !$0.isRunning || world.time >= $0.stalledUntil }
@@ -87,6 +93,8 @@ extension Checks {
             // While regular nodes are alive, an engine that only guests have counts as missing.
             if localNode.isRenderOnlyGuest, header.termState.phase == .waitingForEngine { continue }
             let host = world.machines[leader.machine]
+            // A link counts as slow until it is measured again, and no steals go over it.
+            if host.node.jobs?.view.isSlow(machine.identity.id) == true { continue }
             // A guest does not run a job itself, so the job waits until a regular node has room (S16).
             if host.node.jobs?.view.localPeer.isRenderOnlyGuest == true,
                 header.termState.phase == .waitingForRoom

@@ -13,6 +13,8 @@ extension Checks {
             checkJobBounds(machine, world)
         }
         sweepLeaders(world)
+        checkProgress(world)
+        checkOpenReplicas(world)
         checkRecords(world)
         checkOutputReplicas(world)
         checkSettledResults(world)

@@ -4,7 +4,7 @@ import Cluster
 
 extension Checks {
     /// Describes the state of a job's coordinators for a failure message.
-    private func describeCoordinators(of id: JobID, _ world: World) -> String {
+    func describeCoordinators(of id: JobID, _ world: World) -> String {
         admittedMachines(world).compactMap { machine in
             guard let coordinator = machine.node.jobs?.coordinators[id] else { return nil }
             return "; coordinator \(machine.identity.id) under \(coordinator.header.term): "

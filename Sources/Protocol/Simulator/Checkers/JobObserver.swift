@@ -118,6 +118,23 @@ struct JobObserver {
     /// When a process last started or ended, or a fault struck.
     var lastDisturbance: Int64 = 0
 
+    /// When the topology last had a fault, or a node reported one.
+    var lastTopologyFault: Int64?
+    /// The states that jobs have reached, and when any job last made progress.
+    var milestones: Set<Milestone> = []
+    var lastProgress: Int64 = 0
+    /// The time since which each job's outputs have been on dial-only nodes alone, beside an open node.
+    var outputsBehindFirewallsSince: [JobID: Int64] = [:]
+
+    /// A state of a job at its coordinator. Reaching the same one again is no progress.
+    struct Milestone: Hashable {
+        let job: JobID
+        let run: RunID
+        let phase: JobPhase
+        /// The numbers of finished tasks, of blobs on the coordinator's disk, and of complete jobs.
+        let counts: [Int]
+    }
+
     struct Cancel: Hashable {
         let job: JobID
         let run: RunID

@@ -16,7 +16,7 @@ extension Checks {
         for machine in running where machine.node.membership.keys.table != keys {
             return ("L5", "nodes \(running[0].identity.id) and \(machine.identity.id) hold different keys")
         }
-        return nil
+        return outdatedFinding(running).map { ("L1", $0) }
     }
 
     /// Returns the running machines that are neither banned nor locked out. Their views must agree.

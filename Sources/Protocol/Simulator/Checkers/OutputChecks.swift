@@ -8,7 +8,8 @@ extension Checks {
     private static let replicationTimeout: Int64 = 25_000_000_000
 
     /// S17: when a job completes, each file is on two regular nodes, unless the coordinator knows of no
-    /// second node with free space. The check is skipped after a recent disk loss, which it may not know of.
+    /// connected second node with free space. The check is skipped after a recent disk loss, which it may not
+    /// know of.
     func checkReplicas(of header: JobHeader, by machine: Machine, _ world: World) {
         guard header.origin?.kind != .partition, let jobOutputs = header.state.outcome.outputs,
             let view = machine.node.jobs?.view,
@@ -19,10 +20,13 @@ extension Checks {
             let replicaNodes = world.machines.filter {
                 $0.work.hasOutputs(outputs) && view[$0.identity.id]?.isRenderOnlyGuest != true
             }.map(\.identity.id)
+            func isConnected(_ id: NodeID) -> Bool {
+                replicaNodes.isEmpty || replicaNodes.contains { view.areConnected($0, id) }
+            }
             let spare = view.peers.first {
                 view.isAlive($0.id) && $0.canCoordinateAndStore
                     && $0.freeBytes >= observed.outputs[outputs]?.bytes ?? 0
-                    && !replicaNodes.contains($0.id)
+                    && !replicaNodes.contains($0.id) && isConnected($0.id)
             }
             if replicaNodes.count < 2, let spare {
                 fail(

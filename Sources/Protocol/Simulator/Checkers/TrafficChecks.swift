@@ -68,6 +68,7 @@ extension Checks {
     func sweep(_ world: World) {
         guard options.checks else { return }
         sweeps += 1
+        noteTopologyFaults(world)
         sweepJobs(world)
         for machine in world.machines where machine.isRunning {
             if world.machines.count > 64, machine.index % 16 != sweeps % 16 { continue }

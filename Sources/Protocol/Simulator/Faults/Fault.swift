@@ -19,6 +19,7 @@ public enum Fault: Equatable, Sendable {
     /// A mute machine cannot send, and a deaf one cannot receive.
     case oneWay(Int, mute: Bool, deaf: Bool)
     case block(Int, udp: Bool, tcp: Bool)
+    case topology(TopologyFault)
     /// A copy of the machine, with the same disk and node key, starts in addition to it.
     case clone(Int)
     /// The machine's disk starts in another machine, with another address.

@@ -3,10 +3,10 @@ import Cluster
 // Generates the random faults that affect jobs, clocks and messages, with one method per `ScheduleKind`.
 
 extension FaultGenerator {
-    private mutating func job() -> Int { chance.below(max(1, jobs.count)) }
+    mutating func job() -> Int { chance.below(max(1, jobs.count)) }
 
     /// Returns a random time at which the job is probably running.
-    private mutating func moment(of job: Int) -> Span {
+    mutating func moment(of job: Int) -> Span {
         let at = jobs.indices.contains(job) ? jobs[job].at : .zero
         return at + chance.span(from: .milliseconds(10), to: .seconds(chance.chance(0.5) ? 3 : 40))
     }

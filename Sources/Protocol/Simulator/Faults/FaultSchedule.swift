@@ -63,6 +63,8 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case badDisks
     /// Users resume finished jobs while the nodes with their files are away, and these runs fail.
     case offlineResults
+    /// Firewalls, NAT, cuts between two nodes, links that drop large packets, a slow link and a new address.
+    case topology
 
     /// These kinds are drawn less often: a deleted job escapes the checks, and the others change the whole
     /// run.
@@ -72,7 +74,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     ]
 
     /// These kinds change the setup of the run, which a list of faults cannot express.
-    static let setupKinds: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes]
+    static let setupKinds: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes, .topology]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {
@@ -118,14 +120,16 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .deadlyJobs: generator.deadlyJobs()
         case .badDisks: generator.badDisks()
         case .offlineResults: generator.offlineResults()
+        case .topology: generator.topology()
         }
         return generator.faults
     }
 
     /// Draws the kinds for a seed: at least one, and each common kind with a probability of one third.
+    /// `topology` is never drawn, because it changes what all nodes do and would give each seed another run.
     static func mixed(seed: UInt64) -> [ScheduleKind] {
         var chance = SeededGenerator(seed: seed ^ 0x6B69_6E64_73)
-        let others = allCases.filter { !rare.contains($0) }
+        let others = allCases.filter { !rare.contains($0) && $0 != .topology }
         let drawn = others.filter { _ in chance.chance(0.34) }
         let kinds = drawn.isEmpty ? [others[chance.below(others.count)]] : drawn
         return kinds + rare.filter { chance.chance([.badDisks, .offlineResults].contains($0) ? 0.3 : 0.15) }

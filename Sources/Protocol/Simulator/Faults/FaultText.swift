@@ -49,6 +49,7 @@ extension Fault {
         case .oneWay(let index, let mute, let deaf):
             ["oneWay", "\(index)", mute ? "1" : "0", deaf ? "1" : "0"]
         case .block(let index, let udp, let tcp): ["block", "\(index)", udp ? "1" : "0", tcp ? "1" : "0"]
+        case .topology(let fault): fault.tokens
         case .clone(let index): ["clone", "\(index)"]
         case .move(let index): ["move", "\(index)"]
         case .newKey(let index): ["newKey", "\(index)"]
@@ -111,7 +112,9 @@ extension Fault {
             return
         }
         let parser = FaultParser(name: name, tokens: Array(tokens.dropFirst()))
-        guard let fault = parser.process ?? parser.machine ?? parser.work else { return nil }
+        guard
+            let fault = parser.process ?? parser.machine ?? parser.work ?? parser.topology.map(Fault.topology)
+        else { return nil }
         self = fault
     }
 }
@@ -196,6 +199,32 @@ private struct FaultParser {
         }
     }
 
+    /// The fault, if it concerns which machines can connect.
+    var topology: TopologyFault? {
+        let isHealed = tokens.last == "healed"
+        switch name {
+        case "firewall" where tokens.count == 2:
+            let firewall = Firewall(rawValue: tokens[1])
+            guard let index = machineIndex(0), firewall != nil || isHealed else { return nil }
+            return .firewall(index, firewall)
+        case "path" where tokens.count == 3:
+            let fault = PathFault(rawValue: tokens[2])
+            guard let one = machineIndex(0), let other = machineIndex(1), one != other,
+                fault != nil || isHealed
+            else { return nil }
+            return .path(one, other, fault)
+        case "slowLink" where tokens == ["healed"]: return .slowLink(nil)
+        case "slowLink":
+            let far = tokens.indices.dropFirst(2).compactMap(machineIndex)
+            guard let roundTrip = span(0), let rate = number(1), rate >= 1000, !far.isEmpty,
+                far.count == tokens.count - 2
+            else { return nil }
+            return .slowLink(SlowLink(far: far, roundTrip: roundTrip, bytesPerSecond: rate))
+        case "newAddress": return machineIndex(0).map { .newAddress($0) }
+        default: return nil
+        }
+    }
+
     /// The fault, if it concerns jobs or messages.
     var work: Fault? {
         if name == "spoil", tokens.count == 2, let kind = MessageKind(rawValue: tokens[0]) {
@@ -228,6 +257,20 @@ private struct FaultParser {
         case "damage": return machineIndex(1).map { .damage(job: job, $0) }
         case "delete": return machineIndex(1).map { .delete(job: job, $0) }
         default: return nil
+        }
+    }
+}
+
+extension TopologyFault {
+    fileprivate var tokens: [String] {
+        switch self {
+        case .firewall(let index, let firewall): ["firewall", "\(index)", firewall?.rawValue ?? "healed"]
+        case .path(let one, let other, let fault):
+            ["path", "\(one)", "\(other)", fault?.rawValue ?? "healed"]
+        case .slowLink(let link?):
+            ["slowLink", link.roundTrip.text, "\(link.bytesPerSecond)"] + link.far.map { "\($0)" }
+        case .slowLink(nil): ["slowLink", "healed"]
+        case .newAddress(let index): ["newAddress", "\(index)"]
         }
     }
 }
@@ -283,6 +326,7 @@ extension Fault {
             .replace(let index):
             index
         case .deny(let index, let by, _), .remove(let index, let by): max(index, by)
+        case .topology(let fault): fault.highestMachine
         case .network, .partition, .messageFault, .taskFault, .killRole, .crashReplicaNodes, .hideResult,
             .days:
             -1

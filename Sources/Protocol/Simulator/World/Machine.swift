@@ -3,7 +3,8 @@ import Cluster
 /// A simulated host with a disk, a clock, a processor that may stall, and at most one node process.
 final class Machine {
     let index: Int
-    let address: Address
+    private(set) var address: Address
+    private var addressChanges = 0
     /// The node key on the disk. A cloned machine has the same one.
     var identity: Identity
     var disk: VirtualDisk
@@ -90,7 +91,13 @@ final class Machine {
 
     static func address(of index: Int) -> Address { Address("n\(index)") }
 
-    /// The machine that an address names; nil for one that no machine has.
+    /// Gives the machine an address that no machine has had.
+    func changeAddress() {
+        addressChanges += 1
+        address = Address("n\(index).\(addressChanges)")
+    }
+
+    /// The machine that has or had an address; nil for any other address.
     @inline(__always)
     static func index(of address: Address) -> Int? {
         var number = 0
@@ -99,6 +106,8 @@ final class Machine {
             if first {
                 guard unit == UInt8(ascii: "n") else { return nil }
                 first = false
+            } else if unit == UInt8(ascii: ".") {
+                break
             } else {
                 number = number * 10 + Int(unit) - 48
             }

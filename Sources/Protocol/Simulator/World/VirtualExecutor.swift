@@ -17,6 +17,21 @@ struct VirtualExecutor {
         var isHanging = false
     }
 
+    /// A bulk link, which works for as long as its server's process and both addresses stay the same.
+    struct OpenBulkLink {
+        let server: Int
+        let generation: Int
+        let addresses: (server: Address, client: Address)
+    }
+
+    /// An attempt to get a bulk link.
+    struct BulkAttempt {
+        /// Tells the attempt from earlier ones, whose events may still come.
+        let number: Int
+        /// These are called with whether the link is open.
+        var waiters: [(Bool) -> Void]
+    }
+
     struct Key: Hashable {
         let plan: Digest
         let task: TaskID
@@ -32,6 +47,9 @@ struct VirtualExecutor {
     var waiting: [Key] = []
     /// Outputs on their way from another node; the node may ask for them again meanwhile.
     var copying: Set<Digest> = []
+    /// The bulk links on which other nodes serve this one, and the attempts to get one.
+    var bulkLinks: [NodeID: OpenBulkLink] = [:]
+    var bulkAttempts: [NodeID: BulkAttempt] = [:]
     /// The writes that wait for a hung folder.
     var blockedWrites: [DiskFolder: [() -> Void]] = [:]
     /// The jobs with outputs on the disk that this process does not know of.

@@ -34,11 +34,14 @@ struct VirtualNetwork {
 
     var conditions: NetworkConditions
     var ports: [Port]
+    var topology = Topology()
     var generator: SeededGenerator
     /// A blocked link breaks after this time.
     static let linkTimeout: Int64 = 15_000_000_000
     /// A dial without an answer fails after this time (Numbers.md, Connections).
     static let connectLimit: Int64 = 3_000_000_000
+    /// A handshake that does not end fails after this time.
+    static let handshakeLimit: Int64 = 5_000_000_000
 
     init(conditions: NetworkConditions, machines: Int, generator: SeededGenerator) {
         self.conditions = conditions
@@ -52,6 +55,7 @@ struct VirtualNetwork {
         let (a, b) = (ports[from], ports[to])
         if from == to { return true }
         if a.isAsleep || b.isAsleep || abs(a.release - b.release) > 1 { return false }
+        if topology.fault(between: from, and: to) == .cut { return false }
         return !a.mute && !b.deaf && (a.group == b.group || a.group == -1 || b.group == -1)
     }
 
@@ -129,6 +133,8 @@ struct Link {
     /// The time when both ends learn that the link is up.
     let since: Int64
     var isUp = true
+    /// Whether one of the machines has changed its address, so that nothing arrives any more.
+    var isSevered = false
     /// The items in flight, with their arrival times.
     var queues: ([(Int64, Item)], [(Int64, Item)]) = ([], [])
     var lastArrival: (Int64, Int64) = (0, 0)

@@ -6,6 +6,24 @@ extension World {
     func move(
         _ bytes: Int, from: Machine, to: Machine, _ done: @escaping (World, Bool) -> Void
     ) {
+        guard testsConnections, from !== to else { return moveWithinSite(bytes, from: from, to: to, done) }
+        let id = from.identity.id
+        openBulkLink(to: id, from: to) { world, isOpen in
+            guard isOpen else { return done(world, false) }
+            let crossing = world.network.topology.carry(bytes, from: from.index, to: to.index, at: world.time)
+            if crossing > .zero { world.checks.recordProgress(until: world.time + crossing.nanoseconds) }
+            world.scheduleWork(to, after: crossing) { world, _ in
+                world.moveWithinSite(bytes, from: from, to: to) { world, succeeded in
+                    done(world, succeeded && world.server(id, of: to) === from)
+                }
+            }
+        }
+    }
+
+    /// Copies bytes at the speed of the two network cards.
+    private func moveWithinSite(
+        _ bytes: Int, from: Machine, to: Machine, _ done: @escaping (World, Bool) -> Void
+    ) {
         let generations = (from.generation, to.generation)
         guard bulk.capacity != nil, from !== to else {
             let span = from === to ? Span.zero : .milliseconds(5)
@@ -65,7 +83,8 @@ extension World {
         return LinkMeasure(roundTrip: roundTrip, bytesPerSecond: rate)
     }
 
-    private var roundTrip: Span { network.conditions.latency * 2 + network.conditions.jitter * 2 }
+    /// The mean round-trip time within a site.
+    var roundTrip: Span { network.conditions.latency * 2 + network.conditions.jitter * 2 }
 
     /// Reports the smoothed rate per transfer to the receiving node, as the real runtime does.
     private func measureLink(_ transfer: BulkTraffic.Transfer) {

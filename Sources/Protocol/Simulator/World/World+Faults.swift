@@ -29,6 +29,7 @@ extension World {
         case .block(let index, let udp, let tcp):
             network.ports[index].blocksUDP = udp
             network.ports[index].blocksTCP = tcp
+        case .topology(let fault): changeTopology(fault)
         case .keys(let index, let request):
             if machines[index].isRunning { deliver(machines[index], .keys(request)) }
         case .deny(let index, let by, let key):
@@ -53,6 +54,17 @@ extension World {
         machine.stalledUntil = max(begin, time + span.nanoseconds)
         checks.recordStall(machine, for: machine.stalledUntil - begin)
         queue.push(.wake, at: machine.stalledUntil, machine.index)
+    }
+
+    private func changeTopology(_ fault: TopologyFault) {
+        switch fault {
+        case .firewall(let index, let firewall): network.topology.firewalls[index] = firewall
+        case .path(let one, let other, let fault): network.topology.setFault(fault, between: one, and: other)
+        case .slowLink(let link): network.topology.slowLink = link
+        case .newAddress(let index):
+            machines[index].changeAddress()
+            for link in machines[index].links.values { links[link].isSevered = true }
+        }
     }
 
     /// Injects a fault that copies, moves, replaces or rolls back a node's identity.

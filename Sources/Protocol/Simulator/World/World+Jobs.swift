@@ -160,9 +160,17 @@ extension World {
         return machines.first { has($0.work) && reaches($0, from: machine) }
     }
 
-    /// Returns whether bulk data can be had from a machine.
+    /// Returns whether bulk data can be had from a machine. It also begins to open the link for that data,
+    /// from which the nodes learn whether they can dial each other.
     func reaches(_ other: Machine, from machine: Machine) -> Bool {
-        other.isRunning && network.carriesTCP(machine.index, other.index) && time >= other.stalledUntil
+        guard other.isRunning, time >= other.stalledUntil else { return false }
+        guard testsConnections, other !== machine else {
+            return network.carriesTCP(machine.index, other.index)
+        }
+        if server(other.identity.id, of: machine) == nil {
+            openBulkLink(to: other.identity.id, from: machine) { _, _ in }
+        }
+        return canOpenBulkLink(to: other, from: machine)
     }
 
     func discard(_ task: TaskID, _ plan: Digest, _ machine: Machine) {
@@ -233,7 +241,7 @@ extension World {
         }
         let bytes = virtualTask(VirtualExecutor.Key(plan: plan, task: result.task)).resultBytes
         guard let source, let first = from.first else {
-            return scheduleWork(machine, after: .milliseconds(5)) { world, machine in
+            return giveUp(on: from, machine) { world, machine in
                 guard let first = from.first else { return }
                 world.deliver(machine, .job(.pulled(id, plan: plan, result, from: first, .unreachable)))
             }

@@ -108,7 +108,7 @@ extension World {
             let host = sources.lazy.compactMap({ self.reachableMachine($0, from: machine) }).first(where: {
                 $0.canServe(outputs)
             })
-        else { return scheduleWork(machine, after: .milliseconds(5)) { world, _ in end(world, false) } }
+        else { return giveUp(on: sources, machine) { world, _ in end(world, false) } }
         let generation = machine.generation
         transfer(checks.observed.outputs[outputs]?.bytes ?? 0, from: host, to: machine, uses: [\.store]) {
             world, succeeded in

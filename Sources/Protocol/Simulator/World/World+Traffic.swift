@@ -3,13 +3,27 @@ import Cluster
 // Simulates UDP datagrams, connection attempts (dials) and TCP links between machines.
 
 extension World {
+    /// Returns the machine that has an address now.
+    func host(at address: Address) -> Machine? {
+        guard let index = Machine.index(of: address), index < machines.count,
+            machines[index].address == address
+        else { return nil }
+        return machines[index]
+    }
+
+    /// Draws the nanoseconds that a TCP segment takes from one machine to another.
+    private func segmentDelay(from: Int, to: Int) -> Int64 {
+        network.segmentDelay() + network.topology.delay(from: from, to: to, at: time)
+    }
+
     // MARK: Datagrams
 
     func send(_ datagram: Datagram, from machine: Machine, to address: Address) {
         let size = datagram.encodedSize
         machine.datagramBytes += size
         checks.checkSent(datagram, size, by: machine, self)
-        guard let to = Machine.index(of: address), to < machines.count else { return }
+        guard let to = host(at: address)?.index else { return }
+        network.topology.noteDatagram(from: machine.index, to: to, at: time)
         guard network.carriesUDP(machine.index, to) else { return }
         let conditions = network.conditions
         var datagram = datagram
@@ -19,8 +33,9 @@ extension World {
         if conditions.duplicates > 0, network.generator.chance(conditions.duplicates) { copies += 1 }
         let packet = Packet(
             datagram: datagram, from: machine.index, to: to, key: machine.keys.keyInUse, replayOf: nil)
+        let delay = network.topology.delay(from: machine.index, to: to, at: time)
         for _ in 0..<max(0, copies) {
-            queue.push(.datagram, at: time + network.packetDelay(), packets.put(packet))
+            queue.push(.datagram, at: time + delay + network.packetDelay(), packets.put(packet))
         }
     }
 
@@ -32,11 +47,12 @@ extension World {
     func arrived(_ packet: Packet) {
         let machine = machines[packet.to]
         guard machine.isRunning, network.carriesUDP(packet.from, packet.to) else { return }
+        guard network.topology.admitsDatagram(from: packet.from, to: packet.to, at: time) else { return }
         guard machine.keys[packet.key]?.stage == .installed else { return }
         if verifiesSignatures, !isGenuine(packet.datagram) { return }
         if let generation = packet.replayOf, generation == machine.generation, time >= machine.stalledUntil {
             checks.prepareReplayCheck(machine)
-            deliver(machine, .datagram(packet.datagram, from: Machine.address(of: packet.from)))
+            deliver(machine, .datagram(packet.datagram, from: machines[packet.from].address))
             checks.checkReplay(machine, self)
             return
         }
@@ -71,20 +87,26 @@ extension World {
     // MARK: Dials
 
     func dial(_ target: DialTarget, from machine: Machine) {
-        guard let to = Machine.index(of: target.address), to < machines.count else {
+        guard let to = host(at: target.address)?.index else {
             scheduleInput(.dialFailed(target, .timedOut), on: machine, at: time + VirtualNetwork.connectLimit)
             return
         }
         let dial = Dial(
             from: machine.index, generation: machine.generation, target: target, to: to, began: time)
-        queue.push(.dial, at: time + network.segmentDelay(), dials.put(dial))
+        queue.push(.dial, at: time + segmentDelay(from: machine.index, to: to), dials.put(dial))
     }
 
     func dialArrived(_ dial: Dial) {
         let (caller, host) = (machines[dial.from], machines[dial.to])
         guard caller.generation == dial.generation, caller.isRunning else { return }
         let limit = dial.began + VirtualNetwork.connectLimit
-        let answer = time + network.segmentDelay()
+        let answer = time + segmentDelay(from: dial.to, to: dial.from)
+        if network.carriesTCP(dial.from, dial.to),
+            let failure = network.topology.dialFailure(from: dial.from, to: dial.to)
+        {
+            let end = failure == .refused ? answer : max(limit, time)
+            return scheduleInput(.dialFailed(dial.target, failure), on: caller, at: end)
+        }
         guard network.carriesTCP(dial.from, dial.to), host.hostIsUp, answer < limit,
             host.stalledUntil < limit
         else {
@@ -105,12 +127,17 @@ extension World {
         if case .member(let id, _) = dial.target, id != host.identity.id {
             return scheduleInput(.dialFailed(dial.target, .timedOut), on: caller, at: answer)
         }
-        connect(caller, host, dial.target, at: max(answer + network.segmentDelay(), host.stalledUntil))
+        guard network.topology.fault(between: dial.from, and: dial.to) != .dropsLargePackets else {
+            let end = answer + VirtualNetwork.handshakeLimit
+            return scheduleInput(.dialFailed(dial.target, .stalled), on: caller, at: end)
+        }
+        let established = answer + segmentDelay(from: dial.from, to: dial.to)
+        connect(caller, host, dial.target, at: max(established, host.stalledUntil))
     }
 
     /// Returns whether a handshake succeeds: both sides need a common key, and the caller must not be banned.
     /// A key from before a ban (`narrowed`) admits only earlier members (LinksAndKeys.md, Denying a node).
-    private func admits(_ caller: Machine, _ host: Machine) -> Bool {
+    func admits(_ caller: Machine, _ host: Machine) -> Bool {
         if host.keys.isDenied(caller.identity.id), !configuration.fault.isInjected.deniedLetIn {
             return false
         }
@@ -161,8 +188,9 @@ extension World {
     }
 
     private func enqueue(_ item: Link.Item, on link: Int, from machine: Machine) {
-        if links[link].machines.0 == machine.index {
-            let moment = max(time + network.segmentDelay(), links[link].lastArrival.0)
+        let ends = links[link].machines
+        if ends.0 == machine.index {
+            let moment = max(time + segmentDelay(from: ends.0, to: ends.1), links[link].lastArrival.0)
             links[link].lastArrival.0 = moment
             links[link].queues.0.append((moment, item))
             if !links[link].pumping.0 {
@@ -170,7 +198,7 @@ extension World {
                 queue.push(.pump, at: moment, link, 0)
             }
         } else {
-            let moment = max(time + network.segmentDelay(), links[link].lastArrival.1)
+            let moment = max(time + segmentDelay(from: ends.1, to: ends.0), links[link].lastArrival.1)
             links[link].lastArrival.1 = moment
             links[link].queues.1.append((moment, item))
             if !links[link].pumping.1 {
@@ -180,7 +208,7 @@ extension World {
         }
     }
 
-    /// Delivers the next frame in one direction, unless the path is cut or the receiving process is gone.
+    /// Delivers the next frame in one direction, unless the path blocks it or the receiving process is gone.
     func pump(_ link: Int, direction: Int) {
         let isFromCaller = direction == 0
         guard links[link].isUp else { return }
@@ -188,7 +216,11 @@ extension World {
         let (from, to) = isFromCaller ? connection.machines : (connection.machines.1, connection.machines.0)
         let generation = isFromCaller ? connection.generations.1 : connection.generations.0
         let receiver = machines[to]
-        if !network.carriesTCP(from, to) || !receiver.hostIsUp {
+        var isBlocked = connection.isSevered || !network.carriesTCP(from, to) || !receiver.hostIsUp
+        if case .frame(let frame)? = (isFromCaller ? connection.queues.0 : connection.queues.1).first?.1 {
+            isBlocked = isBlocked || network.topology.drops(frame, from: from, to: to)
+        }
+        if isBlocked {
             let since = min(isFromCaller ? connection.blockedSince.0 : connection.blockedSince.1, time)
             if isFromCaller { links[link].blockedSince.0 = since } else { links[link].blockedSince.1 = since }
             if time - since >= VirtualNetwork.linkTimeout { return breakLink(link) }

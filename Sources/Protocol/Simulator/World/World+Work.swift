@@ -151,6 +151,11 @@ extension World {
         machine.work.corrupt.remove(result.digest)
         machine.work.knownCorrupt[result.digest] = nil
         if end == .corruptBlob { machine.work.corrupt.insert(result.digest) }
+        if testsConnections {
+            deliver(
+                machine, .job(.resultSized(id, plan: key.plan, key.task, bytes: virtualTask(key).resultBytes))
+            )
+        }
         deliver(machine, .job(.finished(id, plan: key.plan, result)))
     }
 

@@ -104,6 +104,7 @@ extension World {
         engine.python = checks.options.pythons[index]
         engine.supportsPartitions = machine.supportsPartitions
         engine.freeBytes = machine.freeBytes
+        if testsConnections { engine.reachability = Reachability() }
         return engine
     }
 

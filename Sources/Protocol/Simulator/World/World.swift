@@ -43,6 +43,10 @@ final class World {
     var meter = JobMeter()
     var generator: SeededGenerator
     let configuration: Configuration
+    /// See `RunOptions.testsConnections`.
+    let testsConnections: Bool
+    /// Counts the attempts to get a bulk link.
+    var bulkAttemptCount = 0
     var checks: Checks
     var schedule: [ScheduledFault] = []
     /// A hash of all events of the simulation. Two runs of one seed must end with the same value.
@@ -55,6 +59,7 @@ final class World {
 
     init(options: RunOptions) {
         configuration = options.effectiveConfiguration
+        testsConnections = options.testsConnections
         generator = SeededGenerator(seed: options.seed)
         network = VirtualNetwork(
             conditions: options.network, machines: options.nodes,
@@ -95,10 +100,12 @@ final class World {
         _ identity: Machine.Identity, _ start: StartID, _ persisted: Persisted, _ index: Int
     ) -> Node {
         let seeds = (0..<checks.options.seeds).map(Machine.address(of:))
+        // Without a configured address, a node takes the one that its peers observe.
+        let address = testsConnections && index > 0 ? Address("") : Machine.address(of: index)
         return Node(
             Membership.Identity(
-                id: identity.id, start: start, address: Machine.address(of: index),
-                engine: checks.options.jobs.isEmpty ? nil : engine(of: index)),
+                id: identity.id, start: start, address: address,
+                engine: checks.options.jobs.isEmpty && !testsConnections ? nil : engine(of: index)),
             persisted: persisted, seeds: seeds, configuration: configuration,
             generator: SeededGenerator(seed: generator.next()))
     }
@@ -270,7 +277,9 @@ final class World {
             machine.keys = keys
             checks.recordBans(keys.denied, self)
         case .job(let action): perform(action, of: machine)
-        case .testAddress, .dialBack, .rateLink: break
+        case .testAddress(let address, let peer): test(address, of: peer, from: machine)
+        case .dialBack(let peer, let address): dialBack(peer, at: address, from: machine)
+        case .rateLink(let peer): rateLink(to: peer, from: machine)
         case .lookUp, .keysRefused, .ready, .refusedOutdated, .dropped, .permit: break
         case .exit(let reason): exited(machine, reason)
         }
