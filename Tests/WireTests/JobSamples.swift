@@ -203,6 +203,7 @@ extension Samples {
                 offset: number(areExtreme ? Int.max - BulkRequest.rangeLimit : 1 << 40),
                 count: 1 + number(BulkRequest.rangeLimit)),
             .sceneFolder(path: path), .portTest(Address(":7480")),
+            .sample(count: 0), .sample(count: BulkRequest.sampleLimit),
             .instruction(.drain(.begin(forced: flag()))), .instruction(.drain(.cancel)),
             .instruction(.made(job())), .instruction(.check(job())),
             .instruction(.render(job(), plan: digest(), TaskID(number(WireLimit.tasks - 1)))),

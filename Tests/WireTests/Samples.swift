@@ -177,7 +177,8 @@ struct Samples {
         frames += bodies().map { body in
             .job(JobMessage(job: job(), run: run(), term: term(), body: body))
         }
-        return frames + permitMessages().map(Frame.permits)
+        frames += permitMessages().map(Frame.permits)
+        return frames + [.dialling(.dialBack), .dialling(.reached(at: Address("[fd00::7]:7480")))]
     }
 
     mutating func permitMessages() -> [PermitMessage] {
