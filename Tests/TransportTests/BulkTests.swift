@@ -47,7 +47,7 @@ struct BulkPair: Sendable {
     let atA = Sink()
     let atB = Sink()
 
-    init(limits: LinkLimits = LinkLimits()) async throws {
+    init(limits: LinkLimits = LinkLimits(), purpose: LinkPurpose = .bulk) async throws {
         let (sinkA, sinkB, linksA, linksB) = (atA, atB, BulkLinks(), BulkLinks())
         a = try await LoopbackNode(1, limits: limits) { link in
             linksA.add(link)
@@ -57,7 +57,7 @@ struct BulkPair: Sendable {
             linksB.add(link)
             return sinkB
         }
-        a.transport.dial(1, b.address, purpose: .bulk)
+        a.transport.dial(1, b.address, purpose: purpose)
         try await eventually("bulk connection") { linksA.first != nil && linksB.first != nil }
         link = try #require(linksA.first)
         otherEnd = try #require(linksB.first)
@@ -75,6 +75,7 @@ struct BulkPair: Sendable {
         let pair = try await BulkPair()
         #expect(pair.link.peer.id == pair.b.identity.id)
         #expect(pair.link.dial == 1)
+        #expect(!pair.link.isServedHere && pair.otherEnd.isServedHere)
         try await pair.link.send(.control, stream: 3, Array("blob 1".utf8))
         for _ in 0..<40 {
             try await pair.link.send(.data, stream: 3, [UInt8](repeating: 1, count: 256 << 10))
@@ -88,6 +89,17 @@ struct BulkPair: Sendable {
         }
         await #expect(throws: LinkEnded.self) { try await pair.link.send(.data, stream: 1, [1]) }
         #expect(pair.a.ups == 0 && pair.b.ups == 0, "a bulk connection is no control link")
+        await pair.shutDown()
+    }
+
+    @Test func onAReverseLinkTheCallerServes() async throws {
+        let pair = try await BulkPair(purpose: .reverseBulk)
+        #expect(pair.link.isServedHere && !pair.otherEnd.isServedHere)
+        try await pair.otherEnd.send(.control, stream: 3, Array("blob 1".utf8))
+        try await eventually("the request") { pair.atA.control == [Array("blob 1".utf8)] }
+        try await pair.link.send(.data, stream: 3, [1, 2, 3])
+        try await eventually("the answer") { pair.atB.bytes == 3 }
+        #expect(pair.a.ups == 0 && pair.b.ups == 0)
         await pair.shutDown()
     }
 

@@ -1,0 +1,107 @@
+import Cluster
+import Synchronization
+import TestClock
+import TestSupport
+import Testing
+import Threads
+import Wire
+
+@testable import Transfers
+
+/// Tests how the speed of a link is measured, with downloads that advance a test clock.
+@Suite struct LinkGaugeTests {
+    /// Serves samples. Node 2 fails, node 3 hangs until it is released, and the others answer.
+    private final class Peers: PeerFiles {
+        let time = TestClock()
+        let release = BlockingFuture<Bool>()
+        /// The sizes of the samples that were served, in KiB.
+        let served = Mutex<[Int]>([])
+        let reports = Mutex<[NodeID: LinkMeasure?]>([:])
+        private let roundTrip: Double
+        private let rate: Double
+
+        init(roundTrip: Double, rate: Double) {
+            self.roundTrip = roundTrip
+            self.rate = rate
+        }
+
+        func makeGauge() -> LinkGauge {
+            LinkGauge(self, clock: time.clock) { [self] node, link in
+                reports.withLock { $0[node] = .some(link) }
+            }
+        }
+
+        func report(of node: NodeID) -> LinkMeasure?? { reports.withLock { $0[node] } }
+
+        func copy(
+            _ request: BulkRequest, from nodes: [NodeID], limit: Int,
+            take: (UnsafeRawBufferPointer) throws -> Void
+        ) throws -> [NodeID] {
+            guard case .sample(let count) = request, nodes[0].short != 2 else {
+                throw BulkFailure.unreachable(nodes[0])
+            }
+            if nodes[0].short == 3 { _ = try release.wait(atMost: .seconds(hangLimit)) }
+            served.withLock { $0.append(count >> 10) }
+            time.advance(by: .seconds(roundTrip + Double(count) / rate))
+            return nodes
+        }
+
+        func reply(_ request: BulkRequest, from node: NodeID) throws -> BulkReply { .absent }
+    }
+
+    private func measure(_ peers: Peers, node number: UInt64 = 1) throws -> LinkMeasure? {
+        let gauge = peers.makeGauge()
+        defer { gauge.shutDown() }
+        let node = NodeID(short: number)
+        gauge.measure(node)
+        try eventually("the link is measured") { peers.report(of: node) != nil }
+        return peers.report(of: node).flatMap(\.self)
+    }
+
+    @Test func aLocalLinkCostsOneSample() throws {
+        let peers = Peers(roundTrip: 0.001, rate: 100e6)
+        let link = try #require(try measure(peers))
+        #expect(link.bytesPerSecond >= LinkRates.fastEnough)
+        #expect(peers.served.withLock { $0 } == [0, 0, 256])
+    }
+
+    @Test func samplesOfASlowLinkGrowUntilTheyShowItsRate() throws {
+        let peers = Peers(roundTrip: 0.04, rate: 1.25e6)
+        let link = try #require(try measure(peers))
+        #expect((1.1e6...1.25e6).contains(link.bytesPerSecond))
+        #expect(abs(link.roundTrip.seconds - 0.04) < 1e-6)
+        #expect(peers.served.withLock { $0 } == [0, 0, 256, 256, 512])
+    }
+
+    @Test func latencyAloneDoesNotMakeALinkSlow() throws {
+        let link = try #require(try measure(Peers(roundTrip: 0.08, rate: 100e6)))
+        #expect(link.bytesPerSecond >= LinkRates.fastEnough)
+    }
+
+    @Test func aVerySlowLinkCostsOneSample() throws {
+        let peers = Peers(roundTrip: 0.04, rate: 50e3)
+        let link = try #require(try measure(peers))
+        #expect((45e3...50e3).contains(link.bytesPerSecond))
+        #expect(peers.served.withLock { $0 } == [0, 0, 256])
+    }
+
+    @Test func aFailedDownloadIsReportedWithoutAMeasure() throws {
+        #expect(try measure(Peers(roundTrip: 0.001, rate: 100e6), node: 2) == nil)
+    }
+
+    @Test func aLinkThatHangsDoesNotHoldUpTheNext() throws {
+        let peers = Peers(roundTrip: 0.001, rate: 100e6)
+        let gauge = peers.makeGauge()
+        defer {
+            peers.release.resolve(.success(true))
+            gauge.shutDown()
+        }
+        gauge.measure(NodeID(short: 3))
+        gauge.measure(NodeID(short: 1))
+        try eventually("the second link is measured") {
+            peers.time.advance(by: .milliseconds(100))
+            return peers.report(of: NodeID(short: 1)) != nil
+        }
+        #expect(peers.report(of: NodeID(short: 3)) == nil)
+    }
+}
