@@ -25,10 +25,13 @@ final class LocalCluster: Sendable {
     ///
     /// - Parameters:
     ///   - provider: the only node that has the scene and serves it to the others. If nil, all have it.
+    ///   - guests: the indices of the nodes that are guests.
+    ///   - hasDefaultAddresses: whether the nodes are configured without addresses of their own.
     ///   - columns: the scene's width in pixels.
     ///   - rows: the scene's height in pixels.
     convenience init(
-        on network: TestNetwork, provider: Int? = nil, columns: Int = 4096, rows: Int = 3072
+        on network: TestNetwork, provider: Int? = nil, guests: [Int] = [], hasDefaultAddresses: Bool = false,
+        columns: Int = 4096, rows: Int = 3072
     ) throws {
         try self.init(columns: columns, rows: rows) { folder in
             let scenes = folder + "/scenes"
@@ -38,8 +41,9 @@ final class LocalCluster: Sendable {
             return try network.names.indices.map { index in
                 let wrapper = provider.map { $0 == index ? showing : hiding } ?? []
                 return try NodeProcess(
-                    "n\(index)", folder: folder, host: TestNetwork.address(index), ports: (7480, 8480),
-                    prefix: network.prefix(index) + wrapper)
+                    "n\(index)", folder: folder, host: network.host(index), ports: (7480, 8480),
+                    prefix: network.prefix(index) + wrapper, isGuest: guests.contains(index),
+                    hasDefaultAddress: hasDefaultAddresses)
             }
         }
     }
@@ -91,6 +95,7 @@ final class LocalCluster: Sendable {
         struct Member: Decodable {
             let node: String
             let state: String
+            let address: String
         }
         let node: String
         let members: [Member]

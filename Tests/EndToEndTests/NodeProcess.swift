@@ -15,15 +15,23 @@ final class NodeProcess: @unchecked Sendable {
     /// A command that wraps the program, such as `ip netns exec …`.
     private let prefix: [String]
     private let host: String
+    /// The options that say where the node listens and what it announces, and whether it is a guest.
+    private let options: [String]
     private let logPath: String
     private let process = Mutex<Process?>(nil)
 
+    /// - Parameter hasDefaultAddress: whether the node listens on all addresses, and announces the one that
+    ///   its peers observe.
     init(
         _ name: String, folder: String, host: String = "127.0.0.1", ports: (Int, Int)? = nil,
-        prefix: [String] = []
+        prefix: [String] = [], isGuest: Bool = false, hasDefaultAddress: Bool = false
     ) throws {
         (self.name, self.folder, self.host, self.prefix) = (name, folder + "/" + name, host, prefix)
         (port, webPort) = try ports ?? (FreePort.take(), FreePort.take())
+        let address = "\(host):\(port)"
+        options =
+            (hasDefaultAddress ? [] : ["--listen", address, "--advertise", address])
+            + (isGuest ? ["--guest"] : [])
         logPath = folder + "/" + name + ".log"
         try FileManager.default.createDirectory(atPath: self.folder, withIntermediateDirectories: true)
     }
@@ -47,10 +55,10 @@ final class NodeProcess: @unchecked Sendable {
     func start(keyFile: String, seeds: [String], slots: Int = 1, hold: String? = nil) throws {
         let arguments =
             prefix + [
-                Program.path, "node", "--name", name, "--data", folder, "--listen", address, "--advertise",
-                address, "--web", "127.0.0.1:\(webPort)", "--key-file", keyFile,
+                Program.path, "node", "--name", name, "--data", folder, "--web", "127.0.0.1:\(webPort)",
+                "--key-file", keyFile,
                 "--slots", "\(slots)", "--memory", "1GB",
-            ] + seeds.flatMap { ["--seed", $0] }
+            ] + options + seeds.flatMap { ["--seed", $0] }
         if !FileManager.default.fileExists(atPath: logPath) {
             try Data().write(to: URL(filePath: logPath))
         }
@@ -105,6 +113,19 @@ final class NodeProcess: @unchecked Sendable {
         } catch {
             return nil
         }
+    }
+
+    /// Returns the value of a metric with its labels, or 0 if the node does not report it.
+    func metric(_ name: String) async -> Double {
+        let page = String(decoding: await ask("/metrics", within: 5)?.body ?? Data(), as: UTF8.self)
+        let line = page.split(separator: "\n").first { $0.hasPrefix(name + " ") }
+        return line.flatMap { Double($0.dropFirst(name.count + 1)) } ?? 0
+    }
+
+    /// Blocks until a job is complete. In a namespace, that costs far less than polling with curl.
+    func watch(_ job: String) throws {
+        let command = ["timeout", "\(Int(hangLimit))", Program.path, "watch", job, "--node", web]
+        try Program.run(prefix + command, executable: "/usr/bin/env")
     }
 
     /// Sends the request with curl from inside the node's network namespace.
