@@ -32,7 +32,7 @@ def command(*lines: str) -> None:
 def enter_private_network() -> None:
     """Moves this process to a new network namespace with a bridge, apart from the host's network."""
     if ctypes.CDLL(None).unshare(CLONE_NEWNET):
-        sys.exit("cannot create a network namespace for --link: run as root")
+        sys.exit("cannot create a network namespace: run as root")
     command("ip link set lo up", "ip link add switch address 02:00:00:00:00:01 type bridge")
     command("ip address add 10.87.0.1/24 dev switch", "ip link set switch up")
 
