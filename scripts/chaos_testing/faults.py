@@ -20,6 +20,8 @@ class Fault:
 
     # This step runs as soon as the job is released. It ends a short fault.
     meanwhile: Callable[[], object] = lambda: None
+    # This step runs once the job's files have been fetched, before a further node is killed.
+    once_fetched: Callable[[], object] = lambda: None
     # This step runs after the checks of the round. It ends a lasting fault.
     afterwards: Callable[[], object] = lambda: None
 
@@ -96,13 +98,14 @@ class Injector:
         nodes = self.cluster.nodes
         side = self.dice.choice([[self.target], [self.target, self.second]])
         for node in nodes:
-            node.drop_packets([other for other in nodes if (other in side) != (node in side)])
+            others = [other for other in nodes if (other in side) != (node in side)]
+            node.filter_packets([f"ip saddr {other.address} drop" for other in others])
         seconds = self.dice.choice([6, 20, 40])
 
         def join() -> None:
             time.sleep(seconds)
             for node in nodes:
-                node.drop_packets([])
+                node.filter_packets([])
 
         return Fault(meanwhile=join)
 

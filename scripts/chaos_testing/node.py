@@ -17,12 +17,14 @@ from .shim import Shim
 from .system import mount_memory, sh, unmount, wait_for
 
 DISK_SIZE = "600m"
+# The nodes talk in the first subnet. The script reaches them in the second, whose addresses never change.
+SUBNET, WEB_SUBNET = "10.77.0", "10.78.0"
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def create_network() -> None:
     """Creates the bridge that connects the machines with each other and with this script."""
-    lines = ["link set lo up", "link add lan type bridge", "addr add 10.77.0.254/24 dev lan"]
+    lines = ["link set lo up", "link add lan type bridge", f"addr add {WEB_SUBNET}.254/24 dev lan"]
     sh("ip", "-batch", "-", stdin="\n".join([*lines, "link set lan up\n"]))
 
 
@@ -33,8 +35,9 @@ class Node:
 
     def __init__(self, folder: Path, number: int, program: str, shim: Shim) -> None:
         self.folder, self.number, self.program, self.shim = folder, number, program, shim
-        self.name, self.address = f"vm{number}", f"10.77.0.{number}"
-        self.url = f"http://{self.address}:8480"
+        self.name, self.address = f"vm{number}", f"{SUBNET}.{number}"
+        self._web = f"{WEB_SUBNET}.{number}:8480"
+        self.url = f"http://{self._web}"
         self.data, self.log = folder / self.name, folder / f"{self.name}.log"
         self.is_frozen, self.is_old = False, False
         self.faulty_folders: list[str] = []
@@ -43,18 +46,24 @@ class Node:
         self._inside = ["nsenter", "--net", "--target", str(holder)]
         sh("ip", "link", "add", "name", self.name, "type", "veth", "peer", "name", "eth0", "netns", holder)
         sh("ip", "link", "set", self.name, "master", "lan", "up")
-        lines = f"link set lo up\naddr add {self.address}/24 dev eth0\nlink set eth0 up\n"
-        sh(*self._inside, "ip", "-batch", "-", stdin=lines)
+        lines = [f"addr add {subnet}.{number}/24 dev eth0" for subnet in (SUBNET, WEB_SUBNET)]
+        sh(
+            *self._inside,
+            "ip",
+            "-batch",
+            "-",
+            stdin="\n".join([*lines, "link set lo up", "link set eth0 up\n"]),
+        )
         self.data.mkdir()
         mount_memory(self.data, DISK_SIZE)
 
     def start(self) -> None:
         command = [*self._inside, "env", *self.shim.variables(self.number, self.data), self.program]
         command += ["node", "--name", self.name, "--data", str(self.data), "--slots", "1"]
-        command += ["--listen", f"{self.address}:7480", "--web", f"{self.address}:8480"]
+        command += ["--web", self._web]
         command += ["--key-file", f"{self.folder}/key", "--web-token-file", f"{self.folder}/token"]
         command += ["--python", sys.executable]
-        command += [word for number in (1, 2, 3) for word in ("--seed", f"10.77.0.{number}:7480")]
+        command += [word for number in (1, 2, 3) for word in ("--seed", f"{SUBNET}.{number}:7480")]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
 
@@ -87,9 +96,24 @@ class Node:
         if not wait_for(resize, 5, 0.01):
             raise RuntimeError(f"cannot resize the disk of {self.name}")
 
-    def drop_packets(self, senders: list[Node]) -> None:
-        """Drops the packets that come from these nodes, and no others."""
-        rules = "".join(f"ip saddr {sender.address} drop\n" for sender in senders)
+    def move(self, address: str) -> None:
+        sh(*self._inside, "ip", "addr", "del", f"{self.address}/24", "dev", "eth0")
+        sh(*self._inside, "ip", "addr", "add", f"{address}/24", "dev", "eth0")
+        self.address = address
+
+    def limit_link(self, megabits: int) -> None:
+        """Limits the machine's traffic in both directions."""
+        limit = ["root", "tbf", "rate", f"{megabits}mbit", "burst", "16kb", "latency", "200ms"]
+        sh("tc", "qdisc", "add", "dev", self.name, *limit)
+        sh(*self._inside, "tc", "qdisc", "add", "dev", "eth0", *limit)
+
+    def unlimit_link(self) -> None:
+        sh("tc", "qdisc", "del", "dev", self.name, "root")
+        sh(*self._inside, "tc", "qdisc", "del", "dev", "eth0", "root")
+
+    def filter_packets(self, lines: list[str]) -> None:
+        """Replaces the nftables rules for incoming packets."""
+        rules = "".join(f"{line}\n" for line in lines)
         table = f"table inet t {{ chain c {{ type filter hook input priority 0;\n{rules}}}\n}}\n"
         sh(*self._inside, "nft", "-f", "-", stdin=f"flush ruleset\n{table}")
 

@@ -12,9 +12,10 @@ from .checks import Broken, Checks
 from .cluster import Cluster
 from .disks import DiskFault
 from .faults import Fault, Injector
+from .network import NetworkFault
 from .node import Node
 from .outage import take_holders_away
-from .schedule import DISK_FAULTS, PARTITIONED, Round
+from .schedule import DISK_FAULTS, NETWORK_FAULTS, PARTITIONED, Round
 from .system import wait_for
 
 
@@ -66,6 +67,7 @@ class Rounds:
             if choice.fault == "kill-two":
                 self._recover_lost()
             self.checks.attempt("the bytes are those of arbutus run", cluster.fetch, choice.kind)
+            fault.once_fetched()
             self._lose_another(dice)
         except Broken as error:
             self.checks.expect("the round can be completed", False, error)
@@ -140,6 +142,8 @@ class Rounds:
         )
         if choice.fault in DISK_FAULTS:
             return DiskFault(cluster, self.checks, aims[0], choice).inject(dice)
+        if choice.fault in NETWORK_FAULTS:
+            return NetworkFault(cluster, self.checks, aims[0], aims[1]).inject(choice.fault, dice)
         return Injector(cluster, self.checks, dice, aims[0], aims[1], watch).inject(choice.fault)
 
     def _await_end(self, kind: str, watch: subprocess.Popen[bytes]) -> None:

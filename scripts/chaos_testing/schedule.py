@@ -11,10 +11,11 @@ KINDS = ["mosaic", "large", "series", "sheets", "table", "model", "function", "m
 PARTITIONED = ["large", "series"]
 PHASES = ["planning", "rendering", "assembly", "replication", "complete"]
 FAULTS = ["kill", "kill-two", "freeze", "restart", "restart-empty", "drain", "split", "full-disk", "clock"]
+NETWORK_FAULTS = ["firewall", "cut", "large-packets", "slow-link", "new-address"]
 # The order of these two lists, and that of the phases, must match the enumerations in shim.c.
 DISK_FAULTS = ["failing", "read-only", "hung", "missing"]
 FOLDERS = ["cache", "mosaics", "journal", "disk"]
-ALL_FAULTS = [*FAULTS, *DISK_FAULTS, "holders-away"]
+ALL_FAULTS = [*FAULTS, *NETWORK_FAULTS, *DISK_FAULTS, "holders-away"]
 CHOICES = {"kinds": KINDS, "phases": PHASES, "faults": ALL_FAULTS, "folders": FOLDERS}
 
 
@@ -36,7 +37,7 @@ def deal(options: argparse.Namespace) -> list[Round]:
 
     kinds = shuffled(options.kinds or KINDS + PARTITIONED)
     phases = shuffled(options.phases or PHASES)
-    # Nodes of 0.6.0 lose a result that is fetched while its holders are away.
+    # Nodes of 0.6.0 lose a result that is fetched while its holders are away, and need a flat network.
     usual = FAULTS + DISK_FAULTS if options.old else ALL_FAULTS + DISK_FAULTS
     faults = shuffled(options.faults or usual)
     folders = iter(shuffled(options.folders or FOLDERS))
