@@ -18,7 +18,7 @@ package final class LinkGauge: Sendable {
     private let clock: NodeClock
     private let report: @Sendable (NodeID, LinkMeasure?) -> Void
     private let turns = TransferQueue(atOnce: 1)
-    private let firstSamples = TransferQueue(atOnce: 16)
+    private let firstSamples = TransferQueue(atOnce: 6)
     private let slowTurns = TransferQueue(atOnce: 1)
 
     /// - Parameter report: receives the outcome of each measurement, or nil if it has failed.

@@ -192,6 +192,13 @@ private struct LocalNode {
         #expect(local.membership.bulkRoute(to: peer) == .dialBack)
     }
 
+    @Test func aDialOnlyPeerIsTestedAgain() {
+        var local = seed(tested: .timedOut)
+        local.learn(2, .dialOnly)
+        let effects = local.pass(2, answering: [2])
+        #expect(effects.contains(testDial))
+    }
+
     // MARK: Being dialled
 
     @Test func aNodeThatItsSeedCannotDialIsDialOnlyAndOpensItsLinks() {
@@ -246,6 +253,18 @@ private struct LocalNode {
         #expect(effects == [.closeLink(peer), .dial(.member(peer, new))])
         effects = local.step(.linkUp(peer, StartID(bits: 1), seenAt: new, target: .member(peer, new)))
         #expect(effects.last == .sendFrame(.dialling(.reached(at: new)), to: peer))
+    }
+
+    @Test func aPeerThatMovedWhileItSeemedDeadIsTested() throws {
+        var local = seed(tested: nil, observed)
+        local.receiveDatagram(of: 2, from: "host2:1")
+        let version = try #require(local.membership.table[peer]?.version)
+        local.receive(.packet(.gossip, [.dead(peer, version)]), from: 2)
+        local.receiveDatagram(of: 2, from: "moved:1")
+        local.learn(2, observed)
+        local.receiveDatagram(of: 2, from: "moved:1")
+        let effects = local.pass(2, answering: [2])
+        #expect(effects.contains(testDial))
     }
 
     @Test func aMachineOnTwoNetworksHasNotMoved() {

@@ -195,7 +195,9 @@ extension NodeJobs {
 
     /// The other replica nodes that can promise.
     private func stayingReplicaNodes(of header: JobHeader) -> [NodeID] {
-        header.outputReplicas.filter { $0 != me && view[$0]?.canPromiseReplicas == true }
+        header.outputReplicas.filter {
+            $0 != me && view[$0]?.canPromiseReplicas == true && view.isConnected($0)
+        }
     }
 
     /// Returns the nodes whose promise is still valid.

@@ -33,7 +33,7 @@ public struct JobCounts: Equatable, Sendable {
 
     private static let causes: [JobReason.Code: String] = [
         .noMemory: "memory", .waitingForMemory: "memory", .waitingForRead: "input", .waitingForTurn: "turn",
-        .waitingForConnection: "input",
+        .waitingForConnection: "input", .waitingForLink: "input",
     ]
 
     private static func wait(of termState: TermState) -> String? {

@@ -14,7 +14,7 @@ struct DialChecks: Sendable {
         case moving(Address)
     }
 
-    /// The listed peers are tested again in turn, one at this interval.
+    /// The listed and the dial-only peers are tested again in turn, one at this interval.
     static let retestInterval = Span.seconds(5)
 
     /// The findings, with a complete list.
@@ -40,11 +40,12 @@ struct DialChecks: Sendable {
     /// Begins a check, unless one is under way.
     mutating func doubt(_ peer: NodeID) { steps[peer] = steps[peer] ?? .due }
 
-    /// Begins the check of the next listed peer, if it is time.
-    mutating func retest(now: Instant) {
-        guard !local.undialable.isEmpty, lastRetest.map({ now - $0.at >= Self.retestInterval }) ?? true
+    /// Begins the check of the next listed or dial-only peer, if it is time.
+    mutating func retest(dialOnly: Set<NodeID>, now: Instant) {
+        guard !local.undialable.isEmpty || !dialOnly.isEmpty,
+            lastRetest.map({ now - $0.at >= Self.retestInterval }) ?? true
         else { return }
-        let listed = local.undialable.keys.sorted()
+        let listed = dialOnly.union(local.undialable.keys).sorted()
         let next = listed.first { id in lastRetest.map { id > $0.peer } ?? true } ?? listed[0]
         lastRetest = (next, now)
         doubt(next)
@@ -56,6 +57,13 @@ struct DialChecks: Sendable {
         local.undialable[peer] = nil
         seenAtAddress.remove(peer)
         seenElsewhere[peer] = nil
+    }
+
+    /// Forgets a dead peer, except where it was seen, because a machine that sleeps may wake elsewhere.
+    mutating func forgetDead(_ peer: NodeID) {
+        let wasSeen = seenAtAddress.contains(peer)
+        forget(peer)
+        if wasSeen { seenAtAddress.insert(peer) }
     }
 
     /// Forgets a peer whose process has ended.

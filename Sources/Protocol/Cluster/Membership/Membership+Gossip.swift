@@ -48,7 +48,11 @@ extension Membership {
         nextGossip = .never
         let everybody = table.present <= configuration.gossipToAllUpTo
         let fanout = everybody ? table.present : configuration.gossipFanout
-        let targets = chooseConnected(fanout)
+        var targets = chooseConnected(fanout)
+        if dials.hasFaults, targets.count < fanout {
+            // Datagrams may pass where connections fail, and an unconnected peer has to learn that it is.
+            targets += table.choose(fanout, excluding: nil, &generator).filter { !targets.contains($0) }
+        }
         guard !targets.isEmpty else { return }
         for batch in makeBatches() {
             for slot in targets { send(.gossip, batch, to: slot) }

@@ -293,6 +293,7 @@ extension Membership {
         guard !gone.isEmpty else { return }
         for member in gone {
             reconnector.release(member.id)
+            dials.forget(member.id)
             persist(.gone(member.id))
             tombstones.append(
                 member.status == .left

@@ -227,7 +227,7 @@ extension Membership {
             table.updateLocalFields(slot) { $0.link = ours ? .dialled : .accepted }
         }
         notes.append(.linkUp(peer))
-        if table.rows[slot].link == .accepted { dialledBy(peer) } else { concludeDialOnly(listedBy: slot) }
+        if table.rows[slot].link == .accepted { dialledBy(peer) } else { concludeDialOnly() }
         adoptAddress(seen)
         if let ofUs, ofUs.subject == me { hear(ofUs, from: peer) }
         if root != self.root, me < peer { sendBuckets(slot) }

@@ -6,7 +6,9 @@ extension Membership {
     /// Compares the source of a member's datagram with the address in its record.
     mutating func noteSource(_ source: Address, of slot: Int) {
         let row = table.rows[slot]
-        guard row.record.reachability?.isAddressObserved == true, !row.record.address.text.isEmpty else {
+        guard row.status.isPresent, row.record.reachability?.isAddressObserved == true,
+            !row.record.address.text.isEmpty
+        else {
             return
         }
         guard source.host != row.record.address.host else {

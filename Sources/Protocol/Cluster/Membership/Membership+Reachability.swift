@@ -64,7 +64,8 @@ extension Membership {
 
     /// Begins the tests that are due, and opens the links that this node has to keep.
     mutating func reviewDials() {
-        dials.retest(now: now)
+        let dialOnly = dials.faulty.filter { table[$0]?.record.reachability?.isDialOnly == true }
+        dials.retest(dialOnly: dialOnly, now: now)
         for id in dials.steps.keys.sorted() { beginTest(of: id) }
         guard dials.hasFaults else { return }
         let missing = table.ring.map(Int.init).filter { table.rows[$0].link == .none && keepsLink(to: $0) }
@@ -124,7 +125,10 @@ extension Membership {
 
     /// Records that a dial of a member has succeeded.
     mutating func noteDialled(_ id: NodeID) {
-        if dials.local.undialable.removeValue(forKey: id) != nil { announceReachability() }
+        guard dials.local.undialable.removeValue(forKey: id) != nil else { return }
+        // The fault that has ended may have been that of the other listed peers too.
+        for other in dials.local.undialable.keys { dials.doubt(other) }
+        announceReachability()
     }
 
     // MARK: Being dialled
@@ -142,7 +146,7 @@ extension Membership {
         guard checksDials else { return }
         let row = table.rows[slot]
         defer { announceReachability() }
-        guard row.status.isPresent else { return dials.forget(row.id) }
+        guard row.status.isPresent else { return dials.forgetDead(row.id) }
         if let old, old.start != row.start {
             dials.forget(row.id)
         } else if let old, old.address != row.record.address, !old.address.text.isEmpty {
@@ -160,17 +164,22 @@ extension Membership {
             dials.dialledBy.remove(row.id)
             dials.doubt(row.id)
             dial(slot)
-            concludeDialOnly(listedBy: slot)
+            concludeDialOnly()
+        }
+        // A firewall that has just been raised against one node probably stops this one too.
+        for id in theirs.undialable.keys where old?.reachability?.undialable[id] == nil {
+            noteFailedDial(of: id, .timedOut)
         }
         beginTest(of: row.id)
     }
 
     /// A node is dial-only if a peer that it has dialled cannot dial it, and no other peer has.
-    mutating func concludeDialOnly(listedBy slot: Int) {
-        let row = table.rows[slot]
-        guard dials.listedBy.contains(row.id), row.link == .dialled, dials.dialledBy.isEmpty,
-            row.record.reachability?.undialable[me] != .largePackets, !dials.local.isDialOnly
-        else { return }
+    mutating func concludeDialOnly() {
+        let isOneWay = dials.listedBy.contains { id in
+            table[id].map { $0.link == .dialled && $0.record.reachability?.undialable[me] != .largePackets }
+                == true
+        }
+        guard isOneWay, dials.dialledBy.isEmpty, !dials.local.isDialOnly else { return }
         dials.local.isDialOnly = true
         announceReachability()
         reviewDials()

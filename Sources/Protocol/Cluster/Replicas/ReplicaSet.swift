@@ -44,7 +44,7 @@ struct ReplicaSet: Equatable, Sendable {
     func verdict(_ view: PeerView) -> Verdict {
         // A draining node hands superseded files over too, because its view of what replaces them may be old.
         if kind == .superseded, !view.localPeer.isDraining { return .forget }
-        let lasting = view.lastingReplicas(among: nodes)
+        let lasting = countedReplicas(view)
         guard Set(lasting.map(folder)).count >= Self.wanted, !lacksOpenNode(lasting, view) else {
             return copyRequester(view) == view.me ? .copy : .keep
         }
@@ -64,7 +64,7 @@ struct ReplicaSet: Equatable, Sendable {
 
     /// Returns the nodes that could store a further replica, the best first.
     func candidates(_ view: PeerView) -> [NodeID] {
-        let lasting = view.lastingReplicas(among: nodes)
+        let lasting = countedReplicas(view)
         let usedFolders = Set(lasting.map(folder))
         // Release 0.6.0 copies only from the node that asks, and does not report a failure.
         let source = kind == .contents ? .ok : view.localPeer.state(of: .mosaics)
@@ -82,6 +82,11 @@ struct ReplicaSet: Equatable, Sendable {
                 && ($0.disks != nil || source != .missing && source != .hung)
                 && (lasting.count < Self.wanted || !usedFolders.contains(folder($0)))
         }.sorted { order($0) < order($1) }.map(\.id)
+    }
+
+    /// Returns the nodes whose replicas count. A draining node needs their promises, and thus a connection.
+    private func countedReplicas(_ view: PeerView) -> [Peer] {
+        view.lastingReplicas(among: nodes).filter { !view.localPeer.isDraining || view.isConnected($0.id) }
     }
 
     /// Returns whether all replicas are on dial-only nodes, although another node could store one.

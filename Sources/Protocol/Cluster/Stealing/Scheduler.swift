@@ -450,7 +450,11 @@ struct Scheduler: Sendable {
     private func findMissingLink(_ record: ReplicatedRecord, _ view: PeerView) -> JobReason {
         guard view.hasNetworkFaults, !claims.open.isEmpty || lacksInputs else { return .none }
         let able = ableNodes(record, view)
-        guard let node = able.first, !able.contains(where: view.isConnected) else { return .none }
+        guard let node = able.first, !able.contains(where: view.isConnected) else {
+            let provider = plan.inputProviders.first { view.isAlive($0) && !view.isConnected($0) }
+            guard let provider, lacksInputs else { return .none }
+            return .noLink(between: view.me, and: provider)
+        }
         return .noLink(between: view.me, and: node)
     }
 
