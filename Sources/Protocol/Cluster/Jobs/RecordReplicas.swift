@@ -196,7 +196,12 @@ public struct RecordReplicas: Equatable, Sendable {
         if fault.isInjected.keepersNeverReplaced { return true }
         guard view.isAliveOrSuspect(replica.id), let peer = view[replica.id] else { return false }
         return now - replica.heard < Self.silence && peer.canStoreRecord(for: fingerprint)
-            && view.isConnected(peer.id)
+            && view.isConnected(peer.id) && !hasNearerCandidate(than: peer.id, view, fingerprint)
+    }
+
+    /// The first replicas are chosen before the links are measured, and the job would wait for a slow one.
+    private func hasNearerCandidate(than node: NodeID, _ view: PeerView, _ fingerprint: Digest?) -> Bool {
+        view.isSlow(node) && candidates(view, fingerprint).contains { !view.isSlow($0.id) }
     }
 
     private mutating func setDeadline(candidates: [Peer], usable: [RecordReplica], _ now: Instant) {
