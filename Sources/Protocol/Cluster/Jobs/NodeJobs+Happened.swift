@@ -63,16 +63,18 @@ extension NodeJobs {
         case .saturated(let isSaturated): saturated(isSaturated)
         case .linkMeasured(let link): measured = (link, now)
         case .linkRated(let peer, let link): view.linkRates.measured(peer, link, now: now)
-        case .resultSized(let id, let plan, let task, let bytes):
-            return coordinate(id, now) { coordinator, _ in
-                coordinator.work(on: plan) { run, _ in
-                    run.scheduler.slowWorkers.noteResult(of: task, bytes: bytes)
-                    return []
-                }
-            }
+        case .resultSized(let id, let plan, let task, let bytes): noteResult(of: task, bytes, id, plan)
         // `Node.stepJobs` signs a new membership record, and the resulting `PeerView` updates the jobs.
         case .engineChanged: break
         }
         return []
+    }
+
+    private mutating func noteResult(of task: TaskID, _ bytes: Int, _ id: JobID, _ plan: Digest) {
+        // No action follows, because every earlier event has taken the run's reports with it.
+        _ = coordinators[id]?.work(on: plan) { run, _ in
+            run.scheduler.slowWorkers.noteResult(of: task, bytes: bytes)
+            return []
+        }
     }
 }
