@@ -18,6 +18,8 @@ package final class Download: Sendable {
         var failure: (file: RemoteFile, error: RasterError, until: ContinuousClock.Instant)?
         var pieces = PieceMap()
         var inFlight = RangeSet<Int>()
+        /// The bytes that were fetched, unlike those that an earlier job has left in the cache.
+        var received = RangeSet<Int>()
         var location: String?
     }
 
@@ -40,6 +42,11 @@ package final class Download: Sendable {
 
     /// The file's metadata, or nil before the first response.
     var cachedMetadata: RemoteFile.FileMetadata? { state.withLock { $0.metadata } }
+
+    /// The file's metadata and the bytes that were fetched, or nil before the first response.
+    var received: (metadata: RemoteFile.FileMetadata, bytes: RangeSet<Int>)? {
+        state.withLock { state in state.metadata.map { ($0, state.received) } }
+    }
 
     func has(_ bytes: Range<Int>) -> Bool { state.withLock { $0.pieces.missing(bytes).isEmpty } }
 
@@ -109,7 +116,7 @@ package final class Download: Sendable {
     }
 
     private func version(_ metadata: RemoteFile.FileMetadata, _ file: RemoteFile) -> String {
-        DownloadFolder.name("\(file.address) \(metadata.version ?? nonce)")
+        file.cacheName(ofVersion: metadata.version ?? nonce)
     }
 
     // MARK: Fetching
@@ -135,7 +142,10 @@ package final class Download: Sendable {
             folder?.write(answer.data, at: answer.offset, of: file.address, version: version).map(
                 DownloadedPiece.init)
             ?? DownloadedPiece(answer.data, at: answer.offset, version: version)
-        state.withLock { $0.pieces.add(piece) }
+        state.withLock {
+            $0.pieces.add(piece)
+            $0.received.insert(contentsOf: answer.bytes)
+        }
     }
 
     /// Fetches the chunks of `bytes` that are neither cached nor in flight.
@@ -146,7 +156,8 @@ package final class Download: Sendable {
     func fetch(_ bytes: Range<Int>, of file: RemoteFile, waits: Bool = true) throws(RasterError) -> RemoteFile
         .RangeResponse?
     {
-        let size = try metadata(file).size
+        let metadata = try metadata(file)
+        let size = metadata.size
         let end = min(size, (min(size, bytes.upperBound) + Self.chunk - 1) / Self.chunk * Self.chunk)
         var wanted = RangeSet(min(end, bytes.lowerBound / Self.chunk * Self.chunk)..<end)
         var first: RemoteFile.RangeResponse?
@@ -162,7 +173,11 @@ package final class Download: Sendable {
             }
             guard !claimedRange.isEmpty else { return first }
             defer { state.change { $0.inFlight.remove(contentsOf: claimedRange) } }
-            let answer = try request(file, claimedRange)
+            let part = PlanningDownload.firstPart(of: claimedRange, in: file, metadata)
+            let answer =
+                if let data = part.data {
+                    RemoteFile.RangeResponse(metadata: metadata, offset: part.bytes.lowerBound, data: data)
+                } else { try request(file, part.bytes) }
             guard answer.metadata.hasRanges || answer.bytes.contains(claimedRange.lowerBound) else {
                 throw file.lacksRanges
             }

@@ -26,6 +26,12 @@ public enum Downloads {
         return access.use { try? metadata(access.path).version }
     }
 
+    /// The cache on disk, if there is one.
+    static var folder: DownloadFolder? { state.withLock { $0.folder } }
+
+    /// Returns the download of a file that this process has opened.
+    static func existing(_ file: RemoteFile) -> Download? { state.withLock { $0.files[file.key] } }
+
     static func of(_ file: RemoteFile) -> Download {
         state.withLock { state in
             if let known = state.files[file.key] { return known }

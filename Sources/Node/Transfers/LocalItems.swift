@@ -1,6 +1,8 @@
+import Basics
 package import Blobs
 import Cluster
 import Engine
+import Files
 import Foundation
 package import Journals
 package import NodeDisk
@@ -68,6 +70,9 @@ package struct LocalItems: Sendable {
                 return nil
             }
             return .file(descriptor: file, offset: 0, length: Int(info.st_size))
+        case .sceneRange(let address, let version, let offset, let count) where Location(address).isAtServer:
+            return PlanningDownload.cachedBytes(offset..<offset + count, of: address, version: version)
+                .map(Source.bytes)
         case .sceneRange(let path, let version, let offset, let count):
             TaskHold.wait(in: "serving")
             let (file, length) = try roots.open(path, version: version, offset: offset, count: count)

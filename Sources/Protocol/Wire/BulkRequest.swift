@@ -14,6 +14,7 @@ public indirect enum BulkRequest: Hashable, Sendable {
     /// The metadata of a file or folder below the provider's scene roots.
     case sceneStatus(path: String)
     /// A byte range of a scene file, if the file still has that version. Version 0 matches any.
+    /// For a file on a server, only cached bytes of exactly that version are sent (`PlanningDownload`).
     case sceneRange(path: String, version: UInt64, offset: Int, count: Int)
     /// The listing of a folder below the scene roots.
     case sceneFolder(path: String)

@@ -58,7 +58,8 @@ extension PlanningBatch {
                 try? $0.get()
             }
             return Answer(
-                counts: scenes.map { $0 == nil ? nil : 1 }, scenes: CompactList(scenes.compactMap(\.self)))
+                counts: scenes.map { $0 == nil ? nil : 1 }, scenes: CompactList(scenes.compactMap(\.self)),
+                downloads: PlanningDownload.all(of: drafts.flatMap(\.addresses)))
         }
     }
 }

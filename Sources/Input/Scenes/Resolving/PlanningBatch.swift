@@ -1,3 +1,4 @@
+public import Files
 import Requests
 
 /// Lets the planner send work to the other nodes of a cluster. Calls block, and come from several threads.
@@ -34,6 +35,8 @@ public struct PlanningBatch: Codable, Sendable {
         var stamp: DiskStamp?
         /// Whether files were read whose failure GDAL does not report.
         var isBlind = false
+        /// The samples that the node has downloaded. It is nil from nodes of release 0.6.0.
+        public internal(set) var downloads: [PlanningDownload]?
     }
 
     enum Work: Codable, Sendable {

@@ -1,4 +1,5 @@
 import Cluster
+import Files
 import Foundation
 import Requests
 package import Scenes
@@ -15,6 +16,10 @@ package struct PeerPlanning: PlanningPeers {
 
     private let scenes: SceneLocator
     package let nodes: [String]
+    private let sampled = Monitor<[PlanningDownload]>([])
+
+    /// The samples that the other nodes have downloaded for their batches.
+    var downloads: [PlanningDownload] { sampled.withLock { $0 } }
 
     package init(_ scenes: SceneLocator) {
         self.scenes = scenes
@@ -34,6 +39,10 @@ package struct PeerPlanning: PlanningPeers {
             scenes.clock.block(for: .seconds(0.05))
             let before = exchange(&answer, with: ask(.poll(ticket: ticket), node))
             if answer.progress != before.progress { lastProgress = scenes.clock.now }
+        }
+        for var download in answer.batch?.downloads ?? [] {
+            download.node = NodeID(node)?.short ?? 0
+            sampled.withLock { $0.append(download) }
         }
         return answer.batch
     }

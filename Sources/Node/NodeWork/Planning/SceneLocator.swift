@@ -261,10 +261,26 @@ package struct SceneLocator: Sendable {
             throw RuntimeError("the scenes of this result were not read")
         }
         files.forgetStatuses()
+        useSamples(of: known.content)
         return NodeSources(
             locator: self, content: known.content,
             found: try FoundFiles(of: known.content.request, signedBy: services),
             others: known.renderPlan.sources)
+    }
+
+    /// Makes tasks fetch the samples of the planning from the nodes that have downloaded them.
+    private func useSamples(of content: JobContent) {
+        // A node closes the link on which it is asked for a path with "..".
+        let samples = (content.samples ?? []).filter {
+            $0.node != localID.short && !$0.address.contains("..")
+        }
+        PlanningDownload.use(samples) { [peers, members] short, address, version, bytes in
+            let node = NodeID(short: short)
+            guard members().contains(node) else { throw BulkFailure.unreachable(node) }
+            return try peers.bytes(
+                .sceneRange(path: address, version: version, offset: bytes.lowerBound, count: bytes.count),
+                from: node, limit: bytes.count)
+        }
     }
 }
 
