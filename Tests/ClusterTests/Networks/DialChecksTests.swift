@@ -51,14 +51,17 @@ private struct LocalNode {
 
     /// Brings up a link to a peer, and delivers its hello.
     ///
-    /// - Parameter isDialled: whether this node has opened the link.
+    /// - Parameters:
+    ///   - isDialled: whether this node has opened the link.
+    ///   - source: the other end of the link, if it is not the address in the peer's record.
     @discardableResult
-    mutating func meet(_ peer: UInt64, _ findings: Reachability? = Reachability(), isDialled: Bool = false)
-        -> [Effect]
-    {
+    mutating func meet(
+        _ peer: UInt64, _ findings: Reachability? = Reachability(), isDialled: Bool = false,
+        from source: Address? = nil
+    ) -> [Effect] {
         let record = record(of: peer, findings)
         let target: DialTarget? = isDialled ? .seed(record.address) : nil
-        step(.linkUp(record.id, Self.start, seenAt: record.address, target: target))
+        step(.linkUp(record.id, Self.start, seenAt: source ?? record.address, target: target))
         let hello = Frame.hello(
             record, membership.root, keys: membership.keys.table.digest, ofYou: nil,
             seenAt: Address("host1:1"))
@@ -184,6 +187,13 @@ private struct LocalNode {
         #expect(local.announced == .listing([2], .largePackets))
     }
 
+    @Test func anOverloadedNodeTestsAStalledDialFirst() {
+        var membership = seed(tested: nil).membership
+        membership.health.stalled()
+        membership.noteFailedDial(of: peer, .stalled)
+        #expect(membership.dials.steps[peer] == .due)
+    }
+
     @Test func aDialOnlyPeerTakesNoRoomInTheRecord() {
         var local = seed(tested: .timedOut)
         local.hear(2)
@@ -213,6 +223,18 @@ private struct LocalNode {
         #expect(local.membership.bulkRoute(to: node(4)) == .impossible)
         local.step(.bulkLinkAccepted(node(3)))
         #expect(local.announced == Reachability())
+    }
+
+    @Test func aDialOnlyNodeAnnouncesThatOverItsLink() {
+        var local = LocalNode()
+        local.meet(2, isDialled: true)
+        local.learn(2, .listing([1]))
+        let effects = local.pass(0.5, answering: [2])
+        let isAnnounced = effects.contains { effect in
+            guard case .sendFrame(.packet(.gossip, let rumours), to: peer) = effect else { return false }
+            return rumours.contains { $0.subject == node(1) }
+        }
+        #expect(isAnnounced)
     }
 
     @Test func aNodeThatAnotherPeerHasDialledIsNotDialOnly() {
@@ -265,6 +287,15 @@ private struct LocalNode {
         local.receiveDatagram(of: 2, from: "moved:1")
         let effects = local.pass(2, answering: [2])
         #expect(effects.contains(testDial))
+    }
+
+    @Test func aDialOnlyPeerIsTestedWhereItsLinkComesFrom() {
+        var local = LocalNode()
+        var findings = observed
+        findings.isDialOnly = true
+        local.meet(2, findings, from: Address("moved:9"))
+        let effects = local.step(.addressTested(address, of: peer, .timedOut))
+        #expect(effects == [.testAddress(Address("moved:1"), of: peer)])
     }
 
     @Test func aMachineOnTwoNetworksHasNotMoved() {

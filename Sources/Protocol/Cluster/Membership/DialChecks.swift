@@ -32,6 +32,8 @@ struct DialChecks: Sendable {
     var seenAtAddress: Set<NodeID> = []
     /// For those whose datagrams now come from another host, the address at which they would listen there.
     var seenElsewhere: [NodeID: Address] = [:]
+    /// The addresses from which peers have opened their present links to this node.
+    var linkSources: [NodeID: Address] = [:]
     private var lastRetest: (peer: NodeID, at: Instant)?
 
     /// Whether some connection in the cluster is known to fail.

@@ -44,6 +44,7 @@ extension Membership {
             outbox.append(.dropped(peer, .deniedNode))
             return outbox.append(.closeLink(peer))
         }
+        dials.linkSources[peer] = target == nil ? address : nil
         if let target {
             reconnector.connected(target, to: peer, at: now)
             dialled(target.address, of: peer, isAnswered: true)
@@ -74,6 +75,7 @@ extension Membership {
 
     mutating func linkLost(_ peer: NodeID, _ end: LinkEnd) {
         peersAwaitingHello.removeAll { $0 == peer }
+        dials.linkSources[peer] = nil
         guard let slot = table.slot(of: peer) else { return }
         let row = table.rows[slot]
         // Links that we closed are reported too, possibly after we have begun to redial.

@@ -24,6 +24,16 @@ extension Membership {
         }
     }
 
+    /// Returns the address at which a member may listen if that of its record fails. A member that has moved
+    /// unnoticed has become dial-only, and then its link shows where it is.
+    func otherAddress(of row: Member) -> Address? {
+        if let elsewhere = dials.seenElsewhere[row.id] { return elsewhere }
+        guard let findings = row.record.reachability, findings.isDialOnly, findings.isAddressObserved,
+            let source = dials.linkSources[row.id], source.host != row.record.address.host
+        else { return nil }
+        return row.record.address.with(host: source.host)
+    }
+
     /// Replaces the link to a member by one to the address at which it has just answered.
     mutating func follow(_ slot: Int, to address: Address) {
         let id = table.rows[slot].id

@@ -27,9 +27,12 @@ extension Membership {
         return row.link.isUp ? .dialBack : .later
     }
 
-    /// Returns whether messages to a member take its link, because datagrams may not arrive.
+    /// Returns whether messages to a member take its link, because datagrams may not arrive. The firewall of
+    /// a dial-only node may drop those that it sends, too.
     func usesLink(_ row: Member) -> Bool {
-        row.link.isUp && (row.prefersLink || dials.hasFaults && !localNetworkNode.canDial(row.networkNode))
+        guard row.link.isUp else { return false }
+        return row.prefersLink || dials.local.isDialOnly
+            || dials.hasFaults && !localNetworkNode.canDial(row.networkNode)
     }
 
     /// Chooses present members at random among those that are connected to this node and to `target`.
@@ -56,8 +59,9 @@ extension Membership {
         guard checksDials, let row = table[id], row.status.isPresent else { return }
         if case .moving? = dials.steps[id] { dials.steps[id] = nil }
         guard localNetworkNode.canDial(row.networkNode) else { return }
-        guard failure == .stalled, dials.steps[id] == nil else { return dials.doubt(id) }
-        // The peer has answered a part of the handshake, so this dial is as good as a test.
+        guard failure == .stalled, dials.steps[id] == nil, health.score == 0 else { return dials.doubt(id) }
+        // The peer has answered a part of the handshake and this node is not overloaded, so this dial is as
+        // good as a test.
         dials.steps[id] = .testing(row.record.address)
         addressTested(row.record.address, of: id, failure)
     }
@@ -102,7 +106,7 @@ extension Membership {
             return address == row.record.address ? noteDialled(id) : follow(slot, to: address)
         }
         guard let obstacle = DialObstacle(failure) else { return }
-        if address == row.record.address, let elsewhere = dials.seenElsewhere[id] {
+        if address == row.record.address, let elsewhere = otherAddress(of: row) {
             return test(elsewhere, of: id)
         }
         guard localNetworkNode.canDial(row.networkNode) else { return }
