@@ -138,17 +138,20 @@ import Testing
               one: { url: "https://Files.example.org:81/v1", cluster_connections: 2 }
               two: { url: "https://files.example.org:81/v2", cluster_connections: 100 }
             """)
-        #expect(list.clusterConnections(environment: [:]) == ["files.example.org:81": 2])
+        #expect(
+            list.clusterConnections(environment: [:]) == [
+                "files.example.org:81": 2, "catalogue one": 2, "catalogue two": 100,
+            ])
         let cdse = "eodata.dataspace.copernicus.eu"
         #expect(list.clusterConnections(environment: ["CDSE_ACCESS_KEY_ID": "key"])[cdse] == 4)
         let raised = try services("sources: { cdse: { cluster_connections: 20 } }")
-        #expect(raised.clusterConnections(environment: [:]) == [cdse: 20])
+        #expect(raised.clusterConnections(environment: [:]) == [cdse: 20, "catalogue cdse": 20])
     }
 
     @Test func moreLimitedCataloguesThanARecordHoldsAreRefused() {
-        let entries = (1...10).map { "s\($0): { url: 'https://s\($0).example.org', cluster_connections: 1 }" }
+        let entries = (1...5).map { "s\($0): { url: 'https://s\($0).example.org', cluster_connections: 1 }" }
         #expect { try services("sources: { \(entries.joined(separator: ", ")) }") } throws: {
-            "\($0)".hasPrefix("sources.s10.cluster_connections (config.yaml): at most 10 catalogues")
+            "\($0)".hasPrefix("sources.s5.cluster_connections (config.yaml): at most 5 catalogues")
         }
     }
 

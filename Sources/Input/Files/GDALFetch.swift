@@ -50,7 +50,7 @@ struct GDALFetch {
         let options = NodeCredentials.options(for: path).merging(["GDAL_HTTP_MAX_RETRY": "0"]) { $1 }[...]
         let host = Location(file.path).host
         let read = HostRequests.shared.withSlot(host, isUrgent: true) {
-            ClusterLimit.withPermit(for: host) {
+            ClusterLimit.withPermit(for: [host, file.access?.origin ?? host]) {
                 GDALRuntime.with(options) { GDALRuntime.capturing { fetch(bytes, known) } }
             }
         }

@@ -197,7 +197,8 @@ struct WebFetch {
             request.method = spec.method
             request.fields.merge(signed?.fields ?? [:]) { $1 }
             request.fields["Range"] = spec.bytes.map { "bytes=\($0.lowerBound)-\($0.upperBound - 1)" }
-            let answer = try send(request, for: home.name, limit: spec.limit)
+            let servers = [origin.name, home.name, file.access?.origin ?? home.name]
+            let answer = try send(request, for: servers, limit: spec.limit)
             if (200..<300).contains(answer.status) || answer.status == 416 && spec.bytes != nil {
                 return answer
             }
@@ -230,13 +231,13 @@ struct WebFetch {
         return request
     }
 
-    /// - Parameter host: the file's own host, against whose limit the requests after a redirect count too.
-    private func send(_ request: HTTPRequest, for host: String, limit: Int) throws(Refusal)
+    /// - Parameter servers: the request's host, then the file's own, whose limit also covers its redirects.
+    private func send(_ request: HTTPRequest, for servers: [String], limit: Int) throws(Refusal)
         -> BufferedResponse
     {
         var client = HTTPClient()
         client.bodyLimit = limit
-        let outcome = ClusterLimit.withPermit(for: host) {
+        let outcome = ClusterLimit.withPermit(for: servers) {
             Result { () throws(HTTPError) in try client.wait(for: request) }
         }
         guard let outcome else {

@@ -24,16 +24,21 @@ extension SearchOptions {
         return table.services.list
     }
 
-    /// Applies the configured limits on concurrent requests, unless the request needs no settings.
+    /// Applies the configured limits on concurrent requests.
     ///
-    /// - Returns: the limits for all processes that work together, by host.
-    /// - Throws: `SettingsError` when a setting is wrong.
+    /// - Returns: the limits for all processes that work together, by archive.
+    /// - Throws: `SettingsError` when a setting is wrong, and the request names a server or a settings file.
     @discardableResult
     func applyConnectionLimits(for request: MosaicRequest) throws -> [String: Int] {
         let readsServers =
             request.search?.searchesNodes == false || request.scenes.contains { $0.contains("://") }
-        guard readsServers || config != nil else { return [:] }
-        return try services().clusterConnections(environment: ProcessInfo.processInfo.environment)
+        let environment = ProcessInfo.processInfo.environment
+        if readsServers || config != nil {
+            return try services().clusterConnections(environment: environment)
+        }
+        guard Self.defaultConfigFile(environment) != nil else { return [:] }
+        // Local items and VRTs may name servers. Most do not, so a wrong setting must not stop their jobs.
+        return (try? services())?.clusterConnections(environment: environment) ?? [:]
     }
 
     private static func defaultConfigFile(_ environment: [String: String]) -> String? {
@@ -119,7 +124,10 @@ extension ServiceList {
             guard let host = service.fileHost, let connections = service.connections else { continue }
             limits[host.lowercased()] = connections
         }
-        for (host, limit) in clusterConnections(environment: environment) {
+        let shared = clusterConnections(environment: environment)
+        ClusterLimit.applyLocally(shared)
+        for host in services.compactMap({ $0.fileHost?.lowercased() }) {
+            guard let limit = shared[host] else { continue }
             limits[host] = min(limit, limits[host] ?? ServerReads.defaultConnections)
         }
         for (host, limit) in limits { ServerReads.shared.limit(host, to: limit) }

@@ -26,7 +26,7 @@ struct ServiceSettings: Equatable {
         "token_hosts": "a list of file servers that take the token, such as [data.example.org]",
         "connections": "the number of requests that the service's file server accepts at a time: 1 to 64",
         "cluster_connections":
-            "the number of requests that all nodes together may send to the service's file server at a time: "
+            "the number of requests that all nodes together may send for the service's files at a time: "
             + "1 to 1024",
     ]
 
@@ -126,10 +126,11 @@ struct ServiceSettings: Equatable {
                 throw wrong("invalid value \(RequestError.quoted(text)); use \(meaning)")
             }
             services[index].clusterConnections = count
-            guard services.count(where: { $0.clusterConnections != nil }) <= EngineState.maxLimitedHosts
-            else {
+            // A node's record lists each catalogue twice, by its name and by its host.
+            let maximum = EngineState.maxLimitedHosts / 2
+            guard services.count(where: { $0.clusterConnections != nil }) <= maximum else {
                 throw wrong(
-                    "at most \(EngineState.maxLimitedHosts) catalogues, including cdse, can have this "
+                    "at most \(maximum) catalogues, including cdse, can have this "
                         + "setting; remove it from another one")
             }
         default: services[index].tokenFile = HomeFolder.path(text)

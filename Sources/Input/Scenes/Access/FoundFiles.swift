@@ -16,6 +16,7 @@ public struct FoundFiles: Sendable {
     ///   - signer: signs the URLs. If nil, they are used unchanged.
     /// - Throws: `SceneError` for an invalid address.
     public init(of request: MosaicRequest, signedBy signer: (any FileSigner)?) throws {
+        Self.associateServers(of: request)
         var files: [String: FoundFile] = [:]
         if let signer, let query = request.search, !query.services.allSatisfy(signer.isOpen) {
             for scene in request.found ?? [] {
@@ -36,6 +37,22 @@ public struct FoundFiles: Sendable {
         // `isRequesterPays` marks the assets in requester-pays buckets.
         let bands = (request.found ?? []).flatMap { $0.bands.values }.filter { $0.isRequesterPays == true }
         requesterPays = Set(try bands.map { try SourceAddress.virtualPath($0.href) })
+    }
+
+    /// Puts the servers of the files under the limit of the catalogue that lists them.
+    private static func associateServers(of request: MosaicRequest) {
+        guard let query = request.search, !query.searchesNodes else { return }
+        var seen: [String: Set<String>] = [:]
+        for scene in request.found ?? [] {
+            let service = scene.service ?? query.stac
+            for band in scene.bands.values {
+                guard seen[service, default: []].insert(Location(band.href).host).inserted,
+                    let path = try? SourceAddress.virtualPath(band.href),
+                    case let server = SourceAccess.server(of: path), !server.isEmpty
+                else { continue }
+                ClusterLimit.associate(server, with: SceneQuery.archive(of: service))
+            }
+        }
     }
 
     private static let requesterPaysRemedy =

@@ -34,7 +34,7 @@ public struct SceneService: Hashable, Sendable {
     public var tokenHosts: [String] = []
     /// The file server's limit on concurrent requests, if one is known.
     public var connections: Int?
-    /// The limit on the concurrent requests of all nodes together to the file server, if there is one.
+    /// The limit on the concurrent requests of all nodes together for its files, if there is one.
     public var clusterConnections: Int?
 
     /// A service with an open API and open files.
@@ -131,20 +131,19 @@ public struct ServiceList: Hashable, Sendable {
     /// - Parameter services: services with unique names.
     public init(_ services: [SceneService] = SceneService.builtIn) { self.services = services }
 
-    /// Returns the lowest `clusterConnections` of each file host.
+    /// Returns `clusterConnections` for each service, and the lowest value for each file host.
     ///
     /// An unchanged built-in service counts only if its keys are in the environment. Its default would
     /// otherwise override a higher limit on the node that has the keys.
     public func clusterConnections(environment: [String: String]) -> [String: Int] {
         services.reduce(into: [:]) { limits, service in
-            guard let host = service.fileHost?.lowercased(), let limit = service.clusterConnections else {
-                return
-            }
+            guard let limit = service.clusterConnections else { return }
             let lacksKeys =
                 service.access == .storageKeys
-                && environment["\(service.variablePrefix)_ACCESS_KEY_ID"] == nil
+                && environment["\(service.variablePrefix)_ACCESS_KEY_ID", default: ""].isEmpty
             if lacksKeys, SceneService.builtIn.contains(service) { return }
-            limits[host] = min(limit, limits[host] ?? limit)
+            limits[SceneQuery.archive(of: service.name)] = limit
+            if let host = service.fileHost?.lowercased() { limits[host] = min(limit, limits[host] ?? limit) }
         }
     }
 

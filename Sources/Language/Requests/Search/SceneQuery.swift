@@ -25,6 +25,13 @@ public struct SceneQuery: Codable, Hashable, Sendable {
     /// Whether the query searches the nodes' disks.
     public var searchesNodes: Bool { stac == Self.nodes }
 
+    /// Returns the name under which all nodes count their requests for the files of a service (Permits.md).
+    ///
+    /// - Parameter service: the name of a service, or the URL of its API.
+    public static func archive(of service: String) -> String {
+        service.contains("://") ? Location(service).host : "catalogue \(service.lowercased())"
+    }
+
     /// A query for all that the service has in the area.
     public init(stac: String) { self.stac = stac }
 

@@ -19,7 +19,7 @@ final class NodePermits: PermitSource {
     private let loop: NodeLoop
     private let logger: Logger
 
-    /// - Parameter ownLimits: the limits in this node's settings, by host.
+    /// - Parameter ownLimits: the limits in this node's settings, by archive.
     init(_ ownLimits: [String: Int], loop: NodeLoop, logger: Logger) {
         self.ownLimits = ownLimits
         self.loop = loop

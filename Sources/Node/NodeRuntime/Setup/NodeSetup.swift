@@ -58,8 +58,7 @@ public struct NodeSetup: Sendable {
     public var signer: (any FileSigner)?
     /// Lists catalogue services and their scenes for users to choose from.
     public var catalogues: (any SceneCatalogues)?
-    /// Limits the concurrent requests of all nodes to each of these hosts. A host is in lower case, with its
-    /// port if URLs name one.
+    /// Limits the concurrent requests of all nodes to each of these archives, as `PermitSource` names them.
     public var clusterConnections: [String: Int] = [:]
     /// The interpreter for users' functions, or nil if the node runs none.
     public var python: PythonSetup?

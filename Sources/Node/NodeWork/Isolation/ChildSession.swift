@@ -30,6 +30,8 @@ final class ChildSession {
     private let permits = ClusterLimit.source
     /// The ticket of the permit that the child is using.
     private var ticket: UInt64?
+    /// The wait that the child has reported last.
+    private var childWait: Wait?
 
     /// - Throws: `RuntimeError` if the child cannot be started; `MemoryShortage`.
     init(_ command: [String], files: any PeerFileSource) throws {
@@ -89,7 +91,9 @@ final class ChildSession {
                     continue
                 }
                 switch report {
-                case .waits(let wait): Waits.announce(wait)
+                case .waits(let wait):
+                    childWait = wait
+                    Waits.announce(wait)
                 case .shortage(var shortage):
                     let limit = budget.limit ?? shortage.limit
                     shortage.needed = shortage.needed + limit - shortage.limit
@@ -111,9 +115,10 @@ final class ChildSession {
                         }
                         return (.bytes, bytes)
                     }
-                case .isLimited(let host): try answer { (.isLimited(permits?.isLimited(host) == true), []) }
+                case .isLimited(let host):
+                    try answer { (.isLimited(ClusterLimit.archive(limiting: host) != nil), []) }
                 case .acquirePermit(let host):
-                    ticket = permits?.acquire(for: host)
+                    acquirePermit(for: ClusterLimit.archive(limiting: host) ?? host)
                     try answer { (.permit(ticket), []) }
                 case .releasePermit: releasePermit()
                 default: if let value = try handle(report, bytes) { return value }
@@ -134,6 +139,13 @@ final class ChildSession {
         case .success(let (order, bytes)): try channel.send(order, bytes)
         case .failure(let error): try channel.send(ChildChannel.Order.refused(RasterError(error)))
         }
+    }
+
+    /// Reports the wait on behalf of the child, whose own messages are not read meanwhile.
+    private func acquirePermit(for archive: String) {
+        Waits.announce(.connection(host: archive))
+        ticket = permits?.acquire(for: archive)
+        Waits.announce(childWait)
     }
 
     private func releasePermit() { if let ticket = ticket.take() { permits?.release(ticket) } }

@@ -5,7 +5,7 @@ public enum Wait: Codable, Equatable, Sendable {
     /// The source is an absolute path, a host, or another node.
     case read(source: String)
     case memory(bytes: Int, purpose: String)
-    /// The cluster is using all the connections that it may have to this host.
+    /// The cluster is using all the connections that it may have to this host or catalogue.
     case connection(host: String)
 
     /// Whether the thread waits for a disk, a server or another node.
