@@ -7,6 +7,10 @@ import Testing
     /// The nodes 1 and 2 cannot dial each other.
     private let cut: [UInt64: Reachability] = [1: .listing([2]), 2: .listing([1])]
 
+    /// A new job that node 1 coordinates.
+    private let header = JobHeader(
+        id: job(1), title: "t", request: digest(1), term: Term(counter: 1, node: node(1), start: 1))
+
     /// Returns the view that node 1 has of three nodes.
     private func view(_ findings: [UInt64: Reachability] = [:], slow: [UInt64] = []) -> PeerView {
         let peers = (1...3 as ClosedRange<UInt64>).map { number in
@@ -55,6 +59,65 @@ import Testing
         let plan = plan(provider: 2)
         let outOfReach = [node(1), node(2), node(3)].map { view(cut).tasksOutOfReach(of: $0, in: plan) }
         #expect(outOfReach == [plan.all, TaskSet(), TaskSet()])
+    }
+
+    @Test func aSheetGoesOnlyToNodesThatCanGetItsScenes() {
+        let sheets = (1...3).map { PlannedSheet(number: $0, key: digest(UInt64($0)), readers: [node(2)]) }
+        let plan = JobPlan(digest: digest(1), fingerprint: engine, tasks: [], sheets: sheets)
+        var assigner = ChildAssigner(.sheet, of: plan)
+        assigner.placeSheets([0, 1, 2], of: header, JobTable(), view([2: .dialOnly, 3: .dialOnly]), at(0))
+        #expect(assigner.children.flatMap(\.assignments).map(\.home) == [node(2), node(1)])
+    }
+
+    @Test func aSheetWhoseReplicasAreUnconnectedIsMadeAgain() {
+        let sheet = PlannedSheet(number: 1, key: digest(1))
+        let plan = JobPlan(digest: digest(1), fingerprint: engine, tasks: [], sheets: [sheet])
+        let assigner = ChildAssigner(.sheet, of: plan)
+        var made = header
+        made.origin = ChildOrigin(parent: job(2), number: 1, key: .sheet(sheet.key), run: .first)
+        made.state = RunState(run: .first, outcome: .complete(outputs: digest(5)), author: made.term)
+        made.outputReplicas = [node(2)]
+        #expect(assigner.findSheet(0, among: [made], .first, view(cut)) == nil)
+        made.outputReplicas = [node(2), node(3)]
+        #expect(assigner.findSheet(0, among: [made], .first, view(cut))?.job == made)
+    }
+
+    @Test func planningThatWaitsForAnUnconnectedNodeNamesTheLinkAndHandsOver() {
+        let view = view(cut)
+        var coordinator = Coordinator(accepting: header, hasObjectStore: false, now: at(0))
+        coordinator.hasTurn = true
+        _ = coordinator.persisted(term: header.term, plan: nil, log: nil, view, now: at(0))
+        _ = coordinator.kept(
+            by: node(3), isNewest: true, plan: nil, done: TaskSet(), checksum: 0, view, now: at(0.1))
+        #expect(coordinator.isPlanning)
+        let wait = JobReason("waiting for node 2", code: .waitingForNodes, nodes: [node(2)])
+        let actions = coordinator.planWaits(wait, run: .first, view, now: at(0.2))
+        #expect(coordinator.header.reason == .noLink(between: node(1), and: node(2)))
+        #expect(actions.last == coordinator.record.send(.order(.handOver(coordinator.header)), to: node(3)))
+    }
+
+    @Test func aGuestThatCannotHandItsJobOverNamesTheLink() {
+        var peers = view(cut).peers
+        peers[0].isGuest = true
+        peers[2].isGuest = true
+        var record = ReplicatedRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
+        var succession = Succession()
+        _ = succession.advance(&record, isGranting: false, PeerView(me: node(1), peers: peers), now: at(0))
+        #expect(record.header.reason == .noLink(between: node(1), and: node(2)))
+        peers[1].hasRoom = false
+        _ = succession.advance(&record, isGranting: false, PeerView(me: node(1), peers: peers), now: at(1))
+        #expect(record.header.termState.phase == .waitingForRoom && record.header.reason.isEmpty)
+    }
+
+    @Test func onlyANodeThatIsCutOffFromTheCoordinatorTakesOver() {
+        let term = Term(counter: 1, node: node(2), start: 1)
+        let header = JobHeader(id: job(1), title: "t", request: digest(1), term: term)
+        var watch = TakeOver(term: term, now: at(0))
+        #expect(watch.advance(header, view(cut), now: at(0)) == [])
+        #expect(watch.nextDeadline(isRecordReplica: false) == nil)
+        let isolated = view([1: .listing([2, 3]), 2: .listing([1]), 3: .listing([1])])
+        #expect(watch.advance(header, isolated, now: at(1)) == [])
+        #expect(watch.advance(header, isolated, now: at(1) + TakeOver.cutOffDelay) == [.takeOver])
     }
 
     @Test func oneReplicaIsOnANodeThatCanBeDialled() {

@@ -11,7 +11,8 @@ extension ActiveRun {
             !publication.isWritingOrWritten
         else { return larger }
         let need = assemblyNeed
-        return view.betterConnected(among: view.assemblers(with: plan.fingerprint, need).filter(need.isMet))
+        let able = view.assemblers(with: plan.fingerprint, need).filter(need.isMet)
+        return view.withoutSlowNodes(view.betterConnected(among: able), for: plan)
     }
 
     /// What the coordinator needs. Its disk must hold both the task results and the output files.

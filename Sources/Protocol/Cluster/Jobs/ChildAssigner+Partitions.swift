@@ -24,7 +24,7 @@ extension ChildAssigner {
         for missing in [TaskSet(), plan.partitions[index].tasks.intersection(givenUp)] {
             let key = PartitionKey(
                 plan: plan.digest, number: index + 1, count: children.count, missing: missing)
-            let fitting = variants.filter { $0.origin?.key == .partition(key) && $0.isServed(in: view) }
+            let fitting = variants.filter { $0.origin?.key == .partition(key) && view.canReadOutputs(of: $0) }
             if let job = fitting.first(where: { $0.id == children[index].job?.id }) ?? fitting.first {
                 return Child(job: job, missing: missing)
             }

@@ -33,9 +33,11 @@ extension ChildAssigner {
             for index in ready where !free.isEmpty && children[index].assignments.isEmpty {
                 let sheet = plan.sheets[index]
                 var failures = children[index].failures
-                if homes.allSatisfy({ failures[$0] != nil }) { failures = [:] }
+                let suitable = view.withAccess(homes, to: sheet)
+                if suitable.allSatisfy({ failures[$0] != nil }) { failures = [:] }
                 let position = free.firstIndex {
                     failures[$0] == nil && (!needsLocalScenes || sheet.readers.contains($0))
+                        && suitable.contains($0)
                 }
                 guard let home = position.map({ free.remove(at: $0) }) else { continue }
                 let order = Order.sheet(Self.id(of: sheet, parent, jobTable), sheet)
@@ -66,7 +68,7 @@ extension ChildAssigner {
         guard let origin = job.origin, origin.key == .sheet(sheet.key) else { return false }
         if job.isLive { return origin.run >= run || job.state.run > .first }
         switch job.state.outcome {
-        case .complete: return job.isServed(in: view)
+        case .complete: return view.canReadOutputs(of: job)
         case .partial: return origin.run >= run
         case .running, .cancelled: return false
         }

@@ -131,12 +131,12 @@ public struct Coordinator: Sendable {
 
     private func betterNodes(_ view: PeerView) -> [NodeID] {
         if case .working(let work) = phase {
-            work.betterCoordinators(view, isChild: header.origin != nil)
-        } else {
-            largerPlanners(view).filter {
-                view.isAlive($0.id) && $0.canCoordinateAndStore && view.isConnected($0.id)
-            }.map(\.id)
+            return work.betterCoordinators(view, isChild: header.origin != nil)
         }
+        let larger = largerPlanners(view).filter {
+            view.isAlive($0.id) && $0.canCoordinateAndStore && view.isConnected($0.id)
+        }
+        return shortage == nil ? betterConnectedPlanners(view) : larger.map(\.id)
     }
 
     private var isSharing: Bool {

@@ -36,7 +36,7 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         case republished
         /// Requests to a server wait, because the cluster is using all the connections that it may.
         case waitingForConnection
-        /// The only nodes that can do the work have no connection to the coordinator.
+        /// The only nodes that have the scenes or can do the work have no connection to the coordinator.
         case waitingForLink
 
         /// Whether the code reports progress and not a problem.

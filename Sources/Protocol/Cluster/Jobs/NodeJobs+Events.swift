@@ -226,7 +226,7 @@ extension NodeJobs {
 
     /// Planning will be retried, and the header shows the reason meanwhile.
     public mutating func planWaits(_ id: JobID, run: RunID, reason: JobReason, now: Instant) -> [JobAction] {
-        coordinate(id, now) { coordinator, _ in coordinator.planWaits(reason, run: run) }
+        coordinate(id, now) { $0.planWaits(reason, run: run, $1, now: now) }
     }
 
     /// Planning failed with this error message.

@@ -21,6 +21,32 @@ extension PeerView {
     /// Returns whether this node can exchange tasks and data with another.
     public func isConnected(_ id: NodeID) -> Bool { areConnected(me, id) }
 
+    /// Returns whether a node is connected neither to this one nor to any that could relay a probe.
+    func isCutOff(_ id: NodeID) -> Bool {
+        !isConnected(id)
+            && !peers.contains { isAliveOrSuspect($0.id) && isConnected($0.id) && areConnected($0.id, id) }
+    }
+
+    /// Returns whether a job is complete, and this node can read its outputs from a sound disk.
+    func canReadOutputs(of job: JobHeader) -> Bool {
+        job.isComplete && job.outputReplicas.contains { hasSoundReplicas($0) && isConnected($0) }
+    }
+
+    /// Returns those of `nodes` that are alive, but not connected to this one.
+    func unconnected(among nodes: [NodeID]) -> [NodeID] { nodes.filter { isAlive($0) && !isConnected($0) } }
+
+    /// Names the link to the first of `nodes` that is alive but not connected, or returns nil.
+    func missingLink(toAnyOf nodes: [NodeID]) -> JobReason? {
+        unconnected(among: nodes).first.map { .noLink(between: me, and: $0) }
+    }
+
+    /// Returns those of `nodes` that are connected to a live node with a sheet's scenes, or all if none is.
+    func withAccess(_ nodes: [NodeID], to sheet: PlannedSheet) -> [NodeID] {
+        guard hasNetworkFaults else { return nodes }
+        let able = nodes.filter { node in sheet.readers.contains { isAlive($0) && areConnected(node, $0) } }
+        return able.isEmpty ? nodes : able
+    }
+
     /// Returns whether the link to a node is slow, or is being measured for the first time.
     public func isSlow(_ id: NodeID) -> Bool { linkRates.slow[id] != nil }
 

@@ -50,15 +50,22 @@ struct Succession: Sendable {
             self.asked?.last = now
             return [record.send(.order(.handOver(record.header)), to: asked.node)]
         }
-        let ranked = view.ranked(for: record.header.id).filter {
-            $0.canCoordinateAndStore && (needed == nil || $0.fingerprint == needed)
-                && (betterNodes.isEmpty || betterNodes.contains($0.id))
-        }.map(\.id)
+        func isSuitable(_ peer: Peer) -> Bool {
+            peer.canCoordinateAndStore && (needed == nil || peer.fingerprint == needed)
+                && (betterNodes.isEmpty || betterNodes.contains(peer.id))
+        }
+        let ranked = view.ranked(for: record.header.id).filter(isSuitable).map(\.id)
         let replicas = record.recordReplicas.ids
         let order = replicas.filter(ranked.contains) + ranked.filter { !replicas.contains($0) }
         guard let node = order.first(where: { !tried.contains($0) }) ?? order.first else {
             let isOffered = needed.map(view.offers) ?? true
-            return record.enter(hasEngine && isOffered ? .waitingForRoom : .waitingForEngine)
+            let link = view.missingLink(toAnyOf: view.peers.filter(isSuitable).map(\.id))
+            return record.change {
+                $0.termState.phase = hasEngine && isOffered ? .waitingForRoom : .waitingForEngine
+                if link != nil || $0.termState.reason.code == .waitingForLink {
+                    $0.termState.reason = link ?? .none
+                }
+            }
         }
         tried = (tried + [node]).suffix(max(1, order.count - 1))
         asked = Asked(node: node, since: now, last: now)

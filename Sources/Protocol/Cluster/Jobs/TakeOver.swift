@@ -1,6 +1,6 @@
 /// Monitors a job's coordinator and decides when this node takes over. The nodes with a replica of the job's
 /// record act on a timeout, without waiting for membership, because a wrong takeover is cheap. Other nodes
-/// act only if the coordinator and those nodes are all dead (Jobs.md, Taking over).
+/// act only if the coordinator and those nodes are all dead or cut off (Jobs.md, Taking over).
 public struct TakeOver: Equatable, Sendable {
     static let silence = Span.seconds(3)
     /// Each further candidate waits this much longer, so that only one takes over.
@@ -11,6 +11,8 @@ public struct TakeOver: Equatable, Sendable {
     static let retry = Span.seconds(3)
     /// An extra wait for unknown nodes, which may be alive although a newly started node has not met them.
     static let unseenDelay = Span.seconds(3)
+    /// An extra wait for live nodes that are cut off, because the node in between may only be restarting.
+    static let cutOffDelay = Span.seconds(10)
 
     /// An action for the node to perform.
     public enum Action: Equatable, Sendable {
@@ -27,7 +29,7 @@ public struct TakeOver: Equatable, Sendable {
         case waiting(until: Instant)
         /// Other nodes are probing the coordinator for us. Any answer cancels the takeover.
         case probing(until: Instant)
-        /// Coordinator and record replicas are dead in our view.
+        /// Coordinator and record replicas are dead or cut off in our view.
         case lastResort(until: Instant)
     }
 
@@ -101,16 +103,16 @@ public struct TakeOver: Equatable, Sendable {
         _ header: JobHeader, _ view: PeerView, now: Instant
     ) -> [Action] {
         let responsibleNodes = [header.term.node] + header.termState.recordReplicas
-        guard !view.localPeer.isRenderOnlyGuest, responsibleNodes.allSatisfy({ !view.isAliveOrSuspect($0) })
-        else {
+        let present = responsibleNodes.filter(view.isAliveOrSuspect)
+        guard !view.localPeer.isRenderOnlyGuest, present.allSatisfy(view.isCutOff) else {
             state = .watching(since: now)
             return []
         }
         guard case .lastResort(let until) = state else {
             let rank = view.rank(for: header.id)
             let isUnseen = responsibleNodes.contains { view[$0] == nil }
-            let delay =
-                min(Self.rankDelay * rank, Self.longestDelay) + (isUnseen ? Self.unseenDelay : .zero)
+            let extraDelay: Span = !present.isEmpty ? Self.cutOffDelay : isUnseen ? Self.unseenDelay : .zero
+            let delay = min(Self.rankDelay * rank, Self.longestDelay) + extraDelay
             state = .lastResort(until: now + delay)
             return delay == .zero ? beginTakeover(now) : []
         }
