@@ -30,6 +30,8 @@ struct ReachabilityTests {
     func aNodeBehindMasqueradingProvidesScenesAndStoresAReplica() async throws {
         let network = try TestNetwork(2)
         try network.masquerade(1)
+        // The default address, [::], also has to work on a machine whose IPv6 is turned off.
+        if TestNetwork.hasIPv6 { try network.disableIPv6(at: 0) }
         let cluster = try LocalCluster(
             on: network, provider: 1, hasDefaultAddresses: true, columns: 1024, rows: 16)
         try await cluster.startAll()

@@ -67,6 +67,11 @@ final class TestNetwork: Sendable {
                 + ["add chain inet test in { type filter hook input priority 0; }"] + rules)
     }
 
+    /// Removes all IPv6 addresses of node `index`, as the usual way of turning IPv6 off does.
+    func disableIPv6(at index: Int) throws {
+        try ip("netns", "exec", names[index], "sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6")
+    }
+
     /// Stops dropping packets at node `index`.
     func heal(at index: Int) throws { try drop(at: index, []) }
 

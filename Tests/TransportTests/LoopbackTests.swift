@@ -75,6 +75,16 @@ import Testing
         await b.transport.shutDown()
     }
 
+    /// The name localhost usually has the address ::1 too, which the C library puts first.
+    @Test func aNameIsDialledOverIPv4First() async throws {
+        let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2, listen: "[::]:0"))
+        a.transport.dial(1, Address("localhost:\(b.port)"))
+        let seen = try await b.first("link") { if case .linkUp(let up) = $0 { up.seenAt } else { nil } }
+        #expect(seen.text.hasPrefix("127.0.0.1:"))
+        await a.transport.shutDown()
+        await b.transport.shutDown()
+    }
+
     @Test func dialsFailWithTheirReason() async throws {
         let (a, b) = (try await LoopbackNode(1), try await LoopbackNode(2))
         let stranger = try await LoopbackNode(3, Fixture.tableB)

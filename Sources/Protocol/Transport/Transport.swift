@@ -105,13 +105,13 @@ public final class Transport: Sendable {
         while true {
             triesLeft -= 1
             do {
-                let listener = try await bindLinks(host, requestedPort)
+                let listener = try await bindLinks(Self.localAddress(host, requestedPort))
                 guard let port = listener.localAddress?.port else {
                     throw ListenFailure(
                         description: "cannot listen on \(options.listen): the socket has no port")
                 }
                 do {
-                    let datagrams = try await bindDatagrams(host, port)
+                    let datagrams = try await bindDatagrams(Self.localAddress(host, port))
                     state.withLock {
                         $0.listener = listener
                         $0.datagrams = datagrams
@@ -127,7 +127,12 @@ public final class Transport: Sendable {
         }
     }
 
-    private func bindLinks(_ host: String, _ port: Int) async throws -> any Channel {
+    /// An IP address is not passed to the resolver, which rejects "::" on a machine without IPv6 addresses.
+    private static func localAddress(_ host: String, _ port: Int) throws -> SocketAddress {
+        try SocketAddress.literal(host, port: port) ?? .makeAddressResolvingHost(host, port: port)
+    }
+
+    private func bindLinks(_ address: SocketAddress) async throws -> any Channel {
         try await ServerBootstrap(group: mainGroup, childGroup: group)
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -135,14 +140,14 @@ public final class Transport: Sendable {
             .childChannelOption(.writeBufferWaterMark, value: waterMark)
             .childChannelOption(.recvAllocator, value: readAllocator)
             .childChannelInitializer { channel in self.accept(channel) }
-            .bind(host: host, port: port).get()
+            .bind(to: address).get()
     }
 
-    private func bindDatagrams(_ host: String, _ port: Int) async throws -> any Channel {
+    private func bindDatagrams(_ address: SocketAddress) async throws -> any Channel {
         try await DatagramBootstrap(group: mainGroup)
             .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 2048))
             .channelInitializer { channel in channel.pipeline.addHandler(self.port) }
-            .bind(host: host, port: port).get()
+            .bind(to: address).get()
     }
 
     private var waterMark: ChannelOptions.Types.WriteBufferWaterMark {
@@ -208,7 +213,9 @@ public final class Transport: Sendable {
             guard let (host, port) = address.hostAndPort else {
                 return self.connections.dialFailed(number, .unresolved(address.text))
             }
-            let connected = ClientBootstrap(group: self.group)
+            let loop = self.group.next()
+            let connected = ClientBootstrap(group: loop)
+                .resolver(HostResolver(loop: loop))
                 .connectTimeout(.nanoseconds(seconds: self.options.limits.connect))
                 .channelOption(.tcpOption(.tcp_nodelay), value: 1)
                 .channelOption(.writeBufferWaterMark, value: self.waterMark)

@@ -1,4 +1,5 @@
 import Cluster
+import Glibc
 import NIOCore
 import NIOPosix
 
@@ -41,12 +42,15 @@ final class NameCache {
         case .known, nil: break
         }
         guard let (host, port) = address.hostAndPort else { return use(nil) }
-        if let literal = Self.literal(host, port) {
+        if let literal = SocketAddress.literal(host, port: port) {
             return remember(literal.usable(from: family), address, use)
         }
         evictIfFull(now)
         entries[address] = .resolving([use])
-        let found = pool.runIfActive(eventLoop: loop) { try Self.lookUp(host, port, family) }
+        let found = pool.runIfActive(eventLoop: loop) {
+            // A datagram goes to one address only, so it must be of an IP version that this machine has.
+            SocketAddress.lookUp(host, port: port, flags: AI_ADDRCONFIG).first?.usable(from: family)
+        }
         found.assumeIsolated().whenComplete { result in
             let socket: SocketAddress? = if case .success(let socket) = result { socket } else { nil }
             guard case .resolving(let callers) = self.entries[address] else { return }
@@ -81,18 +85,4 @@ final class NameCache {
         }
     }
 
-    private static func literal(_ host: String, _ port: Int) -> SocketAddress? {
-        do {
-            return try SocketAddress(ipAddress: host, port: port)
-        } catch {
-            return nil
-        }
-    }
-
-    /// Calls getaddrinfo, which may block for seconds.
-    private static func lookUp(_ host: String, _ port: Int, _ family: NIOBSDSocket.ProtocolFamily)
-        throws -> SocketAddress?
-    {
-        try SocketAddress.makeAddressResolvingHost(host, port: port).usable(from: family)
-    }
 }
