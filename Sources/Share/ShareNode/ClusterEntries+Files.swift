@@ -56,7 +56,11 @@ extension ClusterEntries {
     /// Fetches the missing files for which this node is a replica node.
     func fetchMissingReplicas() {
         let liveNodes = members() + [localID]
-        var missing = Set(referencedFiles().filter { !files.has($0) && isReplicaNode($0, among: liveNodes) })
+        let lastChoice = guestsAndDialOnlyNodes()
+        var missing = referencedFiles().filter {
+            !files.has($0)
+                && Self.replicaNodes(of: $0, among: liveNodes, lastChoice: lastChoice).contains(localID)
+        }
         for node in liveNodes.shuffled() where node != localID && !missing.isEmpty && !stopSignal.isSet {
             do {
                 let batch = Array(missing.prefix(EntryPeerRequest.maxNames))
@@ -91,14 +95,18 @@ extension ClusterEntries {
         return unconfirmed.isEmpty
     }
 
-    /// Whether this node is one of the file's replica nodes.
-    private func isReplicaNode(_ digest: ContentHash, among liveNodes: [NodeID]) -> Bool {
-        func rank(_ node: NodeID) -> [UInt8] {
-            Blake2b.digest(Array("\(node)".utf8), digest.bytes, size: 16)
+    /// Returns the nodes that are to store a file.
+    ///
+    /// - Parameter lastChoice: the guests, which have no data share, and the dial-only nodes, which cannot
+    ///   fetch files from each other.
+    static func replicaNodes(of digest: ContentHash, among nodes: [NodeID], lastChoice: Set<NodeID>)
+        -> [NodeID]
+    {
+        let ranked = nodes.map { node -> (node: NodeID, rank: [UInt8]) in
+            let hash = Blake2b.digest(Array("\(node)".utf8), digest.bytes, size: 16)
+            return (node, [lastChoice.contains(node) ? 1 : 0] + hash)
         }
-        let localRank = rank(localID)
-        return liveNodes.count { $0 != localID && rank($0).lexicographicallyPrecedes(localRank) }
-            < Self.replicaCount
+        return ranked.sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.prefix(replicaCount).map(\.node)
     }
 
     private func referencedFiles() -> Set<ContentHash> {

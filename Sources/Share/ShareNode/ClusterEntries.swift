@@ -95,6 +95,7 @@ public final class ClusterEntries: NodeExtension {
     let peers: any PeerFiles
     /// The other members that are alive.
     let members: @Sendable () -> [NodeID]
+    let guestsAndDialOnlyNodes: @Sendable () -> Set<NodeID>
     let limits: Limits
     let clock: NodeClock
     let logger: Logger
@@ -127,6 +128,7 @@ public final class ClusterEntries: NodeExtension {
         clock = node.clock
         reconciliation = Mutex(Reconciliation(last: node.clock.now))
         self.members = { members().filter { $0 != nodeID } }
+        guestsAndDialOnlyNodes = node.guestsAndDialOnlyNodes
         files = try EntryFiles(folder)
         uploads = try UploadStore(folder + "/uploads", beside: files, limits: limits, clock: node.clock)
         let journal = try EntryJournal(folder + "/entries.log")

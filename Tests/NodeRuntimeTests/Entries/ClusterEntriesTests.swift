@@ -31,6 +31,15 @@ import Writers
         }
     }
 
+    @Test func guestsAndDialOnlyNodesAreTheLastChoiceForAFile() {
+        let nodes = (1...6).map { NodeID(short: $0) }
+        for byte in UInt8(0)..<8 {
+            let chosen = ClusterEntries.replicaNodes(
+                of: ContentHash(of: [byte]), among: nodes, lastChoice: Set(nodes.dropFirst()))
+            #expect(chosen.count == 2 && chosen.first == nodes[0])
+        }
+    }
+
     @Test(.timeLimit(.minutes(2))) func aWriteIsOnTwoDisksAndSoonOnAll() async throws {
         let group = try NodeGroup()
         for name in ["a", "b", "c"] { try await group.start(name) }

@@ -127,10 +127,26 @@ extension NodeLoop {
     }
 
     /// Returns the live members, or nil if the protocol's thread does not respond, as during shutdown.
+    ///
+    /// It leaves out those that are not connected to this node and share no scenes, so that no search for a
+    /// scene waits for them.
     func knownLiveMembers() -> [NodeID]? {
         readStateBlocking(within: .seconds(5)) { node in
-            node.membership.table.rows.filter { $0.status == .alive }.map(\.id)
+            node.membership.table.rows.filter { row in
+                row.status == .alive
+                    && (node.membership.isConnected(to: row.id) || row.record.claim.engine?.sceneRoots != [])
+            }.map(\.id)
         }
+    }
+
+    /// Returns the guests and the dial-only nodes, which may include this one, or none on a timeout.
+    func guestsAndDialOnlyNodes() -> Set<NodeID> {
+        readStateBlocking(within: .seconds(5)) { node in
+            let records =
+                node.membership.table.rows.map(\.record) + [node.membership.record].compactMap(\.self)
+            return Set(
+                records.filter { $0.isGuest || $0.claim.engine?.reachability?.isDialOnly == true }.map(\.id))
+        } ?? []
     }
 
     /// Returns the live members, or none on a timeout, for callers that only look for a peer to ask.

@@ -147,6 +147,7 @@ extension NodeSetup {
         let nodeExtension = try makeExtension?(
             ExtensionContext(
                 localID: resources.localID, folder: data, peers: resources.peers, members: loop.liveMembers,
+                guestsAndDialOnlyNodes: loop.guestsAndDialOnlyNodes,
                 clock: clock, logger: logger))
         let live = LiveJobs(
             localID: resources.localID, contents: shell.contents, histories: shell.histories, clock: clock)

@@ -29,6 +29,8 @@ package struct ExtensionContext: Sendable {
     package let peers: any PeerFiles
     /// Members that are alive.
     package let members: @Sendable () -> [NodeID]
+    /// The nodes that are the last choice for storing a replica, which may include this one.
+    package let guestsAndDialOnlyNodes: @Sendable () -> Set<NodeID>
     package let clock: NodeClock
     package let logger: Logger
 }
