@@ -55,6 +55,19 @@ import Wire
         #expect(await asking.value)
     }
 
+    @Test(.timeLimit(.minutes(1))) func aRequestToAnUnconnectedNodeFailsWithTheReason() async throws {
+        let (client, dials) = client(linkPatience: .seconds(3600))
+        let asking = Task.detached { [unresponsive] () -> BulkFailure? in
+            do { _ = try client.bytes(.question(.node), from: unresponsive, limit: 1) } catch {
+                return error as? BulkFailure
+            }
+            return nil
+        }
+        try await eventually("the client dials") { dials.count > 0 }
+        client.linkIsImpossible(unresponsive)
+        #expect(await asking.value == .notConnected(unresponsive))
+    }
+
     /// A node that was restarted is asked again at once.
     @Test func aNodeThatIsBackIsDialledAgain() {
         let (client, dials) = client(linkPatience: .zero)

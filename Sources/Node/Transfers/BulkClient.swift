@@ -217,6 +217,12 @@ package final class BulkClient: PeerFiles, Sendable {
         pendingDial?.resolve(.failure(isLost ? LostLink() : BulkFailure.unreachable(node)))
     }
 
+    /// Fails the requests that wait for a link to a node, because neither node can dial the other.
+    package func linkIsImpossible(_ node: NodeID) {
+        let pendingDial = state.withLock { $0.dialling.removeValue(forKey: node) }
+        pendingDial?.resolve(.failure(BulkFailure.notConnected(node)))
+    }
+
     /// Applies a change of a member's state. Pending requests to a dead node fail at once, because they would
     /// otherwise wait until its link times out.
     package func memberChanged(_ node: NodeID, to standing: MemberStatus) {

@@ -5,6 +5,8 @@ package import Wire
 public enum BulkFailure: Error, Equatable, CustomStringConvertible {
     /// The node cannot be reached, or the connection broke during the transfer.
     case unreachable(NodeID)
+    /// The node is alive, but neither it nor this node can dial the other.
+    case notConnected(NodeID)
     /// The node does not have the requested item.
     case absent(NodeID)
     /// The item exceeds the size limit.
@@ -15,6 +17,7 @@ public enum BulkFailure: Error, Equatable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .unreachable(let node): "node \(node) cannot be reached"
+        case .notConnected(let node): "there is no connection to node \(node); `arbutus members` says why"
         case .absent(let node): "node \(node) does not have it"
         case .tooLarge(let node): "node \(node) sent too much data"
         case .refused(let node, let reason): "node \(node) refused: \(reason)"

@@ -193,6 +193,10 @@ package final class PeerScenes: PeerFileSource {
             throw note(
                 "cannot read scenes of node \(remote.node): the node cannot be reached; start it again, or "
                     + "wait for it to return", remote, .unreachable)
+        } catch BulkFailure.notConnected {
+            throw note(
+                "cannot read scenes of node \(remote.node): node \(localID) has no connection to it; "
+                    + "`arbutus members` says why", remote, .unreachable)
         } catch BulkFailure.absent {
             throw note(
                 "\(what): the file is no longer below that node's scene_roots; restore the file, or add its "

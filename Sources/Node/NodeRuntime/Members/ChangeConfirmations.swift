@@ -72,7 +72,10 @@ public struct ChangeConfirmations: Sendable {
             }
         }
         guard let members = expected else { throw ChangeNotStored("node \(local) is busy; try again") }
-        let asked = [local] + members.filter(\.status.isPresent).map(\.record.id)
+        let present = members.filter(\.status.isPresent).map(\.record.id)
+        // A node that is not connected cannot answer, so it is reported without a wait.
+        let connected = loop.readStateBlocking { node in present.filter(node.membership.isConnected(to:)) }
+        let asked = [local] + (connected ?? present)
         let statuses = Monitor(Statuses())
         let isOver = Monitor(false)
         defer { isOver.withLock { $0 = true } }

@@ -145,6 +145,7 @@ final class NodeNetwork: Sendable {
                 }
             case .dialBack: links.send(.dialling(.dialBack), to: peer)
             case .later: bulk.linkFailed(peer, isLost: true)
+            case .impossible where !node.membership.isConnected(to: peer): bulk.linkIsImpossible(peer)
             case .impossible: bulk.linkFailed(peer)
             }
         }

@@ -133,10 +133,13 @@ private struct SeedCheck {
             return SeedFinding(isWarning: false, text: "connections to and from the seed \(seed) work")
         }
         let reason = outcome.failure ?? "another node answers there"
+        let isLinkLocal = outcome.address.hasPrefix("[fe80:")
         let advice =
             "; the node can work as a dial-only node, but to let other nodes connect, "
-            + remedy(for: Address(outcome.address))
-            + (setup.advertise == nil ? "" : ", or correct cluster.advertise")
+            + (isLinkLocal
+                ? "set cluster.advertise to an address that is not link-local"
+                : remedy(for: Address(outcome.address))
+                    + (setup.advertise == nil ? "" : ", or correct cluster.advertise"))
         return SeedFinding(
             isWarning: true,
             text: "the seed \(seed) cannot connect to this machine at \(outcome.address): \(reason)"
@@ -168,8 +171,8 @@ private struct SeedCheck {
                 + "file from a node of that cluster"
         case .refused, .timedOut, .unreachable:
             text =
-                "\(problem): \(failure); start the node there, and open TCP and UDP port \(seed.port ?? 0) "
-                + "on that machine"
+                "\(problem): \(failure); start the node there, open TCP and UDP port \(seed.port ?? 0) on "
+                + "that machine, and allow outgoing connections to it on this one"
         default: text = "\(problem): \(failure)"
         }
         return SeedFinding(isWarning: true, text: text)

@@ -58,7 +58,7 @@ public struct TaskVerifier: Sendable {
         let capableNodes = await node.loop.readState { node in
             (node.jobs?.view.peers ?? []).filter { peer in
                 peer.status == .alive && peer.fingerprint == header.termState.fingerprint
-                    && tasks?.canRun(on: peer) != false
+                    && tasks?.canRun(on: peer) != false && node.membership.isConnected(to: peer.id)
             }.map(\.id)
         }
         guard capableNodes.contains(where: { $0 != node.id }) else {

@@ -2,7 +2,7 @@ package import Cluster
 
 /// A snapshot of the cluster's members and capacity, for planning a job and writing its summary.
 package struct ClusterOutline: Sendable {
-    /// The other live nodes that run this engine.
+    /// The other live nodes that run this engine and are connected to this node.
     let helpers: [NodeID]
     /// The total task slots of the live nodes with this node's engine (program and library versions).
     let slots: Int
@@ -14,7 +14,8 @@ package struct ClusterOutline: Sendable {
         let compatible = view.peers.filter {
             view.isAlive($0.id) && $0.fingerprint == view.localPeer.fingerprint
         }
-        helpers = compatible.filter { $0.id != view.localPeer.id }.map(\.id).sorted()
+        helpers = compatible.filter { $0.id != view.localPeer.id && view.isConnected($0.id) }.map(\.id)
+            .sorted()
         slots = compatible.reduce(0) { $0 + $1.slots }
         names = Dictionary(
             node.membership.table.rows.map { ($0.id, $0.record.claim.name) } + [
