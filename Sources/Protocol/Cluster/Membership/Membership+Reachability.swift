@@ -38,7 +38,11 @@ extension Membership {
     /// Chooses present members at random among those that are connected to this node and to `target`.
     mutating func chooseConnected(_ count: Int, besides target: NodeID? = nil) -> [Int] {
         guard dials.hasFaults else { return table.choose(count, excluding: target, &generator) }
-        let ends = [localNetworkNode] + [target.flatMap { table[$0]?.networkNode }].compactMap(\.self)
+        // A firewalled node of release 0.6.0 is connected to nobody, but answers those that it has contacted.
+        let other = target.flatMap { table[$0] }.flatMap {
+            $0.record.reachability == nil ? nil : $0.networkNode
+        }
+        let ends = [localNetworkNode] + [other].compactMap(\.self)
         let connected = table.ring.map(Int.init).filter { slot in
             let row = table.rows[slot]
             return row.status.isPresent && row.id != target && ends.allSatisfy(row.networkNode.isConnected)
