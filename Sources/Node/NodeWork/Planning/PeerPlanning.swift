@@ -14,7 +14,12 @@ package struct PeerPlanning: PlanningPeers {
     /// The timeout for asking which files nodes have. Slower nodes check when they receive the plan.
     private static let surveyTime = Duration.milliseconds(1500)
 
+    /// A link whose first measurement takes longer than this is taken to be slow.
+    private static let measuringTime = Duration.milliseconds(200)
+
     private let scenes: SceneLocator
+    private let outline: ClusterOutline?
+    private let began: NodeClock.Instant
     package let nodes: [String]
     private let sampled = Monitor<[PlanningDownload]>([])
 
@@ -23,13 +28,30 @@ package struct PeerPlanning: PlanningPeers {
 
     package init(_ scenes: SceneLocator) {
         self.scenes = scenes
-        nodes = scenes.cluster()?.helpers.map(\.description) ?? []
+        outline = scenes.cluster()
+        began = scenes.clock.now
+        nodes = outline?.helpers.map(\.description) ?? []
+    }
+
+    /// Returns whether a node is behind a slow link, so that its help would delay the plan.
+    private func isFar(_ name: String) -> Bool {
+        guard let node = NodeID(name) else { return false }
+        var outline = outline
+        if outline?.unmeasuredHelpers.contains(node) == true { outline = scenes.cluster() }
+        while outline?.unmeasuredHelpers.contains(node) == true {
+            guard scenes.clock.now - began < Self.measuringTime else { return true }
+            scenes.clock.block(for: .milliseconds(25))
+            outline = scenes.cluster()
+        }
+        return outline?.slowHelpers.contains(node) == true
     }
 
     package func run(_ batch: PlanningBatch, on node: String, shouldContinue: (PlanningProgress?) -> Bool)
         -> PlanningBatch
         .Answer?
     {
+        // A batch without a probe is for the node's own files, which it reads faster than any other node.
+        guard batch.probe == nil || !isFar(node) else { return nil }
         let ticket = UInt64.random(in: 0 ... .max)
         var answer = ask(.start(ticket: ticket, batch), node)
         var lastProgress = scenes.clock.now
@@ -54,7 +76,8 @@ package struct PeerPlanning: PlanningPeers {
 
     /// Returns, for each file, the nodes that would read it from their own disks.
     func readers(of files: [SourceFile]) -> [Set<UInt64>] {
-        let answers = Monitor(["\(scenes.localID)": files.map(scenes.readsLocally)])
+        let own = files.map(scenes.readsLocally)
+        let answers = Monitor(["\(scenes.localID)": own])
         let threads = TransferQueue(atOnce: min(nodes.count, 32))
         defer { threads.close() }
         for node in nodes {
@@ -63,7 +86,11 @@ package struct PeerPlanning: PlanningPeers {
                 answers.change { $0[node] = found }
             }
         }
-        _ = scenes.clock.wait(on: answers, atMost: Self.surveyTime) { $0.count > nodes.count ? true : nil }
+        // Far nodes get ranges of tasks only if they have files that the near ones lack.
+        let awaited = own.contains(false) ? nodes : nodes.filter { !isFar($0) }
+        _ = scenes.clock.wait(on: answers, atMost: Self.surveyTime) { answers in
+            awaited.allSatisfy { answers[$0] != nil } ? true : nil
+        }
         let found = answers.withLock { $0 }.filter { $1.count == files.count }
         return files.indices.map { file in Set(found.compactMap { $1[file] ? NodeID($0)?.short : nil }) }
     }

@@ -50,6 +50,9 @@ extension PeerView {
     /// Returns whether the link to a node is slow, or is being measured for the first time.
     public func isSlow(_ id: NodeID) -> Bool { linkRates.slow[id] != nil }
 
+    /// Returns whether the first measurement of the link to a node is under way.
+    public func isBeingMeasured(_ id: NodeID) -> Bool { linkRates.slow[id]?.bytesPerSecond == 0 }
+
     /// Returns those of `candidates` that are connected to more live nodes than this one is.
     func betterConnected(among candidates: [Peer]) -> [NodeID] {
         guard hasNetworkFaults else { return [] }
