@@ -22,6 +22,8 @@ extension Membership {
         if dials.seenElsewhere.updateValue(elsewhere, forKey: row.id) != elsewhere {
             doubtAddress(of: row.id)
         }
+        // Probes go to the old address, so this datagram has to show that the member is alive.
+        probeEnded(of: row.id, isAnswered: true)
     }
 
     /// Returns the address at which a member may listen if that of its record fails. A member that has moved
