@@ -1,4 +1,5 @@
 import Cluster
+import Logging
 import Synchronization
 import TestClock
 import TestSupport
@@ -26,7 +27,9 @@ import Wire
         }
 
         func makeGauge() -> LinkGauge {
-            LinkGauge(self, clock: time.clock) { [self] node, link in
+            LinkGauge(
+                self, clock: time.clock, logger: Logger(label: "gauge") { _ in SwiftLogNoOpLogHandler() }
+            ) { [self] node, link in
                 reports.withLock { $0[node] = .some(link) }
             }
         }
@@ -68,13 +71,15 @@ import Wire
     @Test func samplesOfASlowLinkGrowUntilTheyShowItsRate() throws {
         let peers = Peers(roundTrip: 0.04, rate: 1.25e6)
         let link = try #require(try measure(peers))
-        #expect((1.1e6...1.25e6).contains(link.bytesPerSecond))
+        #expect(abs(link.bytesPerSecond - 1.25e6) < 1e3)
         #expect(abs(link.roundTrip.seconds - 0.04) < 1e-6)
-        #expect(peers.served.withLock { $0 } == [0, 0, 256, 256, 512])
+        #expect(peers.served.withLock { $0 } == [0, 0, 256, 0, 256, 0, 512])
     }
 
-    @Test func latencyAloneDoesNotMakeALinkSlow() throws {
-        let link = try #require(try measure(Peers(roundTrip: 0.08, rate: 100e6)))
+    /// The second case is a network of 100 Mb/s between nodes that are short of CPU time.
+    @Test(arguments: [(0.08, 100e6), (0.3, 11.8e6)])
+    func latencyAloneDoesNotMakeALinkSlow(roundTrip: Double, rate: Double) throws {
+        let link = try #require(try measure(Peers(roundTrip: roundTrip, rate: rate)))
         #expect(link.bytesPerSecond >= LinkRates.fastEnough)
     }
 

@@ -1,4 +1,6 @@
 package import Cluster
+package import Logging
+import Synchronization
 package import Threads
 import Wire
 
@@ -13,20 +15,27 @@ package final class LinkGauge: Sendable {
     private static let headStart = Duration.milliseconds(100)
     /// A sample that takes this long shows the link's speed. A shorter one may show only its latency.
     private static let longEnough = Duration.milliseconds(400)
+    /// It must also take this many round trips, which are long if one of the nodes is short of CPU time.
+    private static let minRoundTrips = 4
 
     private let peers: any PeerFiles
     private let clock: NodeClock
+    private let logger: Logger
     private let report: @Sendable (NodeID, LinkMeasure?) -> Void
+    /// The nodes whose links were slow when they were last measured.
+    private let slowNodes = Mutex<Set<NodeID>>([])
     private let turns = TransferQueue(atOnce: 1)
     private let firstSamples = TransferQueue(atOnce: 6)
     private let slowTurns = TransferQueue(atOnce: 1)
 
     /// - Parameter report: receives the outcome of each measurement, or nil if it has failed.
     package init(
-        _ peers: any PeerFiles, clock: NodeClock, report: @escaping @Sendable (NodeID, LinkMeasure?) -> Void
+        _ peers: any PeerFiles, clock: NodeClock, logger: Logger,
+        report: @escaping @Sendable (NodeID, LinkMeasure?) -> Void
     ) {
         self.peers = peers
         self.clock = clock
+        self.logger = logger
         self.report = report
     }
 
@@ -54,8 +63,21 @@ package final class LinkGauge: Sendable {
         else { return report(node, nil) }
         let first = LinkMeasure(
             roundTrip: .seconds(roundTrip / .seconds(1)), bytesPerSecond: Self.rate(Self.firstSample, took))
-        guard first.bytesPerSecond < LinkRates.fastEnough else { return report(node, first) }
-        slowTurns.add { [self] in report(node, improved(first, of: node)) }
+        guard first.bytesPerSecond < LinkRates.fastEnough else { return finish(node, first) }
+        slowTurns.add { [self] in finish(node, improved(first, of: node)) }
+    }
+
+    /// Reports a measurement, and logs it if the link has become slow or has stopped being so.
+    private func finish(_ node: NodeID, _ link: LinkMeasure) {
+        let isSlow = link.bytesPerSecond < LinkRates.fastEnough
+        if slowNodes.withLock({ isSlow ? $0.insert(node).inserted : $0.remove(node) != nil }) {
+            let rate = "\(max(1, Int((link.bytesPerSecond * 8e-6).rounded()))) Mb/s"
+            logger.info(
+                isSlow
+                    ? "the link to node \(node) is slow (about \(rate)); it gets only tasks with little data"
+                    : "the link to node \(node) is no longer slow")
+        }
+        report(node, link)
     }
 
     /// Measures with growing samples. Other traffic and a busy processor only ever lower a rate, so the best
@@ -65,9 +87,15 @@ package final class LinkGauge: Sendable {
         var count = Self.firstSample
         // A link on which the first sample took seconds is too slow to spend more on it.
         guard first.bytesPerSecond > Double(count) / 2 else { return best }
-        while count <= BulkRequest.sampleLimit, let took = time(count, from: node) {
-            best.bytesPerSecond = max(best.bytesPerSecond, Self.rate(count, took))
-            guard best.bytesPerSecond < LinkRates.fastEnough, took < Self.longEnough else { break }
+        while count <= BulkRequest.sampleLimit, let roundTrip = time(0, from: node),
+            let took = time(count, from: node)
+        {
+            best.roundTrip = min(best.roundTrip, .seconds(roundTrip / .seconds(1)))
+            // Round trips vary, so one accounts for at most half of a sample's time.
+            best.bytesPerSecond = max(best.bytesPerSecond, Self.rate(count, max(took - roundTrip, took / 2)))
+            guard best.bytesPerSecond < LinkRates.fastEnough,
+                took < max(Self.longEnough, roundTrip * Self.minRoundTrips)
+            else { break }
             count *= 2
         }
         return best

@@ -48,7 +48,7 @@ final class NodeNetwork: Sendable {
         let network = LateReference<NodeNetwork>()
         let meter = LinkMeter(clock: clock) { loop.post(.job(.linkMeasured($0))) }
         bulk = BulkClient(tally: tally, meter: meter, clock: clock) { network.target?.dialBulk($0) }
-        gauge = LinkGauge(bulk, clock: clock) { loop.post(.job(.linkRated($0, $1))) }
+        gauge = LinkGauge(bulk, clock: clock, logger: logger) { loop.post(.job(.linkRated($0, $1))) }
         uplink = UplinkWatch(clock: clock, logger: logger) { loop.post(.job(.saturated($0))) }
         let members = Set(storage.persisted.peers.map(\.id))
         knownMembers = Mutex(members)
