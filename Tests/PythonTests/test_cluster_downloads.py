@@ -1,12 +1,13 @@
 """Tests that a cluster takes little more from a server than one process does."""
 
+import re
 import shutil
 
 import numpy as np
 import pytest
 import rasterio
 from cluster import until
-from rain_jobs import RAIN, Nodes, assert_same_files, call, empty
+from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, write_rain
 from server_case import Server
 
 pytestmark = pytest.mark.short
@@ -44,3 +45,19 @@ def test_tasks_get_the_samples_from_the_node_that_planned(tmp_path, is_cache_los
         nodes.call("fetch", submitted, "--out", tmp_path / "together")
     assert_same_files(tmp_path / "alone", tmp_path / "together")
     assert server.bytes() / alone == pytest.approx(2 if is_cache_lost else 1, abs=0.1)
+
+
+def test_nodes_exchange_the_blocks_that_their_tasks_share(tmp_path):
+    server = Server(write_rain(tmp_path / "served", 1, 1024))
+    # The area begins inside a block, and planning reads only an overview.
+    job = [f"{server.url}/rain_2020-01-01.tif", *RAIN, "--crs", "EPSG:32634"]
+    call("run", *job, "--out", tmp_path / "alone", "--store", tmp_path / "store")
+    alone = server.bytes()
+    hold = tmp_path / "hold"
+    hold.write_text("2")
+    with Nodes(tmp_path, 2, empty(tmp_path), {0: {"ARBUTUS_HOLD": str(hold)}}) as nodes:
+        nodes.call("fetch", nodes.submit(*job, "--watch").split()[0], "--out", tmp_path / "together")
+        metrics = nodes.read("/metrics", 0) + nodes.read("/metrics", 1)
+    assert_same_files(tmp_path / "alone", tmp_path / "together")
+    assert re.search(r'arbutus_received_bytes_total{kind="scene"} [1-9]', metrics)
+    assert server.bytes() / alone < 1.1

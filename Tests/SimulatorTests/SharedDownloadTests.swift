@@ -23,10 +23,14 @@ import Testing
         return outcome
     }
 
-    @Test(arguments: [4, 13, 64]) func eachBlockIsDownloadedOnce(blocks: Int) throws {
+    @Test(arguments: [16, 64]) func fewBlocksAreNeededOnTwoNodes(blocks: Int) throws {
         let outcome = outcome(blocks: blocks)
-        #expect(outcome.downloadedBytes == blocks * blockBytes)
-        #expect(try #require(outcome.computing).seconds < Double((blocks + 7) / 8) * 2 + 1)
+        #expect(outcome.downloadedBytes * 10 <= blocks * blockBytes * 11)
+        #expect(try #require(outcome.computing).seconds < Double(blocks / 8) * 2 + 1)
+    }
+
+    @Test func fourBlocksKeepEightNodesBusy() throws {
+        #expect(try #require(outcome(blocks: 4).computing).seconds < 1.9)
     }
 
     /// The slow node would need 100 s for the four tasks of its first block.

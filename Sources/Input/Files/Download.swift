@@ -50,6 +50,11 @@ package final class Download: Sendable {
 
     func has(_ bytes: Range<Int>) -> Bool { state.withLock { $0.pieces.missing(bytes).isEmpty } }
 
+    /// Returns whether some of these bytes are in flight.
+    func isFetching(_ bytes: Range<Int>) -> Bool {
+        state.withLock { !$0.inFlight.isDisjoint(RangeSet(bytes)) }
+    }
+
     /// Deletes all pieces, for when the server may have sent corrupt data.
     func discard() { for piece in pieces { piece.remove() } }
 
@@ -173,11 +178,16 @@ package final class Download: Sendable {
             }
             guard !claimedRange.isEmpty else { return first }
             defer { state.change { $0.inFlight.remove(contentsOf: claimedRange) } }
-            let part = PlanningDownload.firstPart(of: claimedRange, in: file, metadata)
-            let answer =
-                if let data = part.data {
-                    RemoteFile.RangeResponse(metadata: metadata, offset: part.bytes.lowerBound, data: data)
-                } else { try request(file, part.bytes) }
+            let answer: RemoteFile.RangeResponse
+            switch SharedDownloads.firstPart(of: claimedRange, in: file, metadata, waits: waits) {
+            case .atServer(let part): answer = try request(file, part)
+            case .received(let data):
+                answer = RemoteFile.RangeResponse(
+                    metadata: metadata, offset: claimedRange.lowerBound, data: Data(data))
+            case .pending(let part):
+                wanted.remove(contentsOf: part)
+                continue
+            }
             guard answer.metadata.hasRanges || answer.bytes.contains(claimedRange.lowerBound) else {
                 throw file.lacksRanges
             }

@@ -1,4 +1,5 @@
 package import Cluster
+import Files
 import Foundation
 package import Logging
 import Platform
@@ -93,6 +94,8 @@ package final class BulkServer: BulkReceiver, Sendable {
             sendItem(reader, request, stream)
         } catch let refusal as SceneRefusal {
             refuse(refusal, stream)
+        } catch is SharedDownloads.Pending {
+            sendReply(.refused(reason: "it is still downloading these bytes"), stream)
         } catch {
             logger.warning("cannot answer node \(link.peer.id): \(error)")
             link.close()

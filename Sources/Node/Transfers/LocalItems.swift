@@ -50,7 +50,7 @@ package struct LocalItems: Sendable {
 
     /// Finds an item, or nil if it is not here.
     ///
-    /// - Throws: `JournalError` when the journal cannot be read; `SceneRefusal`.
+    /// - Throws: `JournalError` when the journal cannot be read; `SceneRefusal`; `SharedDownloads.Pending`.
     func open(_ request: BulkRequest) throws -> Source? {
         switch request {
         case .content(let digest): return try journal.content(digest.bytes).map(Source.bytes)
@@ -71,7 +71,7 @@ package struct LocalItems: Sendable {
             }
             return .file(descriptor: file, offset: 0, length: Int(info.st_size))
         case .sceneRange(let address, let version, let offset, let count) where Location(address).isAtServer:
-            return PlanningDownload.cachedBytes(offset..<offset + count, of: address, version: version)
+            return try SharedDownloads.cachedBytes(offset..<offset + count, of: address, version: version)
                 .map(Source.bytes)
         case .sceneRange(let path, let version, let offset, let count):
             TaskHold.wait(in: "serving")

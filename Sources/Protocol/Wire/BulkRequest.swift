@@ -13,8 +13,9 @@ public indirect enum BulkRequest: Hashable, Sendable {
     case output(Digest)
     /// The metadata of a file or folder below the provider's scene roots.
     case sceneStatus(path: String)
-    /// A byte range of a scene file, if the file still has that version. Version 0 matches any.
-    /// For a file on a server, only cached bytes of exactly that version are sent (`PlanningDownload`).
+    /// A byte range of a scene file, if the file still has that version. Version 0 matches any. For a file on
+    /// a server, only cached bytes of exactly that version are sent, and the request is refused while they
+    /// are being downloaded (`SharedDownloads`).
     case sceneRange(path: String, version: UInt64, offset: Int, count: Int)
     /// The listing of a folder below the scene roots.
     case sceneFolder(path: String)

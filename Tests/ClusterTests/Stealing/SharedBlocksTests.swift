@@ -31,7 +31,7 @@ import Testing
 
     private func dealt(_ plan: JobPlan, nodes: UInt64 = 8) -> [TaskSet] {
         let offers = Offers.split(plan.all, of: plan, among: (1...nodes).map(node))
-        return BlockOffers.regroup(offers, of: plan) { _ in 1 }.map(\.tasks)
+        return BlockOffers.regroup(offers, of: plan).map(\.tasks)
     }
 
     /// Returns a node that was granted `tasks`, and has started the first at time 0.
@@ -42,9 +42,9 @@ import Testing
         return work
     }
 
-    private func stolen(from victim: ClaimedWork, at seconds: Double, secondsPerCost: Double = 1) -> TaskSet {
+    private func stolen(from victim: ClaimedWork, at seconds: Double) -> TaskSet {
         var victim = victim
-        let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: secondsPerCost)
+        let ask = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: 1)
         return victim.asked(ask, by: node(2), slots: 1, over: lan, now: at(seconds))
     }
 
@@ -58,11 +58,10 @@ import Testing
         let parts = [(set(0..<1, 2..<3), 2_000_000), (set(1..<2, 3..<4), 2_000_000), (set(0..<9), 1000)]
         let shared = SharedBlocks(parts.map { SharedBlocks.Part(tasks: $0, bytes: $1) }, taskCount: 4)
         #expect(shared?.groups == [set(0..<1, 2..<3), set(1..<2, 3..<4)])
-        #expect(shared?.bytes(of: set(0..<1, 2..<3)) == 2_001_000)
     }
 
     @Test func eachBlockGoesToOneNode() {
-        #expect(dealt(aligned(blocks: 4)) == [set(0..<4), set(4..<8), set(8..<12), set(12..<16)])
+        #expect(dealt(aligned(blocks: 4), nodes: 4) == [set(0..<4), set(4..<8), set(8..<12), set(12..<16)])
         let ranges = dealt(aligned(blocks: 13))
         #expect(ranges.count == 8)
         #expect(ranges.allSatisfy { [4, 8].contains($0.count) && $0.upper % 4 == 0 })
@@ -73,16 +72,10 @@ import Testing
         #expect(dealt(plan(8, readers: strips), nodes: 2) == strips)
     }
 
-    /// A cut between two rows repeats 9 of 81 blocks in the small job, and 49 of 2401 in the large one.
-    @Test(arguments: [(8, 2), (48, 8)])
-    func anOffsetAreaGoesToAsManyNodesAsTheAllowancePermits(side: Int, nodes: Int) throws {
-        let plan = offset(side: side)
-        let shared = try #require(plan.sharedBlocks)
-        let ranges = dealt(plan)
-        let bytes = ranges.reduce(0) { $0 + shared.bytes(of: $1) }
-        #expect(ranges.count == nodes)
-        #expect(ranges.reduce(TaskSet()) { $0.union($1) } == plan.all)
-        #expect(bytes * 100 <= shared.bytes(of: plan.all) * 116)
+    @Test func largeGroupsAreSplitSoThatEveryNodeWorks() {
+        for plan in [aligned(blocks: 4), offset(side: 8)] {
+            #expect(dealt(plan).map(\.count) == Array(repeating: plan.count / 8, count: 8))
+        }
     }
 
     @Test func noNodeIsMeasuredOnOneTaskOfABlock() {
@@ -93,29 +86,9 @@ import Testing
         #expect(offers.isEmpty)
     }
 
-    @Test func aVictimGivesOnlyBlocksThatItHasNotStarted() {
+    @Test func aVictimGivesWholeBlocksAsLongAsItHasAny() {
         let plan = aligned(blocks: 3)
         #expect(stolen(from: victim(plan.all, of: plan), at: 0.5) == set(8..<12))
-        #expect(stolen(from: victim(set(0..<4), of: plan), at: 0.5).isEmpty)
-    }
-
-    @Test func aHungVictimLosesTheRestOfItsBlock() {
-        let work = victim(set(0..<4), of: aligned(blocks: 3))
-        #expect(stolen(from: work, at: 2).isEmpty)
-        #expect(stolen(from: work, at: 4) == set(2..<4))
-    }
-
-    @Test func aVictimThatRunsOtherJobsLosesTheRestOfItsBlock() {
-        var work = victim(set(0..<4), of: aligned(blocks: 3))
-        _ = work.finished(result(0), now: at(1))
-        work.starvedSince = at(1)
-        #expect(stolen(from: work, at: 2).isEmpty)
-        #expect(!stolen(from: work, at: 5).isEmpty)
-    }
-
-    @Test func aBlockIsDownloadedAgainToSaveMinutes() {
-        let work = victim(set(0..<4), of: aligned(blocks: 3))
-        #expect(stolen(from: work, at: 20, secondsPerCost: 0).isEmpty)
-        #expect(stolen(from: work, at: 100, secondsPerCost: 0) == set(2..<4))
+        #expect(stolen(from: victim(set(0..<4), of: plan), at: 0.5).contains(TaskID(3)))
     }
 }

@@ -1,5 +1,5 @@
 import Basics
-import Plans
+package import Plans
 import Requests
 
 /// The predicted size of all source blocks on servers that exactly the same tasks read. A cluster uses it to
@@ -27,12 +27,16 @@ public struct DownloadEstimate: Codable, Hashable, Sendable {
         let tasks: [Int]
     }
 
+    /// Returns whether a plan reads blocks from servers, and is small enough for estimates.
+    package static func applies(to plan: MosaicPlan) -> Bool {
+        plan.tasks.count <= maxTasks && !plan.isFunctionOverview
+            && plan.scenes.contains { $0.allBands.contains { $0.file.blocks != nil } }
+    }
+
     /// Returns the estimates of a plan, ordered by their tasks. There are none if no two tasks share a block,
     /// or if the plan is very large.
     static func all(of plan: MosaicPlan) -> [DownloadEstimate] {
-        guard plan.tasks.count <= maxTasks, !plan.isFunctionOverview,
-            plan.scenes.contains(where: { $0.allBands.contains { $0.file.blocks != nil } })
-        else { return [] }
+        guard applies(to: plan) else { return [] }
         let stacks = stacks(of: plan)
         guard stacks.keys.reduce(0, { $0 + $1.tasks.count }) <= maxReads else { return [] }
         let areas = plan.tasks.map { task in

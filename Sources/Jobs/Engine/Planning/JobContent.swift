@@ -1,6 +1,6 @@
 import Basics
 import Blobs
-public import Files
+import Files
 public import Formats
 import Foundation
 public import Plans
@@ -26,8 +26,9 @@ public struct JobContent: Codable, Sendable {
     /// The signed paths of files on servers, keyed by unsigned address. They do not affect task keys.
     private let signed: [String: String]?
 
-    /// The samples of files on servers that nodes have downloaded for planning. They do not affect task keys.
-    public private(set) var samples: [PlanningDownload]?
+    /// The node that records who downloads which bytes of the files on servers. It is nil if each node
+    /// downloads for itself, and does not affect task keys.
+    public var downloadDirectory: UInt64?
 
     /// The division of a large mosaic into separate files (sheets), if any. `plan` is then the overview.
     public internal(set) var cut: SheetCut?
@@ -51,10 +52,6 @@ public struct JobContent: Codable, Sendable {
     public static let memoryPerByte = 5
     /// With fewer scenes, decoding all of them takes only milliseconds.
     public static let minCompactScenes = 128
-    /// Tasks download the samples again if these have fewer bytes in all.
-    private static let minSampleBytes = 1 << 20
-    /// Limits the files in `samples`, which take a few hundred bytes each.
-    private static let maxSampledFiles = 4096
 
     /// - Parameter signed: the signed paths of files on servers, by their addresses.
     public init(
@@ -78,21 +75,6 @@ public struct JobContent: Codable, Sendable {
 
     /// The nodes on whose disks any of the files are stored.
     public var allProviders: Set<UInt64> { Set(owners.values).union(usualOwner.map { [$0] } ?? []) }
-
-    /// Records the samples that this node and its helpers have downloaded for planning.
-    public mutating func recordSamples(on node: UInt64, and others: [PlanningDownload]) {
-        let addresses = plan.addresses
-        var own = PlanningDownload.all(of: addresses)
-        for index in own.indices { own[index].node = node }
-        setSamples(own + others, of: addresses)
-        if samples?.reduce(0, { $0 + $1.bytes }) ?? 0 < Self.minSampleBytes { samples = nil }
-    }
-
-    private mutating func setSamples(_ all: [PlanningDownload], of addresses: Set<String>) {
-        let files = all.isEmpty ? [] : Set(addresses.map(ServerFile.container))
-        let kept = all.filter { files.contains($0.address) }.prefix(Self.maxSampledFiles)
-        samples = kept.isEmpty ? nil : Array(kept)
-    }
 
     /// Returns the same content, which is encoded in the compact form (Jobs.md, Large plans).
     public func compacted() -> JobContent {
@@ -146,7 +128,7 @@ public struct JobContent: Codable, Sendable {
             request: request, plan: plan, fingerprint: fingerprint ?? self.fingerprint,
             owners: files.reduce(into: [:]) { $0[$1] = provider(of: $1) }, signed: signed ?? [:])
         content.inputs = inputs
-        content.setSamples(samples ?? [], of: files)
+        content.downloadDirectory = downloadDirectory
         return content
     }
 

@@ -364,7 +364,7 @@ public struct JobPlanner {
 
 extension MosaicPlan {
     /// The addresses of all files that the tasks read.
-    var addresses: Set<String> {
+    package var addresses: Set<String> {
         Set((scenes.flatMap(\.allBands) + auxiliaryBands).flatMap(\.files).map(\.address))
     }
 }

@@ -192,11 +192,9 @@ package final class PlanMaker: Sendable {
         if let (environment, warnings) = python {
             content = try content.applyingFunction(of: request, environment: environment, warnings: warnings)
         }
+        resources.scenes.downloads.adopt(&content, samples: helpers.downloads)
         guard content.plan.tasks.count > 1 else { return content }
         content.inputs = InputLocality(of: content, readers: helpers.readers)
-        if resources.scenes.members().contains(where: { $0 != resources.localID }) {
-            content.recordSamples(on: resources.localID.short, and: helpers.downloads)
-        }
         resources.scenes.warnOfUnshared(content.inputLocality, logger: resources.logger)
         return content
     }

@@ -187,7 +187,7 @@ package final class TaskRunner: Sendable {
         let loaded = try contents.plan(plan, of: job)
         _ = try loaded.renderPlan.memoryNeed.threads(within: resources.limits)
         let renderResources = pool.resources(seriesBytes: seriesBytes(for: loaded.renderPlan))
-        let sources = try resources.scenes.opener(of: loaded)
+        let sources = try resources.scenes.opener(of: loaded, sharesDownloads: true)
         return state.withLock { state in
             if let open = state[job]?.open, open.plan == plan { return open.job }
             let open = OpenJob(

@@ -21,10 +21,10 @@ package struct PeerPlanning: PlanningPeers {
     private let outline: ClusterOutline?
     private let began: NodeClock.Instant
     package let nodes: [String]
-    private let sampled = Monitor<[PlanningDownload]>([])
+    private let sampled = Monitor<[NodeID: [PlanningDownload]]>([:])
 
     /// The samples that the other nodes have downloaded for their batches.
-    var downloads: [PlanningDownload] { sampled.withLock { $0 } }
+    var downloads: [NodeID: [PlanningDownload]] { sampled.withLock { $0 } }
 
     package init(_ scenes: SceneLocator) {
         self.scenes = scenes
@@ -62,9 +62,8 @@ package struct PeerPlanning: PlanningPeers {
             let before = exchange(&answer, with: ask(.poll(ticket: ticket), node))
             if answer.progress != before.progress { lastProgress = scenes.clock.now }
         }
-        for var download in answer.batch?.downloads ?? [] {
-            download.node = NodeID(node)?.short ?? 0
-            sampled.withLock { $0.append(download) }
+        if let id = NodeID(node), let downloads = answer.batch?.downloads {
+            sampled.withLock { $0[id, default: []] += downloads }
         }
         return answer.batch
     }

@@ -17,6 +17,8 @@ enum PlanningQuestion: Codable {
     case shares(paths: [String])
     /// Asks which files the node would read from its own disk.
     case reads([SourceFile])
+    /// Asks the node that has planned a job from where to get bytes of a file on a server.
+    case download(DownloadDirectory.Question)
 }
 
 /// The peer's response. No field is set if the peer declines.
@@ -27,6 +29,7 @@ package struct PlanningAnswer: Codable {
     var stamp: DiskStamp?
     /// The result for each requested path or file.
     var found: [Bool]?
+    var download: DownloadDirectory.Answer?
 }
 
 extension PeerFiles {

@@ -49,6 +49,7 @@ package final class PlanningService: Sendable {
             return PlanningAnswer(
                 found: paths.map { path in Waits.reading(path) { (try? scenes.roots.status(path)) != nil } })
         case .reads(let files): return PlanningAnswer(found: files.map(scenes.readsLocally))
+        case .download(let question): return PlanningAnswer(download: scenes.downloads.answer(question))
         case nil: return PlanningAnswer()
         }
     }

@@ -39,6 +39,8 @@ package struct SceneLocator: Sendable {
     var lists: @Sendable () -> NodesScenes
     /// Returns a summary of the members, or nil if the protocol does not respond, as during shutdown.
     package let cluster: @Sendable () -> ClusterOutline?
+    /// Records the downloads of the jobs that this node has planned.
+    let downloads: DownloadDirectory
 
     package init(
         localID: NodeID, roots: SceneRoots, sees: @escaping @Sendable (String) -> Bool, peers: any PeerFiles,
@@ -59,6 +61,7 @@ package struct SceneLocator: Sendable {
         self.clock = clock
         self.lists = lists
         self.cluster = cluster
+        downloads = DownloadDirectory(on: localID, clock: clock, cluster: cluster)
     }
 
     /// Restricts which local paths jobs may read.
@@ -255,32 +258,24 @@ package struct SceneLocator: Sendable {
 
     /// Opens the files of a plan as this node reaches them.
     ///
+    /// - Parameter sharesDownloads: whether to fetch from other nodes what they have downloaded for the job.
     /// - Throws: `SceneError` when the plan's request has an invalid path or URL.
-    package func opener(of known: JobContents.LoadedPlan) throws -> any SourceOpener {
+    package func opener(of known: JobContents.LoadedPlan, sharesDownloads: Bool = false) throws
+        -> any SourceOpener
+    {
         guard known.content.plan.hasScenes else {
             throw RuntimeError("the scenes of this result were not read")
         }
         files.forgetStatuses()
-        useSamples(of: known.content)
+        let exchange = (sharesDownloads ? known.content.downloadDirectory : nil).map {
+            DownloadExchange(
+                directory: NodeID(short: $0), localID: localID, localDirectory: downloads, peers: peers,
+                clock: clock)
+        }
         return NodeSources(
             locator: self, content: known.content,
             found: try FoundFiles(of: known.content.request, signedBy: services),
-            others: known.renderPlan.sources)
-    }
-
-    /// Makes tasks fetch the samples of the planning from the nodes that have downloaded them.
-    private func useSamples(of content: JobContent) {
-        // A node closes the link on which it is asked for a path with "..".
-        let samples = (content.samples ?? []).filter {
-            $0.node != localID.short && !$0.address.contains("..")
-        }
-        PlanningDownload.use(samples) { [peers, members] short, address, version, bytes in
-            let node = NodeID(short: short)
-            guard members().contains(node) else { throw BulkFailure.unreachable(node) }
-            return try peers.bytes(
-                .sceneRange(path: address, version: version, offset: bytes.lowerBound, count: bytes.count),
-                from: node, limit: bytes.count)
-        }
+            others: known.renderPlan.sources, exchange: exchange)
     }
 }
 
@@ -292,6 +287,7 @@ private struct NodeSources: SourceOpener {
     let found: FoundFiles
     /// Opens the remaining files in the way that planning did.
     let others: any SourceOpener
+    let exchange: DownloadExchange?
 
     func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
         guard let provider = content.provider(of: file.address).map(NodeID.init(short:)),
@@ -304,6 +300,7 @@ private struct NodeSources: SourceOpener {
                     mayBecomeAvailable: false,
                     awaited: [])
             }
+            if let exchange { SharedDownloads.share(ServerFile.container(file.address), with: exchange) }
             return try locator.allowedPaths.admit(
                 try found.access(to: file, insteadOf: former) ?? others.access(to: file, insteadOf: former))
         }

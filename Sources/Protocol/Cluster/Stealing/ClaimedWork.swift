@@ -218,7 +218,7 @@ public struct ClaimedWork: Sendable {
             return TaskSet()
         }
         let slowest = running.map { plan.receivingRate(of: $0.key, on: node, after: now - $0.value.since) }
-        let model = CostModel(secondsPerCost: (slowest + overdueRates(now)).reduce(model.secondsPerCost, max))
+        let model = CostModel(secondsPerCost: slowest.reduce(model.secondsPerCost, max))
         let remainingCost = running.sorted { $0.key < $1.key }.reduce(0.0) { sum, item in
             sum + Victim.left(of: plan.cost(item.key), after: now - item.value.since, model.secondsPerCost)
         }
@@ -227,22 +227,12 @@ public struct ClaimedWork: Sendable {
             model: model, isSaturated: isSaturated)
         load.assemblesHere = assemblesHere
         load.started = started
-        load.isStarved = starvedSince.map { now - $0 >= SharedBlocks.maxDelay } ?? false
         let given = Victim.give(ask, to: thief, from: load, of: plan, over: link)
         guard !given.isEmpty else { return given }
         queue = queue.subtracting(given)
         let transfer = Transfer(request: ask.request, thief: thief, tasks: given)
         transfers.append(DatedTransfer(transfer: transfer, at: now))
         return given
-    }
-
-    /// Returns the seconds per unit of cost that long-running tasks have taken so far, if the plan has shared
-    /// blocks. A node whose task hangs would otherwise seem fast enough to keep the tasks of its blocks.
-    private func overdueRates(_ now: Instant) -> [Double] {
-        guard let plan, plan.sharedBlocks != nil else { return [] }
-        return running.filter { now - $0.value.since >= SharedBlocks.maxDelay }.map {
-            (now - $0.value.since).seconds / max(1e-9, plan.cost($0.key))
-        }
     }
 
     /// Tasks among `tasks` that have to run in a child process.

@@ -188,12 +188,14 @@ struct Scheduler: Sendable {
             return [grant(claims.free, to: record.me, record, now: now)]
         }
         let order = Offers.preference(nodes, holdingInputs: plan.inputProviders)
+        func ranges() -> [Offers.Offer] {
+            BlockOffers.regroup(
+                Offers.split(claims.free, of: plan, among: order) { view[$0]?.slots ?? 1 }, of: plan)
+        }
         let probeOffers = probes.assignProbeTasks(
             claims.free, of: plan, among: order.map { ($0, view[$0]?.slots ?? 1) }, now: now)
-        let offers =
-            probeOffers.isEmpty
-            ? Offers.split(claims.free, of: plan, among: order) { view[$0]?.slots ?? 1 } : probeOffers
-        return BlockOffers.regroup(offers, of: plan) { view[$0]?.slots ?? 1 }.compactMap { offer in
+        let offers = probeOffers.isEmpty ? ranges() : probeOffers
+        return offers.compactMap { offer in
             let tasks = offer.tasks.subtracting(view.tasksOutOfReach(of: offer.node, in: plan))
             return tasks.isEmpty ? nil : grant(tasks, to: offer.node, record, now: now)
         }

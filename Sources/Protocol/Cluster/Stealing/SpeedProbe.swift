@@ -16,12 +16,14 @@ public struct SpeedProbe: Equatable, Sendable {
     init() {}
 
     /// Assigns one cheap task per slot and reserves the rest. Returns nothing if the job is too small, or
-    /// if its tasks share blocks, because a range that is reassigned would leave its first blocks behind.
+    /// if it is dealt in groups of tasks that share blocks, which a probe would split.
     mutating func assignProbeTasks(
         _ open: TaskSet, of plan: JobPlan, among nodes: [(id: NodeID, slots: Int)], now: Instant
     ) -> [Offers.Offer] {
         let slots = nodes.reduce(0) { $0 + max(1, $1.slots) }
-        guard nodes.count > 1, open.count >= slots * Self.minTasksPerSlot, plan.sharedBlocks == nil else {
+        guard nodes.count > 1, open.count >= slots * Self.minTasksPerSlot,
+            plan.sharedBlocks?.groups.count ?? 0 < nodes.count
+        else {
             return []
         }
         // Tasks from the lower quartile on are cheap, but not dominated by their start-up time.

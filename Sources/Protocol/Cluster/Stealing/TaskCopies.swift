@@ -225,10 +225,6 @@ public struct TaskCopies: Equatable, Sendable {
                 let copy = plan.cost(task) * thiefRate
                 guard left > copy * Self.gainFactor, isAffordable(copy, now) else { continue }
                 guard claims.open.contains(task), allowed.contains(task) else { continue }
-                let price = plan.sharedBlocks?.price(
-                    ofMoving: TaskSet([task]), from: TaskSet([task]),
-                    isSlow: left > copy * SpeedProbe.slowFactor)
-                if let price, left - copy <= price.seconds { continue }
                 let claimants = claims.claimants(of: task)
                 let copyNodes = speculatingNodes(of: task).filter(view.isAlive)
                 guard !claimants.contains(thief), !copyNodes.contains(thief) else { continue }

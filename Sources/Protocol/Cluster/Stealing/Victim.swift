@@ -23,8 +23,6 @@ public enum Victim {
         public var assemblesHere = false
         /// The tasks whose blocks the victim has downloaded or is downloading.
         var started = TaskSet()
-        /// Whether other jobs have kept the victim from running any task of this one for some seconds.
-        var isStarved = false
 
         public init(
             of node: NodeID, queue: TaskSet, runningCost: Double, slots: Int, model: CostModel,
@@ -68,9 +66,8 @@ public enum Victim {
         // Half when both are equally fast; a slower thief gets less, so that both end together.
         let share = min(0.5, victimRate / (victimRate + thiefRate))
         let goal = (plan.cost(fitting) + load.runningCost) * share
-        let shared = load.isStarved ? nil : plan.sharedBlocks
         let stolen =
-            shared?.wholeGroups(of: fitting, cost: goal, started: load.started) { plan.cost($0) }
+            plan.sharedBlocks?.wholeGroups(of: fitting, cost: goal, started: load.started) { plan.cost($0) }
             ?? choose(
                 from: fitting, cost: goal, of: plan, remoteHere: plan.remoteTasks(of: load.node),
                 remoteThere: ask.holdsInputs ? TaskSet() : plan.remoteTasks(of: thief))
@@ -87,11 +84,7 @@ public enum Victim {
         var linkToThief = link
         if ask.bytesPerSecond > 0 { linkToThief.bytesPerSecond = ask.bytesPerSecond }
         let requiredGain = linkToThief.time(for: bytes) * gainFactor
-        let downloadPrice = shared?.price(
-            ofMoving: stolen, from: load.queue.subtracting(stolen).union(load.started),
-            isSlow: victimRate > thiefRate * SpeedProbe.slowFactor)
         return Span.seconds(min(secondsWithoutSteal - secondsWithSteal, 1e9)) > requiredGain
-            + (downloadPrice ?? .zero)
             ? stolen : TaskSet()
     }
 

@@ -26,7 +26,7 @@ public struct JobOutcome: Sendable {
     public var sent: [Double] = []
     public var received: [Double] = []
     public var control: [Double] = []
-    /// The bytes of `Workload.downloads` that all machines together took from servers.
+    /// The bytes of `Workload.downloads` that all machines together have fetched, from servers or each other.
     public var downloadedBytes = 0
     /// Tasks without a result at the end.
     public var lostTasks = 0

@@ -1,0 +1,81 @@
+import Cluster
+import Engine
+import Files
+import Plans
+import Synchronization
+import Threads
+
+/// Tells the workers of the jobs that this node has planned who downloads which bytes (Servers.md, Downloads
+/// in a cluster).
+final class DownloadDirectory: Sendable {
+    /// A worker's request for bytes of a file.
+    struct Question: Codable {
+        let node: UInt64
+        let version: UInt64
+        let bytes: Range<Int>
+    }
+
+    /// The first part of these bytes, as in `DownloadClaims.Answer`.
+    struct Answer: Codable {
+        let end: Int
+        let holder: UInt64?
+    }
+
+    /// The list of the nodes that take part is renewed after this time.
+    private static let nodesLifetime = Duration.seconds(1)
+
+    private let localID: NodeID
+    private let clock: NodeClock
+    private let cluster: @Sendable () -> ClusterOutline?
+    private let claims = Mutex(DownloadClaims())
+    private let known = Mutex<(nodes: Set<NodeID>, at: NodeClock.Instant)?>(nil)
+
+    init(on localID: NodeID, clock: NodeClock, cluster: @escaping @Sendable () -> ClusterOutline?) {
+        self.localID = localID
+        self.clock = clock
+        self.cluster = cluster
+    }
+
+    /// Makes this node the directory of a job, if several nodes would download the same bytes for it.
+    ///
+    /// - Parameter others: what other nodes have downloaded to help with the plan.
+    func adopt(_ content: inout JobContent, samples others: [NodeID: [PlanningDownload]]) {
+        // The requests of a very large job would keep one node too busy, and its nodes share few blocks.
+        guard DownloadEstimate.applies(to: content.plan), cluster()?.helpers.isEmpty == false
+        else { return }
+        var samples = others
+        samples[localID] = PlanningDownload.all(of: content.plan.addresses)
+        guard
+            samples.values.joined().reduce(0, { $0 + $1.bytes }) >= SharedBlocks.minBytes
+                || content.downloads.reduce(0, { $0 + $1.bytes }) >= SharedBlocks.minBytes
+        else { return }
+        content.downloadDirectory = localID.short
+        claims.withLock { claims in
+            for (node, downloads) in samples {
+                for download in downloads {
+                    for bytes in download.ranges { claims.record(bytes, of: download.version, on: node) }
+                }
+            }
+        }
+    }
+
+    /// Answers a worker. One that is behind a slow link downloads everything itself.
+    func answer(_ question: Question) -> Answer {
+        let (node, nodes) = (NodeID(short: question.node), nearNodes())
+        guard nodes.contains(node) else { return Answer(end: question.bytes.upperBound, holder: nil) }
+        let answer = claims.withLock {
+            $0.claim(question.bytes, of: question.version, by: node, holders: nodes)
+        }
+        return Answer(end: answer.end, holder: answer.holder?.short)
+    }
+
+    /// Returns this node, and the live nodes to which it has a link that is not slow.
+    private func nearNodes() -> Set<NodeID> {
+        let now = clock.now
+        if let known = known.withLock({ $0 }), now - known.at < Self.nodesLifetime { return known.nodes }
+        let others = cluster().map { Set($0.helpers).subtracting($0.slowHelpers) } ?? []
+        let nodes = others.union([localID])
+        known.withLock { $0 = (nodes, now) }
+        return nodes
+    }
+}
