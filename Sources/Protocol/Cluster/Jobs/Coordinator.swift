@@ -266,7 +266,7 @@ public struct Coordinator: Sendable {
         guard record.recordReplicas.acknowledgedReplicas > 0 || inherited.isInherited else { return [] }
         if header.termState.plan != nil {
             return inherited.results == nil
-                ? waitForPlan(inherited, now: now) : resumeWork(inherited, now: now)
+                ? waitForPlan(inherited, view, now: now) : resumeWork(inherited, now: now)
         }
         guard hasTurn else { return [] }
         let pinned = header.termState.fingerprint ?? view.commonestFingerprint
@@ -289,12 +289,12 @@ public struct Coordinator: Sendable {
 
     /// Waits a limited time for an inherited plan, since every node that stores it may be gone for good. If
     /// one returns later, a resume continues with what it stores.
-    private mutating func waitForPlan(_ old: InheritedState, now: Instant) -> [JobAction] {
+    private mutating func waitForPlan(_ old: InheritedState, _ view: PeerView, now: Instant) -> [JobAction] {
         var inherited = old
         let since = inherited.planMissing ?? now
         inherited.planMissing = since
         phase = .accepted(inherited)
-        guard now - since < Self.planTimeout else {
+        guard now - since < planTimeout(view) else {
             return fail("no live node has the job's plan; start a node that stored it, then resume the job")
         }
         let otherWaits: [JobPhase] = [.waitingForRoom, .waitingForEngine]
