@@ -23,6 +23,8 @@ package final class Download: Sendable {
         var location: String?
     }
 
+    /// The file's name in the disk cache and on other nodes.
+    let address: String
     let began = ContinuousClock.now
     private let state = Monitor(State())
     private let folder: DownloadFolder?
@@ -31,7 +33,8 @@ package final class Download: Sendable {
     /// Replaces the version if the server reports none, so that no other job reuses these pieces.
     private let nonce = UUID().uuidString
 
-    init(in folder: DownloadFolder?, after former: Download? = nil) {
+    init(of address: String, in folder: DownloadFolder?, after former: Download? = nil) {
+        self.address = address
         self.folder = folder
         inherited = (former?.pieces ?? []).filter { $0.stored == nil && !$0.isGone }
     }
@@ -56,7 +59,10 @@ package final class Download: Sendable {
     }
 
     /// Deletes all pieces, for when the server may have sent corrupt data.
-    func discard() { for piece in pieces { piece.remove() } }
+    func discard() {
+        SharedDownloads.exclude(address)
+        for piece in pieces { piece.remove() }
+    }
 
     // MARK: Opening
 
@@ -121,7 +127,7 @@ package final class Download: Sendable {
     }
 
     private func version(_ metadata: RemoteFile.FileMetadata, _ file: RemoteFile) -> String {
-        file.cacheName(ofVersion: metadata.version ?? nonce)
+        DownloadFolder.name(of: file.address, version: metadata.version ?? nonce)
     }
 
     // MARK: Fetching
@@ -180,7 +186,12 @@ package final class Download: Sendable {
             defer { state.change { $0.inFlight.remove(contentsOf: claimedRange) } }
             let answer: RemoteFile.RangeResponse
             switch SharedDownloads.firstPart(of: claimedRange, in: file, metadata, waits: waits) {
-            case .atServer(let part): answer = try request(file, part)
+            case .atServer(let part):
+                answer = try request(file, part)
+                guard answer.metadata.hasRanges || answer.bytes.contains(part.lowerBound) else {
+                    throw file.lacksRanges
+                }
+                state.withLock { $0.metadata = answer.metadata }
             case .received(let data):
                 answer = RemoteFile.RangeResponse(
                     metadata: metadata, offset: claimedRange.lowerBound, data: Data(data))
@@ -188,10 +199,6 @@ package final class Download: Sendable {
                 wanted.remove(contentsOf: part)
                 continue
             }
-            guard answer.metadata.hasRanges || answer.bytes.contains(claimedRange.lowerBound) else {
-                throw file.lacksRanges
-            }
-            state.withLock { $0.metadata = answer.metadata }
             guard answer.metadata.size == size, !answer.data.isEmpty else { throw .changed(file.address) }
             cache(answer, file)
             wanted.remove(contentsOf: answer.bytes)

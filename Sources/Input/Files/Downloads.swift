@@ -6,6 +6,8 @@ import Synchronization
 public enum Downloads {
     private struct State {
         var files: [String: Download] = [:]
+        /// The key of each address in `files`. The two differ for a file that is read at a signed URL.
+        var keys: [String: String] = [:]
         var folder: DownloadFolder?
     }
 
@@ -30,14 +32,17 @@ public enum Downloads {
     static var folder: DownloadFolder? { state.withLock { $0.folder } }
 
     /// Returns the download of a file that this process has opened.
-    static func existing(_ file: RemoteFile) -> Download? { state.withLock { $0.files[file.key] } }
+    static func existing(at address: String) -> Download? {
+        state.withLock { state in state.keys[address].flatMap { state.files[$0] } }
+    }
 
     static func of(_ file: RemoteFile) -> Download {
         state.withLock { state in
             if let known = state.files[file.key] { return known }
-            if state.files.count >= maxFiles { state.files = [:] }
+            if max(state.files.count, state.keys.count) >= maxFiles { state = State(folder: state.folder) }
             // Asking a peer again costs less than writing its bytes to the disk.
-            let fresh = Download(in: file.peer == nil ? state.folder : nil)
+            let fresh = Download(of: file.address, in: file.peer == nil ? state.folder : nil)
+            state.keys[fresh.address] = file.key
             state.files[file.key] = fresh
             return fresh
         }
@@ -65,7 +70,7 @@ public enum Downloads {
         let key = RemoteFile(path).key
         state.withLock { state in
             if let former = state.files[key], former.began < time {
-                state.files[key] = Download(in: state.folder, after: former)
+                state.files[key] = Download(of: former.address, in: state.folder, after: former)
             }
         }
     }

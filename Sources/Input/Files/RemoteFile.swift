@@ -1,5 +1,4 @@
 package import Basics
-import Blobs
 import Foundation
 import Requests
 import Synchronization
@@ -65,9 +64,6 @@ package struct RemoteFile: Sendable {
         access.map(\.containingFile).flatMap { $0.path == path ? $0.address : nil }
             ?? Location.removingCache(from: key)
     }
-
-    /// Returns the name under which the pieces of a version of this file are cached.
-    func cacheName(ofVersion version: String) -> String { DownloadFolder.name("\(address) \(version)") }
 
     /// The HTTP URL, or nil if the path has none.
     var url: String? {

@@ -1,4 +1,3 @@
-import Basics
 import Blobs
 
 // This extension serves the downloads of this process to other nodes.
@@ -15,7 +14,7 @@ extension SharedDownloads {
     {
         guard bytes.count <= Download.maxRequest else { return nil }
         // A request is checked first, because its bytes are in the cache by the time that it ends.
-        let isRequested = Downloads.existing(RemoteFile(Location.cachedPath(of: address), nil))?.isFetching(
+        let isRequested = Downloads.existing(at: address)?.isFetching(
             bytes)
         var pieces = PieceMap()
         for piece in Downloads.folder?.pieces(of: address) ?? [] where number(of: piece.version) == version {

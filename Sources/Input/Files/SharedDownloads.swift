@@ -1,3 +1,4 @@
+import Blobs
 import Synchronization
 
 /// The first part of a byte range of a file on a server, and where it comes from.
@@ -29,13 +30,30 @@ public enum SharedDownloads {
 
     /// The table is cleared at this size. Tasks then add the files that they open again.
     private static let maxFiles = 50_000
-    private static let entries = Mutex<[String: Entry]>([:])
+    /// The jobs that read each file.
+    private static let entries = Mutex<[String: [Entry]]>([:])
+    /// The files of which this process has received damaged bytes, which other nodes may have too.
+    private static let excluded = Mutex<Set<String>>([])
+
+    /// Returns whether a file can have this range. Sums of such ranges cannot overflow.
+    package static func isValid(_ bytes: Range<Int>) -> Bool {
+        !bytes.isEmpty && bytes.lowerBound >= 0 && bytes.upperBound <= 1 << 44
+    }
+
+    /// Makes the readers of a file use its server alone.
+    static func exclude(_ address: String) {
+        excluded.withLock { excluded in
+            if excluded.count >= maxFiles { excluded = [] }
+            excluded.insert(address)
+        }
+    }
 
     /// Makes the readers of a file ask `peers` before its server, for as long as that object exists.
     package static func share(_ address: String, with peers: any DownloadPeers) {
         entries.withLock { entries in
             if entries.count >= maxFiles { entries = [:] }
-            entries[address] = Entry(peers: peers)
+            let others = entries[address, default: []].filter { $0.peers != nil && $0.peers !== peers }
+            entries[address] = [Entry(peers: peers)] + others
         }
     }
 
@@ -43,15 +61,17 @@ public enum SharedDownloads {
     static func firstPart(
         of bytes: Range<Int>, in file: RemoteFile, _ metadata: RemoteFile.FileMetadata, waits: Bool
     ) -> DownloadPart {
-        guard let peers = entries.withLock({ $0.isEmpty ? nil : $0[file.address]?.peers }),
-            let version = version(of: file, metadata)
+        guard entries.withLock({ !$0.isEmpty }) else { return .atServer(bytes) }
+        let address = file.address
+        guard let peers = entries.withLock({ $0[address]?.compactMap(\.peers).first }),
+            excluded.withLock({ !$0.contains(address) }), let version = version(of: address, metadata)
         else { return .atServer(bytes) }
-        return peers.firstPart(of: bytes, in: file.address, version: version, waits: waits)
+        return peers.firstPart(of: bytes, in: address, version: version, waits: waits)
     }
 
     /// Returns nil if the server reports no version, since two nodes could then read different files.
-    static func version(of file: RemoteFile, _ metadata: RemoteFile.FileMetadata) -> UInt64? {
-        metadata.version.flatMap { number(of: file.cacheName(ofVersion: $0)) }
+    static func version(of address: String, _ metadata: RemoteFile.FileMetadata) -> UInt64? {
+        metadata.version.flatMap { number(of: DownloadFolder.name(of: address, version: $0)) }
     }
 
     /// Shortens the name of a version in the cache to the number that nodes exchange.

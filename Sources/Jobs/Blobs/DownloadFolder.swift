@@ -38,6 +38,9 @@ public final class DownloadFolder: Sendable {
         String(ContentHash(of: Array(text.utf8)).description.prefix(32))
     }
 
+    /// Returns the name under which the pieces of one version of a file are cached.
+    public static func name(of address: String, version: String) -> String { name("\(address) \(version)") }
+
     /// Returns the cached pieces of a remote file, in all versions.
     public func pieces(of address: String) -> [Piece] { Self.pieces(in: folder(of: address)) }
 

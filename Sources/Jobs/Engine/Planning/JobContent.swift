@@ -26,12 +26,24 @@ public struct JobContent: Codable, Sendable {
     /// The signed paths of files on servers, keyed by unsigned address. They do not affect task keys.
     private let signed: [String: String]?
 
-    /// The node that records who downloads which bytes of the files on servers. It is nil if each node
-    /// downloads for itself, and does not affect task keys.
-    public var downloadDirectory: UInt64?
+    /// Is nil if each node downloads for itself. It does not affect task keys.
+    public var downloadSharing: DownloadSharing?
 
     /// The division of a large mosaic into separate files (sheets), if any. `plan` is then the overview.
     public internal(set) var cut: SheetCut?
+
+    /// Says where the nodes of a job learn who downloads which bytes of the files on servers.
+    public struct DownloadSharing: Codable, Sendable {
+        /// The node that records the downloads.
+        public let directory: UInt64
+        /// A random number that separates the records of this job from those of others.
+        public let tag: UInt64
+
+        public init(directory: UInt64, tag: UInt64) {
+            self.directory = directory
+            self.tag = tag
+        }
+    }
 
     /// Stores the scenes so that a worker decodes only those of its tasks. The keys and estimates are
     /// precomputed, because they depend on all scenes.
@@ -128,7 +140,7 @@ public struct JobContent: Codable, Sendable {
             request: request, plan: plan, fingerprint: fingerprint ?? self.fingerprint,
             owners: files.reduce(into: [:]) { $0[$1] = provider(of: $1) }, signed: signed ?? [:])
         content.inputs = inputs
-        content.downloadDirectory = downloadDirectory
+        content.downloadSharing = downloadSharing
         return content
     }
 

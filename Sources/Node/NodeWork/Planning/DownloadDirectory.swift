@@ -11,8 +11,11 @@ final class DownloadDirectory: Sendable {
     /// A worker's request for bytes of a file.
     struct Question: Codable {
         let node: UInt64
-        let version: UInt64
+        /// Combines the version of the file with the job's tag.
+        let file: UInt64
         let bytes: Range<Int>
+        /// The nodes from which the worker could not get these bytes.
+        let avoided: Set<UInt64>
     }
 
     /// The first part of these bytes, as in `DownloadClaims.Answer`.
@@ -24,7 +27,7 @@ final class DownloadDirectory: Sendable {
     /// The list of the nodes that take part is renewed after this time.
     private static let nodesLifetime = Duration.seconds(1)
 
-    private let localID: NodeID
+    let localID: NodeID
     private let clock: NodeClock
     private let cluster: @Sendable () -> ClusterOutline?
     private let claims = Mutex(DownloadClaims())
@@ -43,17 +46,21 @@ final class DownloadDirectory: Sendable {
         // The requests of a very large job would keep one node too busy, and its nodes share few blocks.
         guard DownloadEstimate.applies(to: content.plan), cluster()?.helpers.isEmpty == false
         else { return }
-        var samples = others
+        var samples = others.mapValues { $0.filter(\.isValid) }
         samples[localID] = PlanningDownload.all(of: content.plan.addresses)
         guard
-            samples.values.joined().reduce(0, { $0 + $1.bytes }) >= SharedBlocks.minBytes
+            samples.values.joined().reduce(0, { $0 + min($1.bytes, SharedBlocks.minBytes) })
+                >= SharedBlocks.minBytes
                 || content.downloads.reduce(0, { $0 + $1.bytes }) >= SharedBlocks.minBytes
         else { return }
-        content.downloadDirectory = localID.short
+        let tag = UInt64.random(in: 0 ... .max)
+        content.downloadSharing = JobContent.DownloadSharing(directory: localID.short, tag: tag)
         claims.withLock { claims in
             for (node, downloads) in samples {
                 for download in downloads {
-                    for bytes in download.ranges { claims.record(bytes, of: download.version, on: node) }
+                    for bytes in download.ranges {
+                        claims.record(bytes, of: download.version ^ tag, on: node)
+                    }
                 }
             }
         }
@@ -62,9 +69,12 @@ final class DownloadDirectory: Sendable {
     /// Answers a worker. One that is behind a slow link downloads everything itself.
     func answer(_ question: Question) -> Answer {
         let (node, nodes) = (NodeID(short: question.node), nearNodes())
-        guard nodes.contains(node) else { return Answer(end: question.bytes.upperBound, holder: nil) }
+        guard nodes.contains(node), SharedDownloads.isValid(question.bytes) else {
+            return Answer(end: question.bytes.upperBound, holder: nil)
+        }
+        let holders = nodes.filter { !question.avoided.contains($0.short) }
         let answer = claims.withLock {
-            $0.claim(question.bytes, of: question.version, by: node, holders: nodes)
+            $0.claim(question.bytes, of: question.file, by: node, holders: holders)
         }
         return Answer(end: answer.end, holder: answer.holder?.short)
     }

@@ -35,9 +35,11 @@ package final class PlanningService: Sendable {
 
     /// Blocks for up to a second.
     package func answer(_ bytes: [UInt8]) -> PlanningAnswer {
+        let question = try? JSONDecoder.planning.decode(PlanningQuestion.self, from: Data(bytes))
+        switch question {
+        case .download(let question): return PlanningAnswer(download: scenes.downloads.answer(question))
         // Decline while a read hangs: any request might touch that disk, and the requester needs no answer.
-        guard HungReads.now.blocker(of: ["/"]) == nil else { return PlanningAnswer() }
-        switch try? JSONDecoder.planning.decode(PlanningQuestion.self, from: Data(bytes)) {
+        case _ where HungReads.now.blocker(of: ["/"]) != nil: return PlanningAnswer()
         case .start(let ticket, let batch):
             start(batch, ticket)
             return wait(for: ticket)
@@ -49,7 +51,6 @@ package final class PlanningService: Sendable {
             return PlanningAnswer(
                 found: paths.map { path in Waits.reading(path) { (try? scenes.roots.status(path)) != nil } })
         case .reads(let files): return PlanningAnswer(found: files.map(scenes.readsLocally))
-        case .download(let question): return PlanningAnswer(download: scenes.downloads.answer(question))
         case nil: return PlanningAnswer()
         }
     }

@@ -267,10 +267,8 @@ package struct SceneLocator: Sendable {
             throw RuntimeError("the scenes of this result were not read")
         }
         files.forgetStatuses()
-        let exchange = (sharesDownloads ? known.content.downloadDirectory : nil).map {
-            DownloadExchange(
-                directory: NodeID(short: $0), localID: localID, localDirectory: downloads, peers: peers,
-                clock: clock)
+        let exchange = (sharesDownloads ? known.content.downloadSharing : nil).map {
+            DownloadExchange($0, localDirectory: downloads, peers: peers, members: members, clock: clock)
         }
         return NodeSources(
             locator: self, content: known.content,

@@ -20,7 +20,7 @@ public struct DownloadClaims: Sendable {
 
     public init() {}
 
-    /// Records that a node has these bytes of a file. `version` identifies the file's address and version.
+    /// Records that a node has these bytes of a file. `version` identifies the job, the file and its version.
     public mutating func record(_ bytes: Range<Int>, of version: UInt64, on node: NodeID) {
         if count >= Self.maxClaims { self = DownloadClaims() }
         count += 1
