@@ -22,6 +22,8 @@ from scaling_machines import enter_private_network
 RUNS = 3
 # The seconds for which a waiting task waits for its pixels.
 WAIT = 1.5
+# The fraction of a core that each node has in a job that computes.
+SHARE = 0.17
 # The seconds after which a job counts as stalled.
 TIMEOUT = 120
 # This area touches all 8 x 8 blocks of a scene, and begins and ends inside blocks.
@@ -95,7 +97,8 @@ def far_data(folder: Path, program: Path, runs: int, verdicts: Verdicts) -> None
             path.write_bytes(scene_bytes(BLOCK, 15))
         return list(map(str, paths))
 
-    with second_site(), Lab(folder, program) as lab:
+    # This job computes. Without limits, the far nodes and the slow link would take CPU time from it.
+    with second_site(), Lab(folder, program, SHARE) as lab:
         ratio, deaths = time_with_far_nodes(lab, runs, new_scenes)
     verdicts.most("time with the far nodes over that without", ratio, 1.2)
     verdicts.most("false deaths in the logs", deaths, 0)
@@ -111,7 +114,11 @@ def far_waiting(folder: Path, program: Path, runs: int, verdicts: Verdicts) -> N
 
 def blocks(folder: Path, program: Path, runs: int, verdicts: Verdicts) -> None:
     print("\nEight nodes and a scene of 64 blocks at a server")
-    areas: dict[str, Request] = {"the whole scene": {}, "an area inside it": {"bbox": OFFSET_AREA}}
+    areas: dict[str, Request] = {
+        "the whole scene": {},
+        "an area inside it": {"bbox": OFFSET_AREA},
+        "in another CRS": {"crs": "EPSG:4326"},
+    }
     with Archive(HOST, scene_bytes(8 * BLOCK, 4)) as archive, Lab(folder, program) as lab:
         lab.add(8)
         for number, (what, area) in enumerate(areas.items()):

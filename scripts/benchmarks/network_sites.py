@@ -62,10 +62,12 @@ def second_site() -> Iterator[None]:
 
 
 class Lab(Machines):
-    """A cluster whose nodes have one slot and a network namespace each, and run at full speed."""
+    """A cluster whose nodes have one slot and a network namespace each."""
 
-    def __init__(self, folder: Path, program: Path) -> None:
-        super().__init__(folder, argparse.Namespace(arbutus=program, quick=True, link=10_000, port=30_000))
+    def __init__(self, folder: Path, program: Path, share: float | None = None) -> None:
+        """With `share`, each node gets that fraction of a core, so that no node takes time from another."""
+        options = {"quick": share is None, "share": share, "period": 20, "link": 10_000, "port": 30_000}
+        super().__init__(folder, argparse.Namespace(arbutus=program, **options))
         self.nodes: list[Node] = []
         self._firewalled: set[int] = set()
         self._far: set[int] = set()
@@ -83,6 +85,7 @@ class Lab(Machines):
             self.nodes.append(Node(self, number, self._key, *options))
         for node in self.nodes:
             node.wait_for_members(len(self.nodes))
+        self.throttle()
 
     def connect(self, name: str, number: int) -> str:
         address = super().connect(name, number)
