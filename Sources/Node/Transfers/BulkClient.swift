@@ -1,5 +1,6 @@
 import Basics
 package import Cluster
+import Dispatch
 import Foundation
 import Synchronization
 package import Threads
@@ -7,7 +8,7 @@ package import Transport
 package import Wire
 
 /// Downloads data from other nodes. It keeps one bulk link (a connection for large transfers) to each node,
-/// which it dials on demand and again after a failure.
+/// which it dials on demand and again after a failure, and closes when it is idle.
 package final class BulkClient: PeerFiles, Sendable {
     /// Starts a connection attempt, whose outcome the node reports back to this client.
     let dial: @Sendable (NodeID) -> Void
@@ -40,6 +41,8 @@ package final class BulkClient: PeerFiles, Sendable {
     private static let pause = Duration.milliseconds(200)
     /// An unresponsive node is not dialled again for this long.
     private static let redialDelay = Duration.seconds(5)
+    /// A link without a request for this long is closed.
+    static let idleTimeout = Duration.seconds(10)
     private let meter: LinkMeter
 
     /// - Parameter connectTimeout: the timeout for connecting.
@@ -171,7 +174,7 @@ package final class BulkClient: PeerFiles, Sendable {
     private func connect(_ node: NodeID) throws -> BulkMultiplexer {
         let (existing, pendingDial, isNew) = try state.withLock {
             state throws -> (BulkMultiplexer?, BlockingFuture<BulkMultiplexer>, Bool) in
-            if let existing = state.links[node], !existing.isOver {
+            if let existing = state.links[node], existing.reserve() {
                 return (existing, BlockingFuture(), false)
             }
             if state.isGone(node, at: clock.now) { throw BulkFailure.unreachable(node) }
@@ -204,9 +207,23 @@ package final class BulkClient: PeerFiles, Sendable {
             state.unresponsive[link.peer.id] = nil
             return (kept, state.dialling.removeValue(forKey: link.peer.id))
         }
-        if kept !== multiplexer { multiplexer.close() }
+        if kept === multiplexer {
+            closeWhenIdle(multiplexer, to: link.peer.id, after: Self.idleTimeout)
+        } else {
+            multiplexer.close()
+        }
         pendingDial?.resolve(.success(kept))
         return multiplexer
+    }
+
+    private func closeWhenIdle(_ multiplexer: BulkMultiplexer, to node: NodeID, after span: Duration) {
+        clock.after(span) { [weak self, weak multiplexer] in
+            guard let self, let multiplexer, !multiplexer.isOver else { return }
+            if let left = multiplexer.closeIfIdle(for: Self.idleTimeout) {
+                return closeWhenIdle(multiplexer, to: node, after: left)
+            }
+            state.withLock { if $0.links[node] === multiplexer { $0.links[node] = nil } }
+        }
     }
 
     /// Reports a failed connection attempt.

@@ -29,6 +29,8 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
         var hasEnded = false
         /// The arrival time of the latest frame of any stream.
         var lastHeard: NodeClock.Instant
+        /// When the link was last handed to a request, or a request ended.
+        var lastUsed: NodeClock.Instant
 
         /// Queues a part, and returns whether its reader is to be woken. Waking it for every frame would
         /// cost more than copying the frames does.
@@ -62,10 +64,18 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
         self.link = link
         self.frames = frames
         self.clock = clock
-        state = Monitor(State(lastHeard: clock.now))
+        state = Monitor(State(lastHeard: clock.now, lastUsed: clock.now))
     }
 
     var isOver: Bool { state.withLock { $0.hasEnded } }
+
+    /// Keeps the link open for a request that is about to be sent. Returns false if it has ended.
+    func reserve() -> Bool {
+        state.withLock { state in
+            state.lastUsed = clock.now
+            return !state.hasEnded
+        }
+    }
 
     /// Sends a request on a new stream.
     ///
@@ -109,11 +119,24 @@ package final class BulkMultiplexer: BulkReceiver, Sendable {
     func forget(_ stream: UInt32) {
         state.withLock { state in
             state.outstanding[stream] = nil
+            state.lastUsed = clock.now
             let dropped = (state.streams.removeValue(forKey: stream) ?? []).reduce(0) { sum, part in
                 if case .data(let bytes) = part { sum + bytes.count } else { sum }
             }
             if state.took(dropped) { link.setReading(true) }
         }
+    }
+
+    /// Closes the link if it has had no request for `span`. Returns how long it has to stay open at least, or
+    /// nil if it has ended.
+    func closeIfIdle(for span: Duration) -> Duration? {
+        let left = state.withLock { state -> Duration? in
+            let left = state.streams.isEmpty ? span - (clock.now - state.lastUsed) : span
+            if left <= .zero { state.hasEnded = true }
+            return state.hasEnded ? nil : left
+        }
+        if left == nil { link.close() }
+        return left
     }
 
     /// Closes the link and fails all pending requests.

@@ -19,6 +19,8 @@ extension ClusterEntries {
     private static let comparisonInterval = Duration.seconds(30)
     /// How often new members are looked for.
     private static let memberCheckInterval = Duration.seconds(2)
+    /// A node without entries asks only this many new members. Any member that has entries will offer them.
+    private static let maxComparisonsWithoutEntries = 4
 
     // MARK: Handling requests
 
@@ -146,10 +148,15 @@ extension ClusterEntries {
         guard !stopSignal.isSet else { return }
         let liveNodes = members()
         let (last, unresponsive) = reconciliation.withLock { ($0.last, $0.unresponsive) }
-        let newMember = state.withLock { state in
+        let newMember = state.withLock { state -> NodeID? in
             // A node that returns may have lost its disk.
             state.missingVersionsByPeer = state.missingVersionsByPeer.filter { liveNodes.contains($0.key) }
-            return liveNodes.first { state.missingVersionsByPeer[$0] == nil && !unresponsive.contains($0) }
+            if state.lines.isEmpty, state.missingVersionsByPeer.count >= Self.maxComparisonsWithoutEntries {
+                return nil
+            }
+            // The choice is random, or all nodes would ask the same one.
+            return liveNodes.filter { state.missingVersionsByPeer[$0] == nil && !unresponsive.contains($0) }
+                .randomElement()
         }
         let isDue = clock.now - last >= Self.comparisonInterval
         guard newMember != nil || isDue else { return }

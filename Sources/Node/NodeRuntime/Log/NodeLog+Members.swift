@@ -1,4 +1,5 @@
 import Cluster
+import Dispatch
 import NodeState
 import NodeWork
 import Synchronization
@@ -6,15 +7,25 @@ import Threads
 
 /// Logs membership changes together with details from the member table.
 extension NodeLog {
-    /// Logs a warning for each node that advertises another node's address.
-    func warnOfAddresses(_ loop: NodeLoop) {
+    /// A review reads the whole table, so it waits this long for each member to cover many changes at once.
+    private static let reviewDelayPerMember = Duration.milliseconds(20)
+
+    /// Logs shared addresses, ignored connection limits, dial-only nodes and faulty links.
+    func reviewMembers(_ loop: NodeLoop) {
+        guard !isReviewScheduled.exchange(true, ordering: .relaxed) else { return }
         loop.ask { [self] node in
-            for warning in ClusterWarning.addresses(node.membership) { warn(warning) }
+            clock.after(Self.reviewDelayPerMember * node.membership.table.count) { [self] in
+                loop.ask { [self] in review($0.membership) }
+            }
         }
     }
 
-    /// Logs what has changed about the dial-only nodes and the faulty links.
-    func noteLinks(_ loop: NodeLoop) { loop.ask { [self] in links(NetworkHealth($0.membership)) } }
+    private func review(_ membership: Membership) {
+        isReviewScheduled.store(false, ordering: .relaxed)
+        for warning in ClusterWarning.addresses(membership) { warn(warning) }
+        for record in membership.membersIgnoringLimits { warn(ClusterWarning(ignoringLimits: record)) }
+        links(NetworkHealth(membership))
+    }
 
     /// Adds this node's start, or a change of its drain, to the timeline.
     func signed(_ claim: AliveClaim) {
@@ -25,7 +36,6 @@ extension NodeLog {
 
     /// Logs a change of a member's state, on the protocol's thread.
     func published(_ change: MemberChange, _ loop: NodeLoop) {
-        if change.status == .alive { warnOfAddresses(loop) }
         loop.ask { [self] node in
             let member = node.membership.table[change.id]
             let record = member?.record
@@ -45,10 +55,7 @@ extension NodeLog {
             {
                 engine(theirs, of: change.id, ours: ours)
             }
-            for record in node.membership.membersIgnoringLimits {
-                warn(ClusterWarning(ignoringLimits: record))
-            }
         }
-        noteLinks(loop)
+        reviewMembers(loop)
     }
 }

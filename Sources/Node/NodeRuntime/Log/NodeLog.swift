@@ -30,6 +30,8 @@ final class NodeLog: Sendable {
     private let state = Mutex(State())
     /// The events that the cluster page shows.
     let timeline = Mutex(ClusterTimeline())
+    /// Whether a review of the whole member table has been scheduled.
+    let isReviewScheduled = Atomic(false)
 
     /// The minimum interval between repetitions of a warning.
     private static let repeatInterval = Duration.seconds(600)

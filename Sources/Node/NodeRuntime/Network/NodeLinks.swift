@@ -20,6 +20,7 @@ final class NodeLinks: Sendable {
     private let logger: Logger
     /// The failed connection attempts.
     let missed = MissedDials()
+    private let records = VerifiedRecords()
     private let port = Mutex(0)
     private let selfAddresses = Mutex<[Address]>([])
     private let dials = Mutex<(last: UInt64, pending: [UInt64: Purpose])>((0, [:]))
@@ -197,7 +198,7 @@ final class NodeLinks: Sendable {
         do {
             let frame = try WireFrame.decode(bytes)
             tally.received(frame, bytes: bytes.count)
-            guard WireFrame.records(in: frame).allSatisfy(isSigned) else {
+            guard WireFrame.records(in: frame).allSatisfy(records.isSigned) else {
                 logger.warning("dropped a record from node \(peer.id) with an invalid signature")
                 return .nothing
             }
@@ -222,7 +223,7 @@ final class NodeLinks: Sendable {
     private func datagram(_ sealed: SealedDatagram, _ address: Address) -> Meaning {
         do {
             let (message, rumours) = try WireDatagram.decode(sealed.body)
-            guard WireFrame.records(in: rumours).allSatisfy(isSigned) else {
+            guard WireFrame.records(in: rumours).allSatisfy(records.isSigned) else {
                 logger.warning("dropped a record from node \(sealed.sender) with an invalid signature")
                 return .nothing
             }
@@ -236,14 +237,6 @@ final class NodeLinks: Sendable {
         }
     }
 
-    /// Returns whether a record is signed by the node that it describes: the node id must match the public
-    /// key, and the signature must be valid.
-    private func isSigned(_ record: AliveRecord) -> Bool {
-        guard let seal = try? WireRecord.seal(of: record),
-            let key = SigningPublicKey(bytes: seal.publicKey), NodeID(of: key) == record.id
-        else { return false }
-        return key.verifies(seal.signature, of: seal.signed, purpose: .record)
-    }
 }
 
 extension DialFailure {

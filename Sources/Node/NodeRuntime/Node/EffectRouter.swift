@@ -42,13 +42,15 @@ struct EffectRouter: Sendable {
             nodeLog.signed(claim)
             loop.post(.signed(network.links.sign(claim)))
             // This node may have dropped a conflicting address since the last member joined.
-            nodeLog.warnOfAddresses(loop)
-            nodeLog.noteLinks(loop)
+            nodeLog.reviewMembers(loop)
         case .persist(let fact, let ticket): facts.persist(fact, ticket: ticket)
         case .publish(let change):
             nodeLog.published(change, loop)
             network.memberChanged(change)
             queryHandler.memberChanged(change)
+            loop.ask { [histories = shell.histories] node in
+                histories.recordName(node.membership.table[change.id]?.record.claim.name ?? "", of: change.id)
+            }
         case .useKeys(let keys):
             NodeCredentials.setJobHosts(keys.hosts.listed)
             network.use(keys)

@@ -49,7 +49,6 @@ package final class JobHistories: @unchecked Sendable {
     /// The jobs whose histories have unsaved changes.
     private var unsaved: Set<JobID> = []
     private var names: [String: String] = [:]
-    private var askedForName: Set<NodeID> = []
     /// The nodes lost in the last minute, which may include a coordinator that this node replaces.
     private var recentLosses: [(member: MemberUpdate, time: Double)] = []
     private var isClosed = false
@@ -63,7 +62,6 @@ package final class JobHistories: @unchecked Sendable {
         self.contents = contents
         log = { [logger = resources.logger] in logger.warning("\($0)") }
         if !name.isEmpty { names["\(resources.localID)"] = name }
-        askedForName = [resources.localID]
     }
 
     // MARK: Events
@@ -125,7 +123,6 @@ package final class JobHistories: @unchecked Sendable {
     package func record(_ member: MemberUpdate) {
         let time = clock.timestamp
         queue.async { [self] in
-            if member.state == "alive", let node = NodeID(hexadecimal: member.node) { learnName(of: node) }
             recentLosses.removeAll { $0.member.node == member.node || time - $0.time > 60 }
             if HistoryStep.isLoss(member.state) { recentLosses.append((member, time)) }
             for job in open.keys.sorted() where open[job]?.writer.isOver == false {
@@ -133,6 +130,11 @@ package final class JobHistories: @unchecked Sendable {
                 scheduleWrite(job, after: Self.writeInterval)
             }
         }
+    }
+
+    /// Remembers a member's name, which histories still need after the member has been forgotten.
+    package func recordName(_ name: String, of node: NodeID) {
+        if !name.isEmpty { queue.async { self.names["\(node)"] = name } }
     }
 
     package func note(_ action: JobAction) {
@@ -275,9 +277,6 @@ package final class JobHistories: @unchecked Sendable {
     /// Writes a history and sends it to the job's replica nodes.
     private func write(_ job: JobID) {
         guard !isClosed, unsaved.remove(job) != nil, replicaNodes[job] != nil else { return }
-        for participant in open[job]?.writer.chapter.participants ?? [] {
-            if let node = NodeID(hexadecimal: participant.node) { learnName(of: node, for: job) }
-        }
         var history = open[job]?.history ?? stored(job)
         if open[job] != nil {
             open[job]?.writer.recordNames(names)
@@ -289,7 +288,7 @@ package final class JobHistories: @unchecked Sendable {
         if open[job]?.writer.isOver == true { closeLater(job) }
     }
 
-    /// Closes a history after a delay, because the names of nodes may arrive after the job has ended.
+    /// Closes a history after a delay, because its header may still change after the job has ended.
     private func closeLater(_ job: JobID) {
         clock.after(.seconds(10), on: queue) { [weak self] in
             guard let self, !unsaved.contains(job), open[job]?.writer.isOver == true else { return }
@@ -312,25 +311,6 @@ package final class JobHistories: @unchecked Sendable {
                 else { return }
                 guard open[job]?.writer.isOver != false else { return }
                 send(bytes, job, to: failed, tries: tries + 1)
-            }
-        }
-    }
-
-    /// Fetches a node's name once, because the name is unavailable after the node has gone.
-    private func learnName(of node: NodeID, for job: JobID? = nil) {
-        guard askedForName.insert(node).inserted else { return }
-        sending.add { [self] in
-            let answer = Result {
-                let bytes = try peers.bytes(.question(.node), from: node, limit: 1 << 20)
-                return try JSONDecoder().decode(NodeFacts.self, from: Data(bytes)).name
-            }
-            queue.async { [self] in
-                guard case .success(let name) = answer else {
-                    askedForName.remove(node)
-                    return
-                }
-                names["\(node)"] = name
-                if let job, name != nil { scheduleWrite(job, after: Self.urgentDelay) }
             }
         }
     }

@@ -40,6 +40,10 @@ extension Membership {
         let lower = configuration.fault.isInjected.lowerVersionAccepted && record.version < row.version
         if record.version > row.version || lower {
             let moved = row.record.address != record.address
+            if row.status == .suspect, row.start == record.start {
+                falseSuspicions.refuted(by: record.id, at: now)
+                if falseSuspicions.level > 0 { suspicions.stalled(FalseSuspicions.grace) }
+            }
             change(slot, to: .alive, record.version, record)
             if moved || row.record.isGuest != record.isGuest { remember(record) }
         } else if record.beats(row.record.version, row.start) {
@@ -58,7 +62,7 @@ extension Membership {
         guard suspicions.suspect(id, version, by: by, age: age, refused: refused, at: now) else { return }
         if isFirst {
             change(slot, to: .suspect, version, row.record)
-            let others = Double(max(1, table.present))
+            let others = Double(max(1, table.present) * (falseSuspicions.level + 1))
             if generator.chance(configuration.probersPerSuspicion / others) { probe(slot) }
         } else {
             queueRumour(slot)

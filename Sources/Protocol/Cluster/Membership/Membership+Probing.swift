@@ -2,8 +2,12 @@
 // detection time, and its successor by id, so that every member is probed every second (Members.md, Probes).
 
 extension Membership {
+    /// The factor by which probes are slower, because this node or the whole cluster is overloaded.
+    private var probeScale: Int { max(health.scale, falseSuspicions.level + 1) }
+
     mutating func probeRound() {
-        nextProbe = now + configuration.probePeriod * health.scale
+        falseSuspicions.advance(to: now)
+        nextProbe = now + configuration.probePeriod * probeScale
         reviewDials()
         let random = nextProbeTarget()
         let ring = ringSuccessor()
@@ -39,7 +43,7 @@ extension Membership {
     mutating func probe(_ slot: Int) {
         let row = table.rows[slot]
         if row.prefersLink, row.link == .none { dial(slot) }
-        run(prober.probe(row.id, nonce: generator.next(), scale: health.scale, at: now))
+        run(prober.probe(row.id, nonce: generator.next(), scale: probeScale, at: now))
     }
 
     mutating func run(_ actions: [Prober.Action]) {

@@ -81,6 +81,7 @@ public struct Membership: Sendable {
     var prober: Prober
     var probeRelay: ProbeRelay
     var suspicions: Suspicions
+    var falseSuspicions = FalseSuspicions()
     public internal(set) var health: LocalHealth
     var fastPath: FastPath
     var reconnector: Reconnector
