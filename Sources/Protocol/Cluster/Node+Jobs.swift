@@ -99,7 +99,7 @@ extension Node {
             return
         }
         jobLayer.nextRating = now + .seconds(1)
-        for row in membership.table.rows
+        for row in (jobLayer.jobs?.nodesToRate ?? []).compactMap({ membership.table[$0] })
         where row.status == .alive && row.record.reachability != nil && !row.record.address.isLoopback
             && !row.record.address.text.isEmpty && membership.isConnected(to: row.id)
         {
@@ -139,6 +139,12 @@ extension Node {
             for frame in jobLayer.waiting.removeValue(forKey: peer) ?? [] {
                 _ = membership.sendFrame(frame, to: peer)
             }
+            // Nodes of a large cluster open links all the time, and most lead to a node that has missed
+            // nothing.
+            let hasJustCome = membership.table[peer].map {
+                $0.status != .alive || now - $0.since < JobLayer.compareEvery
+            }
+            guard hasJustCome != false || jobLayer.jobs?.view.isLarge == false else { return [] }
             return jobLayer.jobs?.compareJobTables(with: peer, now: now) ?? []
         }
     }

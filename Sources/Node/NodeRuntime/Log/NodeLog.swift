@@ -102,7 +102,9 @@ final class NodeLog: Sendable {
     // MARK: Jobs
 
     /// Logs what has changed in a job's header.
-    func job(_ header: JobHeader) {
+    ///
+    /// - Parameter isCoordinated: whether this node is the job's coordinator.
+    func job(_ header: JobHeader, isCoordinated: Bool = true) {
         let (old, title) = state.withLock { state in
             let known = (state.jobs[header.id], state.jobs[header.id]?.title ?? state.titles[header.id])
             state.jobs[header.id] = header.isLive ? header : nil
@@ -113,6 +115,11 @@ final class NodeLog: Sendable {
             logger.notice("job deleted", metadata: ["job": "\(header.id)", "title": "\(title)"])
         }
         guard !header.isDeleted, header.isLive || old != nil else { return }
+        // Every node would log two lines for each of a thousand sheets.
+        if header.origin != nil, header.term.counter == 1, header.isLive || header.isComplete, !isCoordinated
+        {
+            return
+        }
         var metadata: Logger.Metadata = [
             "job": "\(header.id)", "state": "\(header.jobState)", "coordinator": "\(header.term.node)",
         ]

@@ -84,7 +84,7 @@ struct EffectRouter: Sendable {
             network.transport.close(peer)
         case .drained(let isWhole): lifecycle.noteDrained(isWhole: isWhole)
         case .changed(let header):
-            nodeLog.job(header)
+            nodeLog.job(header, isCoordinated: header.term.node == shell.resources.localID)
             startTimes.headerChanged(header)
             shell.perform(action)
             directory.changed(header)

@@ -9,6 +9,8 @@ public struct JobCounts: Equatable, Sendable {
     /// Running jobs by what they wait for: `turn` (admission or slots), `room` (disk space), `memory`,
     /// `input`, `engine` or `plan`.
     public private(set) var waiting: [String: Int] = [:]
+    /// The number of running jobs of each user who has any.
+    private(set) var runningByOwner: [String: Int] = [:]
     /// The number of ended jobs with outputs, by their list of replica nodes.
     public private(set) var jobsByReplicaNodes: [[NodeID]: Int] = [:]
 
@@ -17,6 +19,8 @@ public struct JobCounts: Equatable, Sendable {
         guard !header.isDeleted else { return }
         guard !header.isLive else {
             running += change
+            let owned = runningByOwner[header.owner, default: 0] + change
+            runningByOwner[header.owner] = owned == 0 ? nil : owned
             if let cause = Self.wait(of: header.termState) { waiting[cause, default: 0] += change }
             return
         }

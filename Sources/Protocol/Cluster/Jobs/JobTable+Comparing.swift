@@ -126,12 +126,17 @@ extension JobTable {
         return sums
     }
 
-    private func send(_ jobs: [JobID], to peer: NodeID, _ now: Instant) -> [Action] {
+    /// Sends the headers of these jobs.
+    func send(_ jobs: [JobID], to peer: NodeID, _ now: Instant) -> [Action] {
+        messages(withHeadersOf: jobs, now).map { .send($0, to: peer) }
+    }
+
+    func messages(withHeadersOf jobs: [JobID], _ now: Instant) -> [JobTableMessage] {
         let aged = jobs.compactMap { id in
             self[id].map { AgedHeader(header: $0, finishedFor: age(ofEnded: id, now: now) ?? .zero) }
         }
         return stride(from: 0, to: aged.count, by: Self.chunk).map {
-            .send(.headers(Array(aged[$0..<min($0 + Self.chunk, aged.count)])), to: peer)
+            .headers(Array(aged[$0..<min($0 + Self.chunk, aged.count)]))
         }
     }
 }

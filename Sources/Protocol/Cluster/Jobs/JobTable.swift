@@ -137,6 +137,9 @@ public struct JobTable: Sendable {
         header.origin.flatMap { self[$0.parent] }.flatMap { $0.origin == nil ? $0 : nil }
     }
 
+    /// Returns the id of a child job's parent without copying its header.
+    func parentID(of id: JobID) -> JobID? { indexByID[id].flatMap { headers[$0].origin?.parent } }
+
     /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? { lifetime?.due }
 

@@ -5,14 +5,18 @@ extension NodeJobs {
     // MARK: Headers
 
     /// Translates the job table's actions into job actions, and reacts to changed headers.
-    mutating func applyTableActions(_ steps: [JobTable.Action], _ now: Instant) -> [JobAction] {
+    ///
+    /// - Parameter areReceived: whether the changed headers have come from another node.
+    mutating func applyTableActions(_ steps: [JobTable.Action], areReceived: Bool = false, _ now: Instant)
+        -> [JobAction]
+    {
         var actions: [JobAction] = []
         for step in steps {
             switch step {
             case .changed(let header):
                 actions.append(.changed(header))
                 actions += headerChanged(header, now)
-            case .rumour(let rumour): actions.append(.rumour(rumour))
+            case .rumour(let rumour): actions += announce(rumour, isReceived: areReceived, now)
             case .send(let message, let peer): actions.append(.exchange(message, to: peer))
             case .drop(let peer, let reason): actions.append(.drop(peer, reason: reason))
             }
@@ -24,6 +28,7 @@ extension NodeJobs {
         if header.isDeleted { return discardDeletedJob(header, now) }
         let id = header.id
         changedJobIDs.insert(id)
+        attendedJobs.insert(id)
         var actions: [JobAction] = []
         if let ours = coordinators[id]?.header {
             let isClientWaiting = coordinators[id]?.diskCount == 0
@@ -53,7 +58,10 @@ extension NodeJobs {
             } else if isNew {
                 takeoverMonitors[id]?.heard(header.term, now: now)
             }
-            if isNew { actions += applyWorkerActions(worker.coordinatorChanged(id, now: now), now) }
+            if isNew {
+                actions += reportChildren(to: header, now)
+                actions += applyWorkerActions(worker.coordinatorChanged(id, now: now), now)
+            }
         } else {
             takeoverMonitors[id] = nil
         }
@@ -154,7 +162,7 @@ extension NodeJobs {
         let actions = new.begin(contentFrom: peer)
         coordinators[header.id] = new
         takeoverMonitors[header.id] = nil
-        return actions + useEarly(header.id, now)
+        return actions + reportChildren(to: new.header, now) + useEarly(header.id, now)
     }
 
     /// Injects the test fault `termUsedBeforeDisk`. It does nothing unless that fault is switched on.
@@ -241,7 +249,7 @@ extension NodeJobs {
         let actions = adoptPlan(plan, id, now)
         guard jobTable[id]?.termState.plan == plan.digest else { return actions }
         for blob in blobs where plan.all.contains(blob.task) { recordBlob(blob, id, plan.digest) }
-        if !blobs.isEmpty { records[id]?.changed(now: now) }
+        if !blobs.isEmpty { reportBlobs(of: id, now) }
         let known = records[id]?.done
         return actions
             + coordinate(id, now) { coordinator, _ in
@@ -320,7 +328,7 @@ extension NodeJobs {
     public mutating func lostBlob(_ id: JobID, plan: Digest, _ task: TaskID, now: Instant) {
         worker.lostBlob(task, of: id, plan: plan)
         if records[id]?.holdings?.plan == plan { records[id]?.holdings?.remove(task) }
-        records[id]?.changed(now: now)
+        reportBlobs(of: id, now)
     }
 
     /// All blobs of this node are gone.

@@ -18,7 +18,7 @@ extension NodeJobs {
             let steps = jobTable.received(
                 AgedHeader(header: carried, finishedFor: .zero), from: peer, now: now)
             if case .drop? = steps.first { return applyTableActions(steps, now) }
-            actions += applyTableActions(steps, now)
+            actions += applyTableActions(steps, areReceived: true, now)
         }
         guard let header = jobTable[message.job] else {
             return actions
@@ -46,7 +46,8 @@ extension NodeJobs {
     public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction]
     {
         applyTableActions(
-            jobTable.received(exchange, from: peer, in: JobTable.Dialect(of: view[peer]), now: now), now)
+            jobTable.received(exchange, from: peer, in: JobTable.Dialect(of: view[peer]), now: now),
+            areReceived: true, now)
     }
 
     /// Handles a rumour about a changed header.

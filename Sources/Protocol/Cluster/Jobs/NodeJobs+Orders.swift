@@ -27,7 +27,7 @@ extension NodeJobs {
             return peer != me && canTakeOver ? takeOver(header, contentFrom: peer, now) : []
         case .wantResults(let plan, let tasks): return sendResults(tasks, of: plan, header, to: peer)
         case .reply(let reply):
-            if reply.wantsHoldings { records[id]?.changed(now: now) }
+            if reply.wantsHoldings { reportBlobs(of: id, now) }
             return applyWorkerActions(worker.replied(reply, of: id, now: now), now)
         case .victim(let victim, let request):
             guard victim != me else {

@@ -25,7 +25,8 @@ extension NodeJobs {
         guard jobTable[id] == nil, coordinators[id] == nil, view.localPeer.canCoordinateAndStore else {
             return []
         }
-        return [.prepareSheet(id, sheet, plan: plan, from: peer)]
+        let source = view.isLarge ? jobTable[sheet.parent].flatMap { planSources(of: $0).first } : nil
+        return [.prepareSheet(id, sheet, plan: plan, from: source ?? peer)]
     }
 
     /// Derives a sheet's request again from the parent's plan, since all nodes that stored it may be gone.
@@ -63,6 +64,28 @@ extension NodeJobs {
             }
         }
         return actions
+    }
+
+    /// The home node of a sheet measures its links to this many nodes, from which it chooses its replica
+    /// nodes.
+    private static let ratedNeighbours = 4
+
+    /// The nodes whose links this coordinator measures. In a large cluster, every node may be the home of a
+    /// sheet, so those measure only their workers and their next neighbours by id that are not slow.
+    var nodesToRate: [NodeID] {
+        guard view.isLarge, coordinators.values.allSatisfy({ $0.header.origin != nil }) else {
+            return view.peers.map(\.id)
+        }
+        let position = view.peers.firstIndex { $0.id == me } ?? 0
+        var nodes = coordinators.values.flatMap { $0.claims.map { Array($0.nodes.keys) } ?? [] }.sorted()
+        var wanted = Self.ratedNeighbours
+        for step in 1..<view.peers.count where wanted > 0 {
+            let peer = view.peers[(position + step) % view.peers.count]
+            guard peer.status == .alive, peer.canCoordinateAndStore else { continue }
+            nodes.append(peer.id)
+            if !view.isSlow(peer.id) || view.isBeingMeasured(peer.id) { wanted -= 1 }
+        }
+        return Array(nodes.prefix(PeerView.maxSmallCluster))
     }
 
     /// Returns whether the parent run that requested a sheet is over. A sheet that was resumed separately

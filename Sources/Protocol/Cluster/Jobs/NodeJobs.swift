@@ -45,6 +45,9 @@ public struct NodeJobs: Sendable {
     public internal(set) var worker: Worker
     /// Monitors the coordinator of each running job that is not coordinated here.
     var takeoverMonitors: [JobID: TakeOver] = [:]
+    /// The monitored jobs that may have a deadline. A node has no part in most sheets of a large mosaic, and
+    /// does not visit them at every step.
+    var attendedJobs: Set<JobID> = []
     /// How long silent coordinators are waited for.
     var backoff = TakeoverBackoff()
     /// Whether membership has changed, so that the next `advance` reviews every job.
@@ -57,6 +60,7 @@ public struct NodeJobs: Sendable {
     /// The jobs whose header offers less than outputs that this node stores.
     var eclipsedJobs: Set<JobID> = []
     var contentReplicator = ContentReplicator()
+    var headerRelay = HeaderRelay()
     /// The partitions that this node is assembling.
     var assemblies: [ChildOrigin: PartitionOrder] = [:]
     /// The state of the drain, while this node is being decommissioned.
@@ -105,20 +109,25 @@ public struct NodeJobs: Sendable {
     public var nextDeadline: Instant? {
         var times: [Instant?] = [
             worker.nextDeadline, jobTable.nextDeadline, thief.nextDeadline, reconciler.nextDeadline,
-            contentReplicator.nextDeadline, drain?.nextCheck,
+            contentReplicator.nextDeadline, drain?.nextCheck, headerRelay.nextDeadline,
         ]
         times += coordinators.values.map(\.nextDeadline)
-        times += liveJobs.map { records[$0]?.nextDeadline }
+        times += jobsWithTimers.map { records[$0]?.nextDeadline }
         times += requests.values.map(\.next)
-        times += takeoverMonitors.map { deadline(of: $0.value, $0.key) }
+        times += attendedJobs.map(watchDeadline)
         return times.compactMap { $0 }.min()
     }
 
-    /// The jobs that may have something to report. The many ended jobs are left out to keep each step cheap.
-    private var liveJobs: [JobID] { Array(takeoverMonitors.keys) + coordinators.keys }
+    /// The running jobs. The many ended jobs are left out to keep each step cheap.
+    var liveJobs: [JobID] { Array(takeoverMonitors.keys) + coordinators.keys }
 
-    private func deadline(of watch: TakeOver, _ id: JobID) -> Instant? {
-        guard let header = jobTable[id] else { return nil }
+    /// The running jobs that may have something to report.
+    private var jobsWithTimers: [JobID] {
+        attendedJobs.filter { takeoverMonitors[$0] != nil } + coordinators.keys
+    }
+
+    private func watchDeadline(_ id: JobID) -> Instant? {
+        guard let watch = takeoverMonitors[id], let header = jobTable[id] else { return nil }
         let isRecordReplica = header.term.node == me || header.termState.recordReplicas.contains(me)
         return watch.nextDeadline(isRecordReplica: isRecordReplica, after: backoff.silence)
     }
@@ -151,16 +160,22 @@ public struct NodeJobs: Sendable {
         for id in coordinators.filter({ isViewNew || isDue($0.value.nextDeadline, now) }).keys.sorted() {
             actions += coordinate(id, now) { $0.advance($1, now: now) }
         }
-        let watched = takeoverMonitors.filter { id, watch in
-            isViewNew || changedJobs.contains(id) || isDue(deadline(of: watch, id), now)
+        if isViewNew { attendedJobs.formUnion(takeoverMonitors.keys) }
+        let watched = attendedJobs.filter {
+            isViewNew || changedJobs.contains($0) || isDue(watchDeadline($0), now)
         }
-        for id in watched.keys.sorted() { actions += watch(id, now) }
+        for id in watched.sorted() { actions += watch(id, now) }
         actions += reviewChildren(changed: changedJobs, now)
+        if isDue(headerRelay.nextDeadline, now) { actions += relayHeaders(now) }
         actions += admitWaitingJobs(now)
         actions += repeatRequests(now)
         actions += applyWorkerActions(worker.advance(now: now), now)
-        for id in liveJobs.sorted() where isDue(records[id]?.nextDeadline, now) {
+        for id in jobsWithTimers.sorted() where isDue(records[id]?.nextDeadline, now) {
             actions += report(id, now)
+        }
+        attendedJobs = attendedJobs.filter {
+            changedJobIDs.contains($0) || watchDeadline($0) != nil
+                || takeoverMonitors[$0] != nil && records[$0]?.nextDeadline != nil
         }
         return actions + advanceDrain(now) + replicateFiles(now) + steal(now, using: &generator)
     }
@@ -382,9 +397,7 @@ public struct NodeJobs: Sendable {
                 actions.append(.send(message(header, body), to: header.term.node))
             case .fetchPlan(let id, let digest):
                 actions.append(
-                    .fetchPlan(
-                        id, digest,
-                        from: jobTable[id].map { [$0.term.node] + $0.termState.recordReplicas } ?? []))
+                    .fetchPlan(id, digest, from: jobTable[id].map(planSources) ?? []))
             case .beat(let id):
                 let sequence = records[id]?.holdings?.sequence ?? 0
                 guard let header = jobTable[id], let share = worker.claimedWork[id],
@@ -396,6 +409,14 @@ public struct NodeJobs: Sendable {
             }
         }
         return deliverLocally(actions, now)
+    }
+
+    /// Returns the nodes that have a job's plan. In a large cluster, each of them is asked first by a part of
+    /// the nodes.
+    func planSources(of header: JobHeader) -> [NodeID] {
+        let sources = [header.term.node] + header.termState.recordReplicas
+        let first = view.isLarge ? Int(me.short % UInt64(sources.count)) : 0
+        return Array(sources[first...] + sources[..<first])
     }
 
     /// Returns a message with the run and term that this node knows for the job.
@@ -435,50 +456,9 @@ public struct NodeJobs: Sendable {
         return actions
     }
 
-    /// Asks for work of a matching job if this node is idle. A busy node asks only for the jobs of users who
-    /// would otherwise miss their fair share.
-    private mutating func steal(
-        _ now: Instant, using generator: inout some RandomNumberGenerator
-    ) -> [JobAction] {
-        let owners = Set(liveJobs.compactMap { jobTable[$0]?.owner })
-        let underservedJobs =
-            worker.needsWork || owners.count < 2 ? [] : stealTargets.filter { worker.lacksWork(of: $0.owner) }
-        guard worker.needsWork || !underservedJobs.isEmpty else {
-            thief.becameBusy()
-            return []
-        }
-        if let deadline = thief.nextDeadline, deadline > now { return [] }
-        let steps = thief.becameIdle(
-            worker.needsWork ? stealTargets : underservedJobs, now: now, using: &generator)
-        return deliverLocally(steps.flatMap { ask($0, now) }, now)
-    }
-
-    mutating func ask(_ step: Thief.Action, _ now: Instant) -> [JobAction] {
-        guard case .ask(let id, let node, let request, let asVictim) = step, let header = jobTable[id] else {
-            return []
-        }
-        var ask = question(about: id, now: now)
-        ask.request = request
-        return [.send(message(header, .peer(.ask(ask, asVictim: asVictim))), to: node)]
-    }
-
-    private var stealTargets: [Thief.Target] {
-        guard let fingerprint = view.localPeer.fingerprint else { return [] }
-        let working: [JobPhase] = [.running, .waitingForInput]
-        let jobs = takeoverMonitors.keys.sorted() + coordinators.keys.sorted()
-        return jobs.sorted().compactMap { id in
-            guard let header = jobTable[id], header.isLive, header.termState.fingerprint == fingerprint,
-                working.contains(header.termState.phase), !header.waitsForSheets, !isBusyAtHome(with: header),
-                !worker.isStalled(id), !view.isAlive(header.term.node) || view.isConnected(header.term.node)
-            else { return nil }
-            let coordinator = header.term.node
-            let liveCoordinator = view.isAliveOrSuspect(coordinator) ? coordinator : nil
-            let needsWorkers = liveCoordinator == nil || thief.silent == coordinator
-            let workers =
-                needsWorkers
-                ? view.others.filter { $0.fingerprint == fingerprint && $0.id != coordinator } : []
-            return Thief.Target(
-                job: id, coordinator: liveCoordinator, workers: workers.map(\.id), owner: header.owner)
-        }
+    /// Schedules a new report of a job's stored blobs to its coordinator.
+    mutating func reportBlobs(of id: JobID, _ now: Instant) {
+        records[id]?.changed(now: now)
+        attendedJobs.insert(id)
     }
 }

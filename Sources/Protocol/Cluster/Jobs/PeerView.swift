@@ -131,6 +131,11 @@ public struct PeerView: Equatable, Sendable {
         return low < peers.count && peers[low].id == id ? peers[low] : nil
     }
 
+    /// In a cluster of more nodes, not every node can afford to deal with every other.
+    static let maxSmallCluster = 16
+
+    var isLarge: Bool { peers.count > Self.maxSmallCluster }
+
     /// This node's own entry.
     public var localPeer: Peer {
         guard let peer = self[me] else { preconditionFailure("node \(me) is missing in its own view") }
@@ -172,7 +177,10 @@ public struct PeerView: Equatable, Sendable {
         func score(_ peer: Peer) -> UInt64 {
             scrambled(job.high ^ scrambled(job.low ^ scrambled(peer.id.short)))
         }
-        return others.sorted { (score($0), $0.id.short) < (score($1), $1.id.short) }
+        // Peers are large values, so their positions are sorted instead.
+        let others = others
+        let scores = others.map(score)
+        return others.indices.sorted { (scores[$0], $0) < (scores[$1], $1) }.map { others[$0] }
     }
 
     /// The live nodes that jobs can rely on. Guests and draining nodes count only if there are no others.

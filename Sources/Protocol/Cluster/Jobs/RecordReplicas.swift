@@ -116,7 +116,7 @@ public struct RecordReplicas: Equatable, Sendable {
     mutating func advance(_ view: PeerView, needing fingerprint: Digest?, now: Instant) -> [Action] {
         refused = refused.filter { $0.value > now }
         let usable = confirmed.filter { isUsable($0, view, fingerprint, now) }
-        let candidates = candidates(view, fingerprint)
+        let candidates = usable.count < Self.wanted ? candidates(view, fingerprint) : []
         var actions: [Action] = []
         if usable.count >= Self.wanted {
             asked = [:]
@@ -187,7 +187,7 @@ public struct RecordReplicas: Equatable, Sendable {
             !confirmed.contains { $0.id == peer.id } && refused[peer.id] == nil
                 && peer.canStoreRecord(for: fingerprint)
         }
-        return able.filter { !view.isSlow($0.id) } + able.filter { view.isSlow($0.id) }
+        return (0...2).flatMap { rank in able.filter { view.linkRates.rank(of: $0.id) == rank } }
     }
 
     private func isUsable(_ replica: RecordReplica, _ view: PeerView, _ fingerprint: Digest?, _ now: Instant)

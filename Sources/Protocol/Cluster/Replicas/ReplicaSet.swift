@@ -73,7 +73,7 @@ struct ReplicaSet: Equatable, Sendable {
                 peer.disks == nil && !source.keepsData ? 1 : 0,
                 usedFolders.contains(folder(peer)) ? 1 : 0, peer.freeBytes < bytes ?? 0 ? 1 : 0,
                 view.isSlow(peer.id) ? 1 : 0, preferred.firstIndex(of: peer.id) ?? .max,
-                peer.freeBytes < Self.lowSpace ? 1 : 0
+                peer.freeBytes < Self.lowSpace ? .max : view.linkRates.rank(of: peer.id)
             )
         }
         // A second node of a shared folder adds no replica, but can serve the files while the first is away.
@@ -81,7 +81,7 @@ struct ReplicaSet: Equatable, Sendable {
             $0.canCoordinateAndStore && !nodes.contains($0.id)
                 && ($0.disks != nil || source != .missing && source != .hung)
                 && (lasting.count < Self.wanted || !usedFolders.contains(folder($0)))
-        }.sorted { order($0) < order($1) }.map(\.id)
+        }.map { (id: $0.id, order: order($0)) }.sorted { $0.order < $1.order }.map(\.id)
     }
 
     /// Returns the nodes whose replicas count. A draining node needs their promises, and thus a connection.

@@ -92,6 +92,12 @@ extension Checks {
             else { continue }
             // While regular nodes are alive, an engine that only guests have counts as missing.
             if localNode.isRenderOnlyGuest, header.termState.phase == .waitingForEngine { continue }
+            // In a cluster of more than 16 nodes, an idle node polls a few sheets at a time.
+            if header.origin != nil, jobs.view.peers.count > 16,
+                !jobs.polledJobs(now: machine.localTime(world.time)).contains(id)
+            {
+                continue
+            }
             let host = world.machines[leader.machine]
             // A link counts as slow until it is measured again, and no steals go over it.
             if host.node.jobs?.view.isSlow(machine.identity.id) == true { continue }

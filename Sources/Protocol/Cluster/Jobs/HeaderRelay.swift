@@ -1,0 +1,25 @@
+/// Collects the changed headers of child jobs at their parent's coordinator, which sends them to all nodes in
+/// batches. Gossip would cost every node dozens of datagrams and a new link for each change (Jobs.md, Child
+/// jobs).
+struct HeaderRelay: Equatable, Sendable {
+    /// The pause after a batch is this long for each node, which bounds the rate of the messages.
+    static let pausePerNode = Span.milliseconds(15)
+
+    private var pending: Set<JobID> = []
+    private var pausedUntil = Instant(nanoseconds: .min)
+    /// The time at which `batch` must next be called.
+    private(set) var nextDeadline: Instant?
+
+    mutating func add(_ job: JobID, now: Instant) {
+        pending.insert(job)
+        nextDeadline = nextDeadline ?? max(now, pausedUntil)
+    }
+
+    /// Returns the jobs whose headers have changed since the last batch, and begins a pause if there are any.
+    mutating func batch(for nodes: Int, now: Instant) -> [JobID] {
+        guard !pending.isEmpty else { return [] }
+        pausedUntil = now + Self.pausePerNode * nodes
+        nextDeadline = nil
+        return exchange(&pending, with: []).sorted()
+    }
+}

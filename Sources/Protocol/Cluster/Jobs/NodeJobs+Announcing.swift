@@ -1,0 +1,56 @@
+// This extension tells other nodes of changed headers. The progress of a running job's children goes through
+// that job's coordinator, and everything else through gossip (Jobs.md, Child jobs).
+
+extension NodeJobs {
+    /// Announces a changed header.
+    ///
+    /// - Parameter isReceived: whether another node has made the change, and so has announced it.
+    mutating func announce(_ rumour: JobRumour, isReceived: Bool, _ now: Instant) -> [JobAction] {
+        guard let header = jobTable[rumour.job] else { return [] }
+        guard let relay = relayNode(of: header) else {
+            // Nodes must know the children before they hear that the parent has moved on.
+            return (header.term.node == me ? relayHeaders(now) : []) + [.rumour(rumour)]
+        }
+        guard relay == me else {
+            return isReceived ? [] : applyTableActions(jobTable.send([header.id], to: relay, now), now)
+        }
+        // No other node can work on a sheet before it is planned.
+        let isStarting = header.isLive && [.accepted, .planning].contains(header.termState.phase)
+        if !isStarting { headerRelay.add(header.id, now: now) }
+        return []
+    }
+
+    /// Sends the collected headers to all other nodes.
+    mutating func relayHeaders(_ now: Instant) -> [JobAction] {
+        let jobs = headerRelay.batch(for: view.peers.count, now: now)
+        guard !jobs.isEmpty else { return [] }
+        let messages = jobTable.messages(withHeadersOf: jobs, now)
+        return view.peers.filter { $0.id != me && $0.status.isPresent }.flatMap { peer in
+            messages.map { .exchange($0, to: peer.id) }
+        }
+    }
+
+    /// Sends a job's new coordinator the children of this node, which the last one may not have passed on.
+    mutating func reportChildren(to parent: JobHeader, _ now: Instant) -> [JobAction] {
+        let local = jobTable.children(of: parent.id).filter {
+            $0.term.node == me || $0.outputReplicas.contains(me)
+        }
+        guard parent.term.node != me else {
+            for child in local { headerRelay.add(child.id, now: now) }
+            return []
+        }
+        return applyTableActions(jobTable.send(local.map(\.id), to: parent.term.node, now), now)
+    }
+
+    /// Returns the coordinator that passes a header on, or nil if it is gossiped. Release 0.6.0 passes
+    /// nothing on, and in a faulty network a coordinator may not reach every node.
+    func relayNode(of header: JobHeader) -> NodeID? {
+        let countsSheets =
+            header.waitsForSheets && header.termState.phase == .running && header.termState.sheets?.ended != 0
+        guard let parent = countsSheets ? header : jobTable.parent(of: header), parent.isLive,
+            !header.isDeleted, !view.hasNetworkFaults, let relay = view[parent.term.node],
+            relay.status == .alive, relay.start == parent.term.start, relay.disks != nil
+        else { return nil }
+        return relay.id
+    }
+}
