@@ -12,16 +12,12 @@ import numpy as np
 import pytest
 import rasterio
 from cluster import until
-from function_jobs import PYTHON, attempt, install_python, write_scenes
+from function_jobs import HAS_SANDBOX, PYTHON, attempt, install_python, write_scenes
 from harness import WORK
 from rain_jobs import Nodes, assert_same_files, call
 
 BLUR = "--index", "rain", "--each", "month", "--function", "methods.py:blur", "--margin", 2, *PYTHON
-SANDBOX = ["bwrap", "--unshare-all", "--unshare-user", "--ro-bind", "/", "/", "--proc", "/proc", "true"]
-pytestmark = pytest.mark.skipif(
-    subprocess.run(SANDBOX, capture_output=True).returncode != 0,
-    reason="this system allows no user namespaces",
-)
+pytestmark = pytest.mark.skipif(not HAS_SANDBOX, reason="this system allows no user namespaces")
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -47,6 +47,8 @@ def unlucky(ds, how):
 PACKAGES = "numpy", "scipy", "pandas", "xarray", "cloudpickle", "dateutil", "python_dateutil", "packaging"
 INTERPRETER = WORK / "python/bin/python"
 PYTHON = "--python", INTERPRETER
+SANDBOX = ["bwrap", "--unshare-all", "--unshare-user", "--ro-bind", "/", "/", "--proc", "/proc", "true"]
+HAS_SANDBOX = subprocess.run(SANDBOX, capture_output=True).returncode == 0
 
 
 def install_python(folder=INTERPRETER.parents[1], extra=None):

@@ -69,9 +69,12 @@ package final class ClusterServices: FileSigner {
     /// - Throws: an error; `TransientSearchError` when a later attempt may succeed.
     package func find(_ request: MosaicRequest, in area: Area, bands: Set<String>) throws -> SearchedRequest {
         func askOthers() throws -> SearchedRequest? {
-            let question = ServiceQuestion(search: .init(request: request, area: area, bands: bands.sorted()))
+            let question = ServiceQuestion(
+                search: .init(
+                    request: request, area: area, bands: bands.sorted(), scope: request.search?.scope))
             for node in members().sorted() {
                 let answer = try answer(of: node, to: question)
+                if let excess = answer?.excess { throw excess }
                 if let failure = answer?.failure {
                     throw answer?.passes == true ? TransientSearchError(failure) : RequestError(failure)
                 }
@@ -151,7 +154,9 @@ package final class ClusterServices: FileSigner {
         guard !named.contains(where: lacks) else { return answer }
         do {
             if let wanted = question.search {
-                answer.settled = try search(wanted.request, wanted.area, Set(wanted.bands))
+                var request = wanted.request
+                request.search?.scope = wanted.scope ?? .job
+                answer.settled = try search(request, wanted.area, Set(wanted.bands))
             } else if let wanted = question.sign, let signer {
                 answer.signed = try signer.sign(wanted.file, isRefused: wanted.isRefused)
             } else if let wanted = question.look {
@@ -164,6 +169,7 @@ package final class ClusterServices: FileSigner {
             return ServiceAnswer()
         } catch {
             answer.failure = "\(error)"
+            answer.excess = error as? TooManyScenes
             answer.passes =
                 error is TransientSearchError || (error as? RasterError)?.failure?.isTransient == true
         }
@@ -177,6 +183,8 @@ struct ServiceQuestion: Codable {
         let request: MosaicRequest
         let area: Area
         let bands: [String]
+        /// Is nil in the questions of release 0.6.0.
+        var scope: SceneQuery.Scope?
     }
 
     struct Signature: Codable {
@@ -203,4 +211,6 @@ package struct ServiceAnswer: Codable {
     var failure: String?
     /// Whether the failure is transient.
     var passes: Bool?
+    /// Is set if the search failed because it matches too many scenes.
+    var excess: TooManyScenes?
 }

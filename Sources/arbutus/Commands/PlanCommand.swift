@@ -2,6 +2,8 @@ import ArgumentParser
 import Blobs
 import Engine
 import Platform
+import Requests
+import Scenes
 import Threads
 
 /// `arbutus plan` plans a job and prints its scenes, tasks and estimated cost without running it.
@@ -35,9 +37,17 @@ struct PlanCommand: RequestCommand {
         let limits = try machine.limits()
         try machine.configureRetries()
         MemoryBudget.shared.setLimit(limits.memory)
-        let found = try request.search.resolveSearch(wanted, on: cluster)
+        var survey: SheetSurvey?
+        let found: (request: MosaicRequest, signer: (any FileSigner)?)
+        do { found = try request.search.resolveSearch(wanted, on: cluster) } catch let excess as TooManyScenes
+        {
+            survey = try request.search.survey(wanted, excess)
+            found = try request.search.resolveSearch(survey?.request ?? wanted, on: cluster)
+        }
         let host = try request.interpreter.host(for: wanted, slots: 1)
-        let (input, sources) = try JobPlanner(found.request, signer: found.signer).planned(
+        let (input, sources) = try JobPlanner(
+            found.request, signer: found.signer, scope: survey?.scope ?? .job
+        ).planned(
             threads: limits.threads, showing: .automatic(json: json))
         let (planned, plan) =
             try host?.applied(to: input, of: found.request, from: sources, memory: limits.memory) ?? (
@@ -47,7 +57,8 @@ struct PlanCommand: RequestCommand {
         let job = RenderPlan(request: planned, plan: plan, fingerprint: try EngineFingerprint().text)
         let store = BlobStore(reading: try machine.storeOptions.folder())
         let finished = job.parts.flatMap(\.keys).filter { store.find($0, verify: false) != nil }
-        let report = try PlanReport(job, finished: Set(finished), limits: limits)
+        var report = try PlanReport(job, finished: Set(finished), limits: limits)
+        if let survey { try report.extrapolate(from: job, to: survey) }
         try Terminal.print(json ? JSONText.of(report) : report.text(width: Terminal.outputColumns))
     }
 }

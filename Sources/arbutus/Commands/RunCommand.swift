@@ -99,7 +99,7 @@ struct RunCommand: RequestCommand {
             request: planned, plan: plan, fingerprint: try EngineFingerprint().text, sources: sources)
         let runner = JobRunner(
             job: job, store: try BlobStore(folder: machine.storeOptions.folder()), limits: limits,
-            functions: host.map { .chunks($0.session) })
+            functions: host?.session)
         var facts = RunFacts()
         facts.planningSeconds = (facts.started - began).inSeconds
         var summary = try runWithProgress(

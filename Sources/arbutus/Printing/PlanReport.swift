@@ -74,6 +74,16 @@ struct PlanReport: Codable {
         warnings = plan.warnings
     }
 
+    /// Turns the report on a survey's sample into one on the whole job.
+    mutating func extrapolate(from sample: RenderPlan, to survey: SheetSurvey) throws {
+        let sheets = try SheetEstimate(survey, sample: sample, threads: threads)
+        grid = survey.grid
+        tasks = sheets.tasks
+        tasksFinished = 0
+        estimate = sheets.estimate
+        warnings.insert(sheets.note, at: 0)
+    }
+
     /// The report as tables.
     ///
     /// - Parameter width: the terminal's width, or nil for lines of any length.

@@ -99,6 +99,17 @@ extension SearchOptions {
         return (found, ServiceSigner(signatures))
     }
 
+    /// Samples the scenes of a request whose search has found too many.
+    func survey(_ request: MosaicRequest, _ excess: TooManyScenes) throws -> SheetSurvey {
+        let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
+        return try SheetSurvey(
+            request, excess, providers: SceneProviders(), now: Date().timeIntervalSince1970
+        ) { request, area, bands in
+            SearchedRequest(
+                try Self.interruptibly { try await search.find(request, in: area, bands: bands) }.request)
+        }
+    }
+
     /// Returns the URL signer for the request's catalogue, for a process that does not run the search itself.
     ///
     /// - Throws: `SettingsError` when a setting is wrong.

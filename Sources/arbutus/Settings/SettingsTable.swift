@@ -102,7 +102,9 @@ struct SettingsTable {
     /// Returns the `ARBUTUS_` variables that match no setting, such as misspelled ones.
     func unknownVariables(_ environment: [String: String]) -> [String] {
         // The client commands, the build and the tests use these variables.
-        let others = ["ARBUTUS_NODES", "ARBUTUS_TOKEN", "ARBUTUS_WARNINGS", "ARBUTUS_HOLD"]
+        let others = [
+            "ARBUTUS_NODES", "ARBUTUS_TOKEN", "ARBUTUS_WARNINGS", "ARBUTUS_HOLD", "ARBUTUS_PLAN_SCENES",
+        ]
         let names = Set(known.keys.map(Self.variable) + others)
         return environment.keys.filter {
             $0.hasPrefix("ARBUTUS_") && !names.contains($0) && !services.knows($0)

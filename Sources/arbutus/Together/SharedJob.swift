@@ -153,7 +153,7 @@ final class SharedJob: SingleJobDelegate {
             try withWriterLease { lease in
                 let runner = JobRunner(
                     job: job, store: store, limits: options.limits, isUnsplit: true,
-                    functions: options.functions.map { .chunks($0.session) })
+                    functions: options.functions?.session)
                 var facts = RunFacts()
                 facts.planningSeconds = planningSeconds.withLock { $0 }
                 facts.started = started + .seconds(facts.planningSeconds)

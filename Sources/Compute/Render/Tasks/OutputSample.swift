@@ -9,7 +9,7 @@ public import Requests
 public enum OutputSample {
     /// The side of a window in pixels.
     private static let side = 128
-    /// The most windows that are tried until each output has values.
+    /// The most tasks that are tried until each output has values.
     private static let attempts = 3
     private static let maxDates = 23
 
@@ -31,9 +31,16 @@ public enum OutputSample {
                 $0.scenes.count, mosaics[$1.number], $1.number
             )
         }
-        for task in bySceneCount.prefix(attempts) where samples.contains(where: \.isEmpty) {
-            // Zonal statistics read only the blocks under their polygons.
-            let area = plan.makesTables ? plan.blocks(of: task).first ?? task.window : task.window
+        // Zonal statistics read only the blocks under their polygons.
+        var places = bySceneCount.prefix(attempts).map { task in
+            (task, plan.makesTables ? plan.blocks(of: task).first ?? task.window : task.window)
+        }
+        // Scenes that are smaller than the tasks may miss all their centres.
+        if let task = bySceneCount.first, task.zone == nil, !plan.makesTables, let scene = task.scenes.first {
+            let covered = plan.grid.windowCovering(plan.extents[scene]).intersection(task.window)
+            if !covered.isEmpty, covered != task.window { places.append((task, covered)) }
+        }
+        for (task, area) in places where samples.contains(where: \.isEmpty) {
             let window = PixelWindow(
                 x: area.x + (area.width - side) / 2, y: area.y + (area.height - side) / 2, width: side,
                 height: side

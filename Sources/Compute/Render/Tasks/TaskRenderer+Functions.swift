@@ -65,12 +65,14 @@ extension TaskRenderer {
 
     /// Renders a task of an overview from the finished sheets.
     ///
-    /// - Parameter read: returns the pixels of an output in a window of the overview.
+    /// - Parameter read: returns the planes of an output in a window of the overview.
     public func render(_ task: MosaicTask, fromSheets read: (OutputLayer, PixelWindow) throws -> [Float])
         throws -> RenderedTask?
     {
-        try encode(task, clipMask: nil) { output, plane in
-            plane.values.update(from: try read(output, task.window), count: plane.count)
+        let period = plan.period(ofMosaic: plan.mosaicsOfTasks[task.number])
+        return try encode(task, clipMask: nil) { output, plane in
+            let values = try read(period.map(output.during) ?? output, task.window)
+            plane.values.update(from: values, count: plane.depth * plane.count)
             plane.reasons.update(repeating: Reason.valid.rawValue, count: plane.count)
             arb_nodata(plane.values, plane.reasons, plane.count)
         }
@@ -154,7 +156,8 @@ extension TaskRenderer {
     ) throws -> RenderedTask? {
         let window = task.window
         func plane(_ output: OutputLayer) throws -> FinishedPlane {
-            var plane = FinishedPlane(depth: 1, count: window.count, provenance: false, from: blocks.pool)
+            var plane = FinishedPlane(
+                depth: output.planeCount, count: window.count, provenance: false, from: blocks.pool)
             do { try fillPlane(output, plane) } catch {
                 plane.recycle()
                 throw error

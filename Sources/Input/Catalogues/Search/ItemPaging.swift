@@ -57,6 +57,12 @@ public struct ItemPaging {
     /// The number of items that the server reported but did not return.
     public var shortfall: Int { max(0, (reportedCount ?? 0) - seenIDs.count) }
 
+    /// The number of items that are known to match. The server's count is too high if it ignores the cloud
+    /// limit.
+    public var matchCount: Int {
+        max(seenIDs.count, isPlain && search.maxCloud != nil ? 0 : reportedCount ?? 0)
+    }
+
     // MARK: Responses
 
     /// Processes the response with a page, and returns its new items.

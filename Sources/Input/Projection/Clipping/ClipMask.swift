@@ -57,6 +57,26 @@ package final class ClipMask: Sendable {
         return plane
     }
 
+    /// Returns false if the clip keeps no pixel of `window`, without rasterising all of it.
+    package func mayKeepPixels(in window: PixelWindow) throws -> Bool {
+        let bounds = grid.bounds(of: window.widened(by: 2))
+        let hasEdge = longitudeShifts.contains { shift in
+            let box = Bounds(
+                left: bounds.left + shift, bottom: bounds.bottom, right: bounds.right + shift, top: bounds.top
+            )
+            return outline.polygons(in: box).joined().contains { ring in
+                ring.x.indices.dropFirst().contains { end in
+                    let x = ring.x[end - 1...end]
+                    let y = ring.y[end - 1...end]
+                    return x.contains { $0 >= box.left } && x.contains { $0 <= box.right }
+                        && y.contains { $0 >= box.bottom } && y.contains { $0 <= box.top }
+                }
+            }
+        }
+        // Without an edge, the window is wholly inside or wholly outside.
+        return try hasEdge || plane(PixelWindow(x: window.x, y: window.y, width: 1, height: 1))[0] == 1
+    }
+
     /// - Parameter shapes: the polygons for each longitude shift.
     private func burn(
         _ shapes: [PolygonList], _ window: PixelWindow, into pixels: UnsafeMutableRawBufferPointer

@@ -24,13 +24,18 @@ struct Catalogue: Sendable {
         var properties: [[String: ItemFilter.Value]] = []
         /// The number of items that the service reported but did not return.
         var shortfall = 0
+        /// Whether further pages were left unread.
+        var hasMore = false
     }
 
     /// Runs the searches, and returns their scenes without duplicates.
     ///
-    /// - Parameter maxPages: the page limit of each search.
+    /// - Parameters:
+    ///   - maxPages: the page limit of each search.
+    ///   - maxItems: `TooManyScenes` is thrown as soon as more items are known to match.
     /// - Throws: `ServiceError`, `SceneError` for an invalid response, `CancellationError`.
-    func scenes(_ searches: [ItemSearch], reader: ItemReader, maxPages: Int = .max) async throws
+    func scenes(_ searches: [ItemSearch], reader: ItemReader, maxPages: Int = .max, maxItems: Int = .max)
+        async throws
         -> SearchResults
     {
         try await withThrowingTaskGroup(of: (Int, ItemPage.Contents).self) { group in
@@ -41,10 +46,14 @@ struct Catalogue: Sendable {
                 let first = count
                 while let request = paging.request, count - first < maxPages {
                     guard let page = try await page(request, &paging) else { continue }
+                    guard paging.matchCount <= maxItems else {
+                        throw TooManyScenes(count: paging.matchCount, dates: search.dates)
+                    }
                     group.addTask { [count] in (count, page.read()) }
                     count += 1
                 }
                 results.shortfall += paging.shortfall
+                results.hasMore = results.hasMore || paging.request != nil
             }
             var pages = [ItemPage.Contents](repeating: ItemPage.Contents(), count: count)
             for try await (number, page) in group { pages[number] = page }

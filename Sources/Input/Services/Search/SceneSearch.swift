@@ -33,6 +33,14 @@ public struct SceneSearch: Sendable {
         public var notes: [String]
     }
 
+    /// The most scenes in the plan of a job. Tests and benchmarks lower it, to have small jobs planned sheet
+    /// by sheet.
+    var maxScenes: Int {
+        max(0, min(MosaicRequest.maxScenes, environment["ARBUTUS_PLAN_SCENES"].flatMap { Int($0) } ?? .max))
+    }
+
+    /// The page size when any few scenes will do.
+    private static let samplePageSize = 50
     /// A search without dates covers one year, so that it includes all seasons.
     private static let year = 365.0 * 86_400
     /// This many acquisitions per tile are enough for a mosaic without gaps.
@@ -62,6 +70,7 @@ public struct SceneSearch: Sendable {
             filter.dates = span
         }
         if service.access == .signedItems, query.collections.isEmpty {
+            guard query.scope == .job else { throw Self.mixedCollectionsError(service.name) }
             if let mosaics = try await mosaics(filter, catalogue, reader) {
                 return makeOutcome(request, mosaics, filter, notes: [mosaics.sentence(of: service.name)])
             }
@@ -81,7 +90,13 @@ public struct SceneSearch: Sendable {
         let assets =
             query.collections.isEmpty && bands?.isSubset(of: BandName.common) != false
             ? service.assets(of: reader.bands) : []
-        var (results, cloudier) = try await searchWithFallbacks(filter, assets, catalogue, reader)
+        let maxItems = bands == nil ? .max : maxItems(of: request, filter)
+        var (results, cloudier) = try await searchWithFallbacks(
+            filter, assets, catalogue, reader, query.scope, maxItems: maxItems)
+        guard query.scope == .job else {
+            let chosen = ChosenScenes(filter.choose(results.scenes), filter)
+            return makeOutcome(request, chosen, filter, notes: results.notes(about: service.name))
+        }
         if query.datetime == nil, filter.collections != service.collections, cloudier.isEmpty,
             results.leftOut.isEmpty, results.rejected.isEmpty, filter.choose(results.scenes).isEmpty,
             let undated = try await singleDateScenes(filter, catalogue, reader)
@@ -110,6 +125,20 @@ public struct SceneSearch: Sendable {
         // Attaching the warning to a scene carries it into plans and outputs.
         if let gapNote { outcome.request.found?[0].warnings = [gapNote] }
         return outcome
+    }
+
+    /// Returns the number of items above which a job's scenes cannot fit into one plan, even without the
+    /// copies in other collections and the reprocessed ones. A filter or a limit may leave any number.
+    private func maxItems(of request: MosaicRequest, _ filter: SceneFilter) -> Int {
+        guard request.search?.scope == .job, request.filter == nil, filter.limit == nil else { return .max }
+        return maxScenes * max(1, filter.collections.count) * 3 / 2
+    }
+
+    private static func mixedCollectionsError(_ service: String) -> RequestError {
+        RequestError(
+            "\(service) would give ready-made mosaics for some sheets and single scenes for others; "
+                + "name the collection to search"
+        )
     }
 
     func reader(for request: MosaicRequest, _ bands: Set<String>?, of service: SceneService) throws
@@ -154,13 +183,26 @@ public struct SceneSearch: Sendable {
     /// Searches with server-side conditions, and falls back to filtering locally. Also returns the scenes
     /// that only the cloud limit excludes.
     private func searchWithFallbacks(
-        _ filter: SceneFilter, _ assets: [String], _ catalogue: Catalogue, _ reader: ItemReader
+        _ filter: SceneFilter, _ assets: [String], _ catalogue: Catalogue, _ reader: ItemReader,
+        _ scope: SceneQuery.Scope, maxItems: Int
     ) async throws -> (results: Catalogue.SearchResults, cloudier: [FoundScene]) {
-        func search(_ filter: SceneFilter, maxPages: Int = .max) async throws -> Catalogue.SearchResults {
-            let searches = ItemSearch.all(filter, collections: filter.collections, assets: assets)
-            return try await catalogue.scenes(searches, reader: reader, maxPages: maxPages)
+        func search(_ wanted: SceneFilter, maxPages: Int = .max, maxItems: Int = .max) async throws
+            -> Catalogue.SearchResults
+        {
+            var searches = ItemSearch.all(wanted, collections: wanted.collections, assets: assets)
+            guard scope == .sample, maxPages > 1 else {
+                return try await catalogue.scenes(
+                    searches, reader: reader, maxPages: maxPages, maxItems: maxItems)
+            }
+            for index in searches.indices { searches[index].pageSize = Self.samplePageSize }
+            var pages = 1
+            while true {
+                let results = try await catalogue.scenes(searches, reader: reader, maxPages: pages)
+                guard results.hasMore, !results.scenes.contains(where: filter.admits) else { return results }
+                pages *= 4
+            }
         }
-        var results = try await search(filter)
+        var results = try await search(filter, maxItems: maxItems)
         guard filter.choose(results.scenes).isEmpty, results.leftOut.isEmpty else { return (results, []) }
         var wider = filter
         wider.maxCloud = nil

@@ -12,8 +12,20 @@ extension SceneSearch {
     /// - Parameters:
     ///   - area: the bounding box of the request or of its clip polygons.
     ///   - bands: common names of the bands that the job reads; nil: keep all bands.
-    /// - Throws: `RequestError` when the request has to change, `ServiceError` when no service answers.
+    /// - Throws: `RequestError` when the request has to change, `ServiceError` when no service answers,
+    ///   `TooManyScenes` when a job's scenes do not fit into one plan.
     public func find(_ request: MosaicRequest, in area: Area, bands: Set<String>?) async throws -> Outcome {
+        let outcome = try await findInAll(request, in: area, bands: bands)
+        let count = outcome.request.found?.count ?? 0
+        guard count > maxScenes, bands != nil, request.found == nil, request.search?.scope == .job else {
+            return outcome
+        }
+        throw TooManyScenes(count: count, dates: outcome.request.search?.datetime)
+    }
+
+    private func findInAll(_ request: MosaicRequest, in area: Area, bands: Set<String>?) async throws
+        -> Outcome
+    {
         guard let query = request.search, let others = query.also, !others.isEmpty, request.found == nil
         else {
             return try await findInOne(request, in: area, bands: bands)
@@ -36,14 +48,19 @@ extension SceneSearch {
             do {
                 let outcome = try await findInOne(single, in: area, bands: bands, isAlone: false)
                 let fresh = SceneFilter.newScenes(outcome.request.found ?? [], besides: scenes)
-                notes += combined == nil ? outcome.notes : [Self.note(on: fresh, from: displayName)]
+                notes +=
+                    combined == nil || query.scope != .job
+                    ? outcome.notes : [Self.note(on: fresh, from: displayName)]
                 scenes += fresh.map { scene in
                     var scene = scene
                     if name != query.stac { scene.service = name }
                     return scene
                 }
                 combined = combined ?? outcome.request
-            } catch let error as CancellationError {
+            } catch let error
+                where error is CancellationError || error is TooManyScenes || query.scope != .job
+            {
+                // A sheet that did without a service would differ from its neighbours.
                 throw error
             } catch {
                 failure = failure ?? error
@@ -58,7 +75,7 @@ extension SceneSearch {
         combined.search?.stac = query.stac
         combined.search?.also = others
         combined.search?.collections = Set(scenes.map(\.collection)).sorted()
-        if combined.found?.isEmpty == false, request.filter == nil,
+        if combined.found?.isEmpty == false, request.filter == nil, query.scope == .job,
             let note = missingPassesNote(of: query, scenes, area)
         {
             notes.append(note)

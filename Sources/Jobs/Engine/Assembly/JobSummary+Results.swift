@@ -7,8 +7,10 @@ import Writers
 // Builds a job's final report from its task results and output files.
 
 extension JobSummary {
-    /// The warnings that follow from the pixels, and so cannot be given while planning.
-    public var resultWarnings: [JobWarning] { (emptyOutputs ?? []).map { JobWarning(.scene, $0) } }
+    /// The warnings that follow from the pixels or from the sheets, and so cannot be given while planning.
+    public var resultWarnings: [JobWarning] {
+        ((emptyOutputs ?? []) + (sheetWarnings ?? [])).map { JobWarning(.scene, $0) }
+    }
 
     /// Summarises a local or cluster run. For a mosaic split into sheets, it totals the sheets' reports.
     init(
@@ -51,6 +53,20 @@ extension JobSummary {
                 usage, slots: run.slots,
                 files: plan.makesTables ? .table : sheets.isEmpty && plan.outputs.count == 1 ? .one : .many)
         )
+        let ofSheets = Self.shortened(sheets.flatMap { $0.sheetWarnings ?? [] })
+        sheetWarnings = job.request.sheet?.searched == nil ? ofSheets : Self.shortened(plan.warnings)
+        warnings += ofSheets ?? []
+    }
+
+    /// Returns the first few distinct warnings of sheets and a count of the others, or nil without any.
+    private static func shortened(_ warnings: [String]) -> [String]? {
+        var known: Set<String> = []
+        let all = warnings.map(\.withoutSecrets).filter { known.insert($0).inserted }
+        let limit = 10
+        guard all.count > limit else { return all.isEmpty ? nil : all }
+        return all.prefix(limit) + [
+            "\(all.count - limit) more warnings are in the provenance.json of the sheets"
+        ]
     }
 
     /// Replaces the counts and statistics of an overview's outputs by the totals of its sheets.

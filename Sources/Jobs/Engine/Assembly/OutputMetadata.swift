@@ -253,7 +253,8 @@ struct StacItemWriter {
         let validPercent = 100 * Double(output.counts[.valid]) / Double(max(1, output.counts.total))
         var fields: [String: JSONValue] = [
             "name": .text(output.layer.name), "index": .text(output.band),
-            "period": .text(output.period?.name ?? ""), "scenes": .texts(output.scenes.map(\.id)),
+            "period": .text(output.period?.name ?? ""),
+            "scenes": .texts(output.scenes.filter { !$0.isPlaceholder }.map(\.id)),
             "valid_percent": .number(validPercent),
         ]
         fields.merge(time(of: output)) { $1 }
@@ -368,7 +369,7 @@ struct StacItemWriter {
     }
 
     private func links(_ plan: MosaicPlan) -> [JSONValue] {
-        plan.scenes.map { scene in
+        plan.scenes.filter { !$0.isPlaceholder }.map { scene in
             let address = plan.usedBands.compactMap { scene.bands[$0]?.file.address }.first ?? scene.id
             return ["rel": "derived_from", "href": .text(Self.link(address)), "title": .text(scene.id)]
         }

@@ -88,7 +88,8 @@ struct SidecarWriter {
                     task: number, period: part.job.plan.period?.name, window: task.window,
                     indices: part.job.plan.variables.map(\.name),
                     key: part.job.keys[task.number].description, digest: result.digest,
-                    scenes: task.scenes.map { part.job.plan.scenes[$0].id },
+                    scenes: task.scenes.map { part.job.plan.scenes[$0] }.filter { !$0.isPlaceholder }.map(
+                        \.id),
                     failures: result.failures.map(\.withoutSecrets))
                 if case let counters = result.counters, run.hasRendered(counters) {
                     record.cpuSeconds = Double(counters.cpuMilliseconds) / 1000

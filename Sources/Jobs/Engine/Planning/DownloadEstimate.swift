@@ -29,7 +29,7 @@ public struct DownloadEstimate: Codable, Hashable, Sendable {
 
     /// Returns whether a plan reads blocks from servers, and is small enough for estimates.
     package static func applies(to plan: MosaicPlan) -> Bool {
-        plan.tasks.count <= maxTasks && !plan.isFunctionOverview
+        plan.tasks.count <= maxTasks && !plan.readsSheets
             && plan.scenes.contains { $0.allBands.contains { $0.file.blocks != nil } }
     }
 

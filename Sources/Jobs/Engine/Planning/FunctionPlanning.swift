@@ -57,7 +57,7 @@ extension JobContent {
         var content = self
         let program = try FunctionFiles.program(of: submitted, readsPaths: false)
         content.plan = try plan.applying(program, of: submitted, environment: environment)
-        if !warnings.isEmpty { content.plan.jobWarnings = (plan.jobWarnings ?? []) + warnings }
+        content.warn(warnings)
         return content
     }
 }

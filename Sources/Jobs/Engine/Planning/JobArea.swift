@@ -15,13 +15,18 @@ struct JobArea {
     /// - Parameter file: the request's clip file, if it has one.
     /// - Throws: `EngineError` if the clip cannot be read or is outside the scenes.
     init(_ request: MosaicRequest, _ scenes: [Scene], _ bands: Set<String>, clip file: SourceAccess?) throws {
+        try self.init(request, clip: file) { try ScenePlacement.area(of: scenes, bands) }
+    }
+
+    /// - Parameter areaOfScenes: is asked only if the request has a clip and no bounding box.
+    init(_ request: MosaicRequest, clip file: SourceAccess?, areaOfScenes: () throws -> Area) throws {
         self.request = request
         guard let file, let path = request.clip else {
             clip = nil
             degrees = request.area
             return
         }
-        let near = try request.area ?? ScenePlacement.area(of: scenes, bands)
+        let near = try request.area ?? areaOfScenes()
         let clip = try Self.withErrorContext(path) { try Clip.read(file, near: near) }
         self.clip = clip
         guard let area = request.area ?? clip.area(within: near) else {

@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Blobs
 import Files
 public import Formats
@@ -11,7 +11,7 @@ import Scenes
 /// node derives the same task keys and outputs from it.
 public struct JobContent: Codable, Sendable {
     /// The request without the inline GeoJSON of its fields, whose outlines are in the plan.
-    public private(set) var request: MosaicRequest
+    public internal(set) var request: MosaicRequest
     public internal(set) var plan: MosaicPlan
     /// The text of the `EngineFingerprint`, which is part of every task's key.
     public let fingerprint: String
@@ -142,6 +142,11 @@ public struct JobContent: Codable, Sendable {
         content.inputs = inputs
         content.downloadSharing = downloadSharing
         return content
+    }
+
+    /// Adds warnings about the job as a whole.
+    public mutating func warn(_ warnings: [JobWarning]) {
+        if !warnings.isEmpty { plan.jobWarnings = (plan.jobWarnings ?? []) + warnings }
     }
 
     /// Encodes the content canonically, so that equal contents have equal bytes.

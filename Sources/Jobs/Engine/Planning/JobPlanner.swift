@@ -88,6 +88,7 @@ public struct JobPlanner {
     private let request: MosaicRequest
     private let providers: SceneProviders
     private let found: FoundFiles
+    private let scope: PlanScope
     /// The memory for open files and pixel samples. Scenes, models and shapes reserve their own.
     private static let workingBytes = 12 << 20
 
@@ -97,9 +98,10 @@ public struct JobPlanner {
     /// - Throws: `RequestError` when the request's values make no sense.
     public init(
         _ request: MosaicRequest, providers: SceneProviders = SceneProviders(),
-        signer: (any FileSigner)? = nil
+        signer: (any FileSigner)? = nil, scope: PlanScope = .job
     ) throws {
         try request.validate()
+        self.scope = scope
         self.request = request
         self.providers = providers
         found = try FoundFiles(of: request, signedBy: signer)
@@ -131,6 +133,9 @@ public struct JobPlanner {
     private func attempt(checkRadiometry: Bool, work: PlanningWork) throws -> (
         plan: MosaicPlan, sources: PlanSources
     ) {
+        if case .sheet(let whole, _, let part) = scope, request.found?.isEmpty == true {
+            return (try whole.emptySheet(part, each: request.each), PlanSources())
+        }
         try CoordinateSystem.checkDatabase()
         defer { Cube.clearSampleCache() }
         let requestedCRS = try wantedCRS()
@@ -153,10 +158,19 @@ public struct JobPlanner {
         }
         let inputs = ResolvedInputs(request: placed, scenes: scenes, bands: bands, resolver: resolver)
         var plan: MosaicPlan
-        if let fields, try FieldZoning.isNeeded(for: placed, scenes, bands) {
-            plan = try inZones(inputs, fields)
-        } else {
-            plan = try onOneGrid(inputs, fields, like: like, crs: requestedCRS)
+        switch scope {
+        case .sheet(let whole, let area, let part):
+            // The job as a whole has been checked with its sample.
+            plan = try sheet(inputs, of: whole, area, part)
+            plan.jobWarnings = warnings.isEmpty ? nil : warnings
+            return (plan, resolver.sources)
+        case .sample(let grid, let area, let window): plan = try sample(inputs, of: grid, area, window)
+        case .job:
+            if let fields, try FieldZoning.isNeeded(for: placed, scenes, bands) {
+                plan = try inZones(inputs, fields)
+            } else {
+                plan = try onOneGrid(inputs, fields, like: like, crs: requestedCRS)
+            }
         }
         let request = placed
         try plan.checkTime()
@@ -183,7 +197,7 @@ public struct JobPlanner {
     }
 
     /// The inputs to planning that are known before the grid is chosen.
-    private struct ResolvedInputs {
+    struct ResolvedInputs {
         let request: MosaicRequest
         /// The scenes in plan order.
         let scenes: [Scene]
@@ -197,22 +211,13 @@ public struct JobPlanner {
         throws
         -> MosaicPlan
     {
-        var scenes = inputs.scenes
         let bands = inputs.bands
-        let request = try fields?.placed(near: scenes, inputs.bands) ?? inputs.request
+        let request = try fields?.placed(near: inputs.scenes, bands) ?? inputs.request
         let layers = try OutputLayer.resolve(request)
-        let area = try JobArea(request, scenes, bands, clip: providers.clip(of: request))
-        let crs = try like?.crs ?? requestedCRS ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
-        if ordersPasses(layers) {
-            scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
-        }
-        try CoordinateSystem.checkOutputs(in: crs)
-        var placements = try ScenePlacement.placements(of: scenes, bands, in: crs, near: area.degrees)
-        try ScenePlacement.checkAntimeridian(of: crs, area.degrees, scenes, bands)
-        if try CoordinateSystem(crs).isGeographic {
-            try ScenePlacement.shiftLongitudes(
-                &placements, &scenes, to: like?.bounds ?? area.degrees?.bounds(in: crs), in: crs)
-        }
+        let area = try JobArea(request, inputs.scenes, bands, clip: providers.clip(of: request))
+        let crs =
+            try like?.crs ?? requestedCRS ?? ScenePlacement.commonCRS(inputs.scenes, bands, area.degrees)
+        var (scenes, placements) = try placed(inputs, layers, in: crs, near: area.degrees, like: like)
         // The longitudes of a reference grid may run up to 360.
         let overlapsScenes = placements.contains { like?.bounds.intersects($0.extent) == true }
         let bounds = try overlapsScenes ? like?.bounds : area.bounds(in: crs, placements)
@@ -222,10 +227,7 @@ public struct JobPlanner {
         if fields == nil, like == nil { try area.check(uncutGrid, placements) }
         let grid = try area.cut(like ?? uncutGrid)
         if request.resampling != .nearest { AdjoiningTiles.join(&scenes, &placements, on: grid) }
-        let largest =
-            layers.count > TaskDepth.manyOutputs
-            ? Grid.blockEdge : request.makesTables ? JobFields.maxTaskEdge : .max
-        let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
+        let edge = taskEdge(for: layers, on: grid)
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
         var rules = try rules(
             for: layers, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
@@ -241,6 +243,33 @@ public struct JobPlanner {
             grid: grid, scenes: scenes, extents: placements.map(\.extent), layers: layers, rules: rules,
             taskEdge: edge, result: tables.map { .tables($0, computation) } ?? .rasters(computation)
         ).fittedToDepth
+    }
+
+    /// Returns the scenes in plan order, and where they lie in the job's CRS.
+    ///
+    /// - Parameter like: the job's grid, if it does not depend on the scenes.
+    func placed(_ inputs: ResolvedInputs, _ layers: [OutputLayer], in crs: CRS, near area: Area?, like: Grid?)
+        throws -> ([Scene], [Placement])
+    {
+        var scenes = inputs.scenes
+        if ordersPasses(layers) {
+            scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
+        }
+        try CoordinateSystem.checkOutputs(in: crs)
+        var placements = try ScenePlacement.placements(of: scenes, inputs.bands, in: crs, near: area)
+        try ScenePlacement.checkAntimeridian(of: crs, area, scenes, inputs.bands)
+        if try CoordinateSystem(crs).isGeographic {
+            try ScenePlacement.shiftLongitudes(
+                &placements, &scenes, to: like?.bounds ?? area?.bounds(in: crs), in: crs)
+        }
+        return (scenes, placements)
+    }
+
+    func taskEdge(for layers: [OutputLayer], on grid: Grid) -> Int {
+        let largest =
+            layers.count > TaskDepth.manyOutputs
+            ? Grid.blockEdge : request.makesTables ? JobFields.maxTaskEdge : .max
+        return min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
     }
 
     /// Plans zonal statistics in which each field is measured on the grid of its own scenes.
@@ -298,7 +327,7 @@ public struct JobPlanner {
         request.select.countsPasses || layers.allSatisfy(\.isOverTime)
     }
 
-    private func rules(
+    func rules(
         for layers: [OutputLayer], maskBuffer: Double, clip: String?, _ inputs: ResolvedInputs
     )
         throws -> RenderRules
@@ -330,7 +359,7 @@ public struct JobPlanner {
     }
 
     /// The mask buffer in pixels of the job grid at its centre.
-    private func maskBuffer(_ grid: Grid) throws -> Double {
+    func maskBuffer(_ grid: Grid) throws -> Double {
         guard request.maskBuffer > 0 else { return 0 }
         let system = try CoordinateSystem(grid.crs)
         guard !system.isGeographic else {

@@ -108,7 +108,7 @@ public struct MemoryNeed: Sendable {
         else { return 0 }
         // A raster has its compressed values, palette indices and overview. A table holds its planes twice.
         let results = window.count * (plan.layers.count * (plan.makesTables ? 15 : 6) + 16)
-        guard !plan.isFunctionOverview else { return results }
+        guard !plan.readsSheets else { return results }
         let step = 4 * window.padded(by: function.margin).count * function.inputPlanes / function.steps.count
         return function.memoryLimit(for: window) + Sandbox.temporaryBytes + step
             + window.count * function.steps.count + results

@@ -4,9 +4,10 @@ public import Plans
 import Requests
 
 /// Describes how a large mosaic is split into sheets, square parts that run as separate jobs. Each sheet's
-/// plan is derived from this and from the overview's plan, which lists all scenes (Jobs.md, Sheets).
+/// plan is derived from this and from the overview's plan, which lists all scenes unless the sheets search
+/// for them (Jobs.md, Sheets).
 public struct SheetCut: Codable, Hashable, Sendable {
-    /// A sheet that at least one scene touches.
+    /// A sheet that may have scenes.
     public struct Sheet: Codable, Hashable, Sendable {
         /// The sheet's position, counted row by row from 1, including empty sheets.
         public let number: Int
@@ -34,6 +35,8 @@ public struct SheetCut: Codable, Hashable, Sendable {
     public internal(set) var sheets: [Sheet] = []
     /// The requirements of the largest sheet, or nil in the plans of releases up to 0.5.0.
     public internal(set) var need: Need?
+    /// Is set if each sheet searches for its own scenes.
+    public internal(set) var search: SheetSearch?
     /// The full-resolution grid. It and the settings below differ from those in the overview's plan.
     let grid: Grid
     private let taskEdge: Int
@@ -65,7 +68,8 @@ public struct SheetCut: Codable, Hashable, Sendable {
     /// Whether the sizes, sheet numbers and keys are valid.
     var isValid: Bool {
         let sizes = 1...Int(Int32.max)
-        guard [side, grid.columns, grid.rows, taskEdge].allSatisfy(sizes.contains) else { return false }
+        guard [side, grid.columns, grid.rows, taskEdge, search?.sceneSide ?? 1].allSatisfy(sizes.contains)
+        else { return false }
         return zip(sheets, sheets.dropFirst()).allSatisfy { $0.number < $1.number }
             && sheets.allSatisfy {
                 (1...SheetPart.maxCount).contains($0.number) && !position(of: $0.number).window.isEmpty

@@ -81,6 +81,8 @@ public struct JobSummary: Sendable, Codable {
     public var assumedNodata: Int?
     /// The entries of `warnings` that explain why an output is empty.
     public var emptyOutputs: [String]?
+    /// The warnings of the sheets that have searched for their own scenes.
+    public var sheetWarnings: [String]?
     /// Where the time of the run went.
     public var usage: JobUsage?
     /// The limiting factor, derived from `usage`.

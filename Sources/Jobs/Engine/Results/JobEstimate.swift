@@ -68,7 +68,7 @@ public struct JobEstimate: Codable, Equatable, Sendable {
             case .tables(let tables, _) where tables.kind == .statistics:
                 Double(tables.fields.count * plan.mosaicCount) * Cost.row
             case .tables: Double(pixels) * Cost.outputPixel
-            case .rasters, .functionOverview, .chunks:
+            case .rasters, .overview, .chunks:
                 Double(pixels) * Cost.outputPixel + grid * Cost.emptyPixel
             }
         let seconds =
@@ -76,6 +76,28 @@ public struct JobEstimate: Codable, Equatable, Sendable {
             * Double(plan.layers.count)
         secondsLow = 0.7 * seconds
         secondsHigh = 2 * seconds
+    }
+
+    /// Extrapolates from the sample of a job whose sheets search for their own scenes. Every scene is assumed
+    /// to cost what one of the sample does.
+    ///
+    /// - Parameter pixels: the size of all sheets.
+    public init(sample: RenderPlan, sceneCount: Int, pixels: Int, threads: Int) {
+        let plan = sample.plan
+        self.init(sample, threads: 1)
+        let sampledScenes = plan.extents.reduce(0) { $0 + $1.intersection(plan.grid.bounds).size / $1.size }
+        let factor = Double(sceneCount) / max(1e-9, sampledScenes)
+        let bands = plan.scenes.flatMap { plan.bandsRead(of: $0) }
+        let scale = Double(sceneCount) / Double(plan.scenes.count)
+        bytesToRead = Int(min(scale * bands.reduce(0) { $0 + $1.storedBytes }, 0x1p60))
+        bytesDecoded = Int(
+            min(scale * bands.reduce(0) { $0 + Double($1.grid.window.count * $1.sample.bytes) }, 0x1p60))
+        self.pixels = pixels * plan.mosaicCount
+        let rendering = factor * TaskEstimate.all(of: sample).reduce(0) { $0 + $1.cost }
+        let writing = Double(self.pixels) * Double(plan.layers.count) * Cost.outputPixel
+        let seconds = (Double(sceneCount) * Cost.scene + rendering + writing) / Double(threads)
+        secondsLow = 0.5 * seconds
+        secondsHigh = 3 * seconds
     }
 
     /// Returns for each scene the rectangles that are read, each with the scene's extent in the same CRS.

@@ -2,6 +2,7 @@ import Basics
 public import Blobs
 import Formats
 import Foundation
+public import Functions
 import Plans
 public import Platform
 import Requests
@@ -17,7 +18,7 @@ public final class JobRunner: Sendable {
     private let store: BlobStore
     private let limits: MachineLimits
     private let isUnsplit: Bool
-    private let functions: FunctionTasks?
+    private let functions: FunctionSession?
     private let state = Monitor(State())
 
     private struct State: Sendable {
@@ -36,7 +37,7 @@ public final class JobRunner: Sendable {
     /// - Parameter isUnsplit: whether each task has one result for all outputs, as on cluster nodes.
     public init(
         job: RenderPlan, store: BlobStore, limits: MachineLimits, isUnsplit: Bool = false,
-        functions: FunctionTasks? = nil
+        functions: FunctionSession? = nil
     ) {
         self.functions = functions
         self.job = job

@@ -1,13 +1,18 @@
+public import Basics
 import Files
 public import Formats
+public import Functions
 import Plans
 public import Render
-import Requests
+public import Requests
 import Synchronization
 import Threads
 
 /// The state that a `TaskPool`'s workers share while rendering a job: its plan, block cache and renderers.
 public final class OpenJob: Sendable {
+    /// Returns the planes of an output in a window of an overview, from the finished sheets.
+    public typealias SheetReading = @Sendable (OutputLayer, PixelWindow) throws -> [Float]
+
     public let job: RenderPlan
     /// Opens the plan's input files. It is called on worker threads.
     public let sources: any SourceOpener
@@ -17,7 +22,9 @@ public final class OpenJob: Sendable {
     /// Prefetches remote input. It is nil if all files are local.
     let ahead: ReadAhead?
     /// Is set if the job has a function, and this process can compute its tasks.
-    let functions: FunctionTasks?
+    let functions: FunctionSession?
+    /// Is set if the job is an overview, and this process can reach its sheets.
+    let sheets: SheetReading?
     /// Marks the results of this run (`TaskCounters.runTag`).
     public let runTag: UInt32
     /// The settings of a local run, if this process renders all tasks of the job.
@@ -54,8 +61,9 @@ public final class OpenJob: Sendable {
     public init(
         _ job: RenderPlan, cacheBytes: Int, sources: (any SourceOpener)? = nil,
         resources: RenderResources = RenderResources(), runTag: UInt32 = 0, readsPeers: Bool = false,
-        functions: FunctionTasks? = nil
+        functions: FunctionSession? = nil, sheets: SheetReading? = nil
     ) {
+        self.sheets = sheets
         self.functions = functions
         self.job = job
         self.runTag = runTag
@@ -77,11 +85,12 @@ public final class OpenJob: Sendable {
     /// Opens a job whose tasks will all be started here, in their order.
     init(
         _ job: RenderPlan, _ local: LocalRun, resources: RenderResources, runTag: UInt32,
-        functions: FunctionTasks?
+        functions: FunctionSession?
     ) {
         self.functions = functions
         self.job = job
         self.local = local
+        sheets = nil
         self.runTag = runTag
         openTasks = local.openTasks
         sources = CachingSourceOpener(job.sources)

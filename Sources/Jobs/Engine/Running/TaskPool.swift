@@ -236,7 +236,7 @@ public final class TaskPool: Sendable {
             return .ended(.diskFull("\(error)"))
         } catch let failure as FunctionFailure {
             return .ended(.functionFailed(failure))
-        } catch let error as RasterError where item.job.functions != nil {
+        } catch let error as RasterError where item.job.functions != nil || item.job.sheets != nil {
             return .ended(.unreadable([error]))
         } catch {
             return .ended(.failed("\(error)"))
@@ -293,14 +293,21 @@ public final class TaskPool: Sendable {
         let task = job.job.plan.tasks[number]
         let reportFraction = { job.local?.progress(number, $0) ?? () }
         let rendered = try meter.measuring { () -> RenderedTask? in
+            if job.job.plan.readsSheets {
+                guard let read = job.sheets else { throw EngineError("this process cannot read sheets") }
+                return try renderer.render(task) { output, window in
+                    guard !isCancelled() else { throw JobCancelled() }
+                    return try read(output, window)
+                }
+            }
             guard job.job.plan.hasFunction else {
                 return renderer.render(task, progress: reportFraction, isCancelled: isCancelled)
             }
             guard let functions = job.functions else {
                 throw EngineError("this process cannot run Python functions")
             }
-            return try functions.render(
-                task, by: renderer, progress: reportFraction, isCancelled: isCancelled)
+            return try renderer.render(
+                task, calling: functions, progress: reportFraction, isCancelled: isCancelled)
         }
         job.ahead?.learn(scenesPerBlock: renderer.scenesPerBlock)
         guard let rendered else { return .ended(.stopped) }

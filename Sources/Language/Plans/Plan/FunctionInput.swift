@@ -58,7 +58,7 @@ public struct FunctionInput: Sendable {
             let window = task.window.padded(by: function.margin).intersection(paddedArea)
                 .offset(x: -inputGridWindow.x, y: -inputGridWindow.y)
             var scenes: [Int: [Int]] = [:]
-            for scene in jobPlan.isFunctionOverview ? [] : task.scenes {
+            for scene in jobPlan.readsSheets ? [] : task.scenes {
                 for period in periodsOfScene[scene] { scenes[period, default: []].append(scene) }
             }
             var steps = [Int?](repeating: nil, count: function.steps.count)

@@ -44,6 +44,8 @@ private struct StoredResult: Codable {
     var fields: StoredFields?
     var zones: [StoredZone]?
     var function: StoredFunction?
+    /// The overview of a function's sheets has this key in `function` instead.
+    var overview: StoredOverview?
 
     init(_ result: PlanResult) throws {
         switch result {
@@ -52,9 +54,10 @@ private struct StoredResult: Codable {
             store(computation)
             fields = StoredFields(outlines: tables.fields, kind: tables.kind)
             zones = tables.zones.isEmpty ? nil : tables.zones.map { StoredZone($0, kind: tables.kind) }
-        case .functionOverview(let planned, let sheets):
-            let overview = StoredOverview(side: sheets.side, scale: sheets.scale, sheets: sheets.digest)
-            function = StoredFunction(planned: planned, overview: overview)
+        case .overview(let computation, let sheets):
+            store(computation)
+            let stored = StoredOverview(side: sheets.side, scale: sheets.scale, sheets: sheets.digest)
+            if function == nil { overview = stored } else { function?.overview = stored }
         case .chunks: throw PlanError("the plan of a function's input cannot be stored")
         }
     }
@@ -75,11 +78,13 @@ private struct StoredResult: Codable {
         let computation = function.map { .function($0.planned) } ?? PlanResult.Computation(periods: periods)
         guard let fields else {
             guard zones == nil else { throw PlanError("the plan has zones, but no fields") }
-            guard let function, let overview = function.overview else { return .rasters(computation) }
-            return .functionOverview(
-                function.planned, .init(side: overview.side, scale: overview.scale, digest: overview.sheets))
+            guard let overview = function?.overview ?? overview else { return .rasters(computation) }
+            return .overview(
+                computation, .init(side: overview.side, scale: overview.scale, digest: overview.sheets))
         }
-        guard function?.overview == nil else { throw PlanError("the plan has both an overview and fields") }
+        guard function?.overview == nil, overview == nil else {
+            throw PlanError("the plan has both an overview and fields")
+        }
         guard zones?.isEmpty != true else { throw PlanError("the plan has an empty list of zones") }
         guard (zones ?? []).allSatisfy({ $0.fields.kind == fields.kind }) else {
             throw PlanError("the plan's zones make different kinds of tables")

@@ -8,11 +8,6 @@ extension MosaicPlan {
         if case .function = computation { true } else { false }
     }
 
-    /// Whether the tasks shrink the finished sheets of a function, and so read no scene.
-    public var isFunctionOverview: Bool {
-        if case .functionOverview = result { true } else { false }
-    }
-
     /// The code of the function, or nil if the plan has none.
     public var functionProgram: PlannedFunction.Program? {
         if case .function(let function) = computation { function.program } else { nil }
@@ -42,7 +37,7 @@ extension MosaicPlan {
         case .rasters: try planned(function, giving: variables, as: .rasters(.function(function)))
         case .tables(let tables, _):
             try planned(function, giving: variables, as: .tables(tables, .function(function)))
-        case .functionOverview, .chunks: preconditionFailure("an overview or a chunk cannot get a function")
+        case .overview, .chunks: preconditionFailure("an overview or a chunk cannot get a function")
         }
     }
 
@@ -152,11 +147,6 @@ extension MosaicPlan {
             reach.contains(grid.window), !function.steps.isEmpty,
             function.steps.allSatisfy({ $0.start <= $0.end && abs($0.start) < 1e12 && abs($0.end) < 1e12 })
         else { throw PlanError("the plan has an invalid function") }
-        if case .functionOverview(_, let sheets) = result {
-            guard sheets.scale.nonzeroBitCount == 1, sheets.side >= sheets.scale else {
-                throw PlanError("the plan has an invalid overview")
-            }
-        }
         try probe.validate()
         var input = self
         input.layers = function.inputs

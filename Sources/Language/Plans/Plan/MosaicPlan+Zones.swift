@@ -5,7 +5,7 @@ extension MosaicPlan {
     /// The zones, which are groups of fields on one grid. It is empty if all tasks use the plan's grid.
     public var zones: [FieldZone] {
         switch result {
-        case .rasters, .functionOverview: []
+        case .rasters, .overview: []
         case .tables(let tables, _): tables.zones
         case .chunks(let zones, _): zones
         }
@@ -23,7 +23,7 @@ extension MosaicPlan {
         switch result {
         case .tables(let tables, let computation):
             plan.result = .tables(PlannedTables(tables.kind, of: zone.fields), computation)
-        case .rasters, .functionOverview, .chunks: plan.result = .rasters(computation)
+        case .rasters, .overview, .chunks: plan.result = .rasters(computation)
         }
         plan.grid = zone.grid
         plan.rules.maskBuffer = zone.maskBuffer
@@ -63,7 +63,7 @@ extension MosaicPlan {
     mutating func renumberScenesOfZones(_ numbers: [Int: Int]) {
         let renumbered = zones.map { $0.renumbered(numbers) }
         switch result {
-        case .rasters, .functionOverview: break
+        case .rasters, .overview: break
         case .tables(let tables, let computation):
             result = .tables(PlannedTables(tables.kind, of: tables.fields, zones: renumbered), computation)
         case .chunks(_, let periods): result = .chunks(renumbered, periods: periods)

@@ -23,17 +23,23 @@ public struct MosaicPlan: Hashable, Sendable {
     /// The warnings that do not concern a particular scene.
     public var jobWarnings: [JobWarning]?
 
-    /// How the values of the outputs are computed. An overview has the function of its sheets.
+    /// How the values of the outputs are computed. An overview has the computation of its sheets.
     public var computation: PlanResult.Computation {
         switch result {
-        case .rasters(let computation), .tables(_, let computation): computation
-        case .functionOverview(let function, _): .function(function)
+        case .rasters(let computation), .tables(_, let computation), .overview(let computation, _):
+            computation
         case .chunks(_, let periods): PlanResult.Computation(periods: periods)
         }
     }
 
-    /// Is false for the plan of a finished result whose input scenes are unavailable.
-    public var hasScenes: Bool { scenes.contains { !$0.outline.bands.isEmpty } }
+    /// Whether the tasks shrink finished sheets, and so read no scene.
+    public var readsSheets: Bool {
+        if case .overview = result { true } else { false }
+    }
+
+    /// Is false if the scenes are only placeholders for periods, as in a finished result whose input is
+    /// unavailable, or in a mosaic whose sheets search for their own scenes.
+    public var hasScenes: Bool { scenes.contains { !$0.isPlaceholder } }
 
     /// The plan with placeholders for any bands that are decoded lazily (`Scene.outline`).
     public var outline: MosaicPlan {
@@ -110,6 +116,11 @@ public struct MosaicPlan: Hashable, Sendable {
         for mosaic in periods.indices { periods[mosaic].taskNumbers = numbers[mosaic] ?? [] }
         result = result.fromScenes(periods: periods)
     }
+}
+
+extension Scene {
+    /// Whether it has no bands, and only stands for a period.
+    public var isPlaceholder: Bool { outline.bands.isEmpty }
 }
 
 /// Divides a grid into square tasks. Each touches a scene and, for zonal statistics, a polygon.

@@ -11,6 +11,12 @@ extension MosaicPlan {
     ///   - inAnyOrder: accepts any task order, which cannot be derived without decoding the scenes' bands.
     /// - Throws: `RequestError` or `PlanError` for the first invalid value.
     public func check(answering request: MosaicRequest, inAnyOrder: Bool = false) throws {
+        if case .overview(_, let sheets) = result {
+            guard sheets.scale.nonzeroBitCount == 1, sheets.side >= sheets.scale, taskEdge == Grid.blockEdge
+            else {
+                throw PlanError("the plan has an invalid overview")
+            }
+        }
         if case .function(let function) = computation { return try check(function, answering: request) }
         try checkInputs(answering: request) { periods in
             let remade = MosaicPlan(
@@ -31,6 +37,7 @@ extension MosaicPlan {
         var request = request
         // Only planning measures how far moving windows reach, so the request takes that from the plan.
         request.formulaNames.windowSeconds = rules.time?.windowSeconds
+        request.formulaNames.stepSpan = rules.time?.span
         do { try checkExactly(answering: request, hasTasksFor) } catch {
             // An earlier release may have made the plan, so try again with its interpretation of formulas.
             request.formulaNames.isLegacy = true

@@ -8,8 +8,9 @@ public enum PlanResult: Hashable, Sendable {
     case rasters(Computation)
     /// Tables of the values under polygons or points. Only the grid cells under them have tasks.
     case tables(PlannedTables, Computation)
-    /// The overview of a function's sheets. Its tasks shrink the finished sheets, and call no function.
-    case functionOverview(PlannedFunction, FinishedSheets)
+    /// The overview of sheets with this computation. Its tasks shrink the finished sheets, read no scene and
+    /// call no function.
+    case overview(Computation, FinishedSheets)
     /// The input of a function whose tables have zones: whole windows on the grids of these zones, whatever
     /// their fields cover. It exists only within a `FunctionInput`, and is never stored.
     case chunks([FieldZone], periods: [MosaicPeriod]?)
@@ -41,14 +42,15 @@ public enum PlanResult: Hashable, Sendable {
     public struct FinishedSheets: Hashable, Sendable {
         /// The side of a sheet in pixels, and the downsampling factor.
         public let side, scale: Int
-        /// The hash of the whole mosaic's task keys, which determine the sheets.
+        /// A hash of what determines the sheets.
         let digest: String
     }
 
-    /// Returns the same kind of result, rendered straight from the scenes of these periods.
+    /// Returns the same kind of result, without a function and with these periods.
     func fromScenes(periods: [MosaicPeriod]?) -> PlanResult {
         switch self {
-        case .rasters, .functionOverview: .rasters(Computation(periods: periods))
+        case .rasters, .overview(.function, _): .rasters(Computation(periods: periods))
+        case .overview(_, let sheets): .overview(Computation(periods: periods), sheets)
         case .tables(let tables, _): .tables(tables, Computation(periods: periods))
         case .chunks(let zones, _): .chunks(zones, periods: periods)
         }

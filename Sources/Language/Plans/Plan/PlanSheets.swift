@@ -77,28 +77,61 @@ extension MosaicPlan {
             rules.maskBuffer /= scale
         }
         let scenes = touching.map { self.scenes[$0] }
+        var computation = computation
         if case .function(var function) = computation {
             let time = rules.time ?? TimeRules(each: function.periods == nil ? nil : rule)
             function.periods = try MosaicPeriod.all(of: scenes, time, layers: function.inputs)
             function.whole = isOverview ? nil : grid.window.offset(x: -part.window.x, y: -part.window.y)
-            guard part.side % part.scale == 0 else {
-                throw PlanError(
-                    "the sheets are too small to build the overview of this mosaic; choose larger `sheets`")
-            }
-            let sheets = PlanResult.FinishedSheets(side: part.side, scale: part.scale, digest: part.plan)
-            return MosaicPlan(
-                grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, layers: layers,
-                rules: rules, taskEdge: taskEdge,
-                result: isOverview ? .functionOverview(function, sheets) : .rasters(.function(function)))
+            computation = .function(function)
+        } else {
+            computation = .init(
+                periods: try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), layers: layers)
+            )
+        }
+        let readsSheets = isOverview && (hasFunction || !hasScenes)
+        guard !readsSheets || part.side % part.scale == 0 else {
+            throw PlanError(
+                "the sheets are too small to build the overview of this mosaic; choose larger `sheets`")
         }
         // The other sheets keep all nodes busy. With smaller tasks, several would decode the same tile.
         let minTaskEdge = part.scale > 1 ? 0 : min(taskEdge, 1024)
-        let periods = try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), layers: layers)
+        let edge = max(minTaskEdge, Planner.taskEdge(columns: partGrid.columns, rows: partGrid.rows))
+        let sheets = PlanResult.FinishedSheets(side: part.side, scale: part.scale, digest: part.plan)
         return MosaicPlan(
             grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, layers: layers,
             rules: rules,
-            taskEdge: max(minTaskEdge, Planner.taskEdge(columns: partGrid.columns, rows: partGrid.rows)),
-            result: .rasters(.init(periods: periods)))
+            taskEdge: readsSheets || hasFunction ? Grid.blockEdge : edge,
+            result: readsSheets ? .overview(computation, sheets) : .rasters(computation))
+    }
+
+    /// Returns the plan with a placeholder at each of these times instead of its scenes. It then has the
+    /// periods of a job whose sheets search for their own scenes.
+    ///
+    /// - Throws: `PlanError` if there would be too many mosaics.
+    public func withPlaceholders(at times: [Double], each rule: PeriodRule?) throws -> MosaicPlan {
+        let scenes = times.map { Scene(id: Timestamp.text($0), sensor: .plain, acquired: $0, bands: [:]) }
+        var rules = rules
+        if rules.time?.steps != nil, let first = times.min(), let last = times.max() {
+            rules.time?.span = first...last
+        }
+        let periods = try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), layers: layers)
+        var plan = MosaicPlan(
+            grid: grid, scenes: scenes, extents: scenes.map { _ in grid.bounds }, layers: layers,
+            rules: rules,
+            taskEdge: taskEdge, result: .rasters(.init(periods: periods)))
+        plan.jobWarnings = jobWarnings
+        return plan
+    }
+
+    /// Returns the plan of a sheet in which no scene was found, from a plan with placeholders. It is the
+    /// overview of no sheets, so all its pixels are nodata.
+    public func emptySheet(_ part: SheetPart, each rule: PeriodRule?) throws -> MosaicPlan {
+        var whole = self
+        whole.scenes = Array(scenes.prefix(1))
+        whole.extents = [
+            grid.bounds(of: PixelWindow(x: part.window.x, y: part.window.y, width: 1, height: 1))
+        ]
+        return try whole.part(part, each: rule, isOverview: true)
     }
 
     /// The downsampling factor of the mosaic's overview. It is a power of two, like the overviews in files.

@@ -71,7 +71,7 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
     var readsBeyondGrid = false
 
     /// The number of planes in a chunk.
-    public var inputPlanes: Int { steps.count * inputs.reduce(0) { $0 + ($1.isTrueColour ? 3 : 1) } }
+    public var inputPlanes: Int { steps.count * inputs.reduce(0) { $0 + $1.planeCount } }
 
     /// Returns the most memory that the function's process may use for a chunk of this size.
     public func memoryLimit(for window: PixelWindow) -> Int {

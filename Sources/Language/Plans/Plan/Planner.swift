@@ -51,12 +51,7 @@ public enum Planner {
         }
         let snapped =
             request.crs != nil || request.resolution != nil || placements.contains { $0.finest.crs != crs }
-        let finest = placements.map { min($0.pixelWidth, $0.pixelHeight) }.reduce(.infinity, min)
-        if let resolution = request.resolution, resolution * maxUpsampling < finest * (1 - 1e-9) {
-            throw PlanError(
-                "`resolution` \(resolution) is over \(Int(maxUpsampling)) times finer than the "
-                    + "scenes (\(finest) in \(crs)); choose a coarser one")
-        }
+        try checkUpsampling(of: request, in: crs, placements)
         if let resolution = request.resolution,
             resolution > max(union.right - union.left, union.top - union.bottom)
         {
@@ -74,6 +69,18 @@ public enum Planner {
             columns: 0,
             rows: 0)
         return try cut(unboundedGrid, to: area ?? union)
+    }
+
+    /// - Throws: `PlanError` if the requested resolution is absurdly fine for the scenes.
+    public static func checkUpsampling(of request: MosaicRequest, in crs: CRS, _ placements: [Placement])
+        throws
+    {
+        let finest = placements.map { min($0.pixelWidth, $0.pixelHeight) }.reduce(.infinity, min)
+        if let resolution = request.resolution, resolution * maxUpsampling < finest * (1 - 1e-9) {
+            throw PlanError(
+                "`resolution` \(resolution) is over \(Int(maxUpsampling)) times finer than the "
+                    + "scenes (\(finest) in \(crs)); choose a coarser one")
+        }
     }
 
     private static func cut(_ unboundedGrid: Grid, to area: Bounds) throws -> Grid {

@@ -33,7 +33,8 @@ extension MosaicPlan {
         for layer in layers { describe(layer, &bytes) }
         bytes.append(task.scenes.count)
         let bands = usedBands
-        let isDated = isOverTime || usesDates || task.period != nil
+        let isDated = isOverTime || usesDates || task.period != nil || readsSheets
+        if case .overview(_, let sheets) = result { bytes.append("overview of \(sheets.digest)") }
         if let period = task.period { bytes.append("period \(period)") }
         for number in numbers {
             describe(scenes[number], bands, &bytes)
@@ -71,7 +72,7 @@ extension MosaicPlan {
         guard case .function(let function) = computation else { return bytes }
         bytes.append(function.program?.identity)
         bytes.append("\(function.environment ?? 0) \(function.probe?.localModules ?? "")")
-        let sheets: String? = if case .functionOverview(_, let sheets) = result { sheets.digest } else { nil }
+        let sheets: String? = if case .overview(_, let sheets) = result { sheets.digest } else { nil }
         bytes.append(sheets)
         bytes.append(grid(of: task).part(task.window))
         for window in [chunk.inner, chunk.window] {
@@ -126,6 +127,7 @@ extension MosaicPlan {
         if let condition = rules.condition { bytes.append("where \(condition.text)") }
         if let time = rules.time, hasTimeFormulas {
             bytes.append("\(time.sentence), each \(time.each?.rawValue ?? "")")
+            if let span = time.span { bytes.append("steps over \(span)") }
         }
         for (name, band) in (rules.auxiliaryLayers ?? [:]).sorted(by: { $0.key < $1.key }) {
             bytes.append("layer \(name)")

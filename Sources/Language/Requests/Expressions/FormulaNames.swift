@@ -15,6 +15,8 @@ public struct FormulaNames: Hashable, Sendable {
     package var isLegacy = false
     /// How many seconds the window functions `lag` and `moving` may look beyond a mosaic's period.
     package var windowSeconds: Double?
+    /// See `TimeRules.span`.
+    package var stepSpan: ClosedRange<Double>?
     /// The period rule (`each`) of the table on which the job's models were trained.
     var columnPeriods: PeriodRule?
 

@@ -41,7 +41,7 @@ public enum OutputKind: String, Codable, Sendable {
     }
 
     /// Whether the values are dates, which must not be averaged.
-    var isDate: Bool { [.day, .year, .month, .seasonDay].contains(self) }
+    package var isDate: Bool { [.day, .year, .month, .seasonDay].contains(self) }
 
     /// Whether its values lie around 0, and their sign matters.
     public var isSigned: Bool { [.difference, .days, .years, .score, .slope].contains(self) }

@@ -12,6 +12,9 @@ public struct TimeRules: Codable, Hashable, Sendable {
     /// How far the window functions `lag` and `moving` may have to look beyond a period, where there are no
     /// steps.
     package var windowSeconds: Double?
+    /// The times over which the steps run, if the plan has only a part of the job's scenes. Gaps are then
+    /// filled as far as in the whole job.
+    package var span: ClosedRange<Double>?
     /// Is nil in the plans of releases up to 0.5.0, whose date selectors (as in `ndvi[2024]`) and windows
     /// ignored `months` and `each`.
     var revision: Int? = 1

@@ -36,6 +36,9 @@ extension MosaicRequest {
         try checkAreas()
     }
 
+    /// The maximum number of scenes in one plan.
+    public static let maxScenes = 100_000
+
     /// The maximum size of an inline clip geometry in bytes.
     private static let largestClip = 4 << 20
 
@@ -68,8 +71,8 @@ extension MosaicRequest {
                 "the request has no scenes; give SAFE folders or files, such as `scenes=PATH`")
         }
         let count = scenes.count + (items?.count ?? 0) + (found?.count ?? 0)
-        guard count <= 100_000 else {
-            throw RequestError("the request has \(count) scenes; a job takes at most 100000")
+        guard count <= Self.maxScenes else {
+            throw RequestError("the request has \(count) scenes; a job takes at most \(Self.maxScenes)")
         }
         var seen: Set<String> = []
         for scene in scenes {

@@ -142,6 +142,7 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var timeRules: TimeRules {
         var rules = TimeRules(months: months, each: each, step: step, fill: fill)
         rules.windowSeconds = formulaNames.windowSeconds
+        rules.span = formulaNames.stepSpan
         if formulaNames.isLegacy { rules.revision = nil }
         return rules
     }

@@ -97,6 +97,9 @@ public struct OutputLayer: Codable, Hashable, Sendable {
         }
     }
 
+    /// The number of values that a pixel has.
+    public var planeCount: Int { isTrueColour ? 3 : 1 }
+
     /// Whether the output is computed from a pixel's whole time series.
     public var isOverTime: Bool { formula.overTime != nil }
 

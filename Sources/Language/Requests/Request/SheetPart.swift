@@ -11,6 +11,8 @@ public struct SheetPart: Codable, Hashable, Sendable {
     public var side: Int
     /// The downsampling factor, which is 1 for a sheet.
     public var scale: Int
+    /// When the sheet searched for its scenes, in RFC 3339. It is nil if the whole mosaic had one search.
+    public var searched: String?
 
     public init(plan: String, window: PixelWindow, side: Int, scale: Int = 1) {
         self.plan = plan

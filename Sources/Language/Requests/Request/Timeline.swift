@@ -37,7 +37,8 @@ public struct Timeline: Sendable {
     public init(_ rules: TimeRules, formulas: [IndexFormula], times: [Double] = []) {
         let timeFormulas = formulas.compactMap(\.overTime)
         var seen: Set<DateRange> = []
-        let steps = rules.steps(from: times.min() ?? .nan, to: times.max() ?? .nan)
+        let ends = times.isEmpty ? [] : times + (rules.span.map { [$0.lowerBound, $0.upperBound] } ?? [])
+        let steps = rules.steps(from: ends.min() ?? .nan, to: ends.max() ?? .nan)
         var view = View(
             seesPeriod: timeFormulas.count < max(1, formulas.count)
                 || timeFormulas.contains(where: \.seesPeriod))

@@ -13,6 +13,18 @@ public struct SceneQuery: Codable, Hashable, Sendable {
     public var maxCloud: Double?
     /// The maximum number of acquisitions per tile.
     public var limit: Int?
+    /// What the search is for. Planning sets it, and requests do not store it.
+    public var scope = Scope.job
+
+    /// The purpose of a search.
+    public enum Scope: String, Codable, Sendable {
+        /// It finds all scenes of a job, and fails if there are none or too many.
+        case job
+        /// It finds all scenes in a part of a job's area, where there may be none.
+        case part
+        /// It finds a few scenes, if there are any.
+        case sample
+    }
 
     /// The EarthDaily service, whose ready-made mosaics are preferred to single scenes.
     public static let earthDaily = "earthdaily"

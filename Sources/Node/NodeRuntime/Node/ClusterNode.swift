@@ -127,7 +127,12 @@ public final class ClusterNode: Sendable {
                         _ = await node.checker.check(job)
                     }
                 }
-            }, allowCredentialHosts: { node.target?.credentialHosts.allowHosts(of: $0, by: $1) })
+            }, allowCredentialHosts: { node.target?.credentialHosts.allowHosts(of: $0, by: $1) },
+            sheets: { keys in
+                node.target?.loop.readStateBlocking(within: .seconds(10)) {
+                    $0.jobs?.sheets(withKeys: keys) ?? [:]
+                } ?? [:]
+            })
     }
 
     /// Listens and joins the cluster.

@@ -27,9 +27,10 @@ extension JobPreviews {
             var work = PlanningWork(threads: MachineSize.cores)
             work.helpers = PeerPlanning(locator)
             work.cache = cache
-            let resolved = try locator.resolveSearch(request).request
+            let (resolved, survey) = try locator.resolveOrSurvey(request)
             let (plan, sources) = try JobPlanner(
-                resolved, providers: locator.fileProviders(of: resolved), signer: locator.services
+                resolved, providers: locator.fileProviders(of: resolved), signer: locator.services,
+                scope: survey?.scope ?? .job
             ).planned(work: work)
             return try MemoryAccount.holding(
                 MemoryNeed(plan, png: false).worker, for: "a sample for the function"

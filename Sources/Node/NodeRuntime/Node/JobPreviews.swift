@@ -8,6 +8,7 @@ public import NodeState
 import NodeWork
 import Plans
 import Platform
+import Projection
 public import Requests
 import Scenes
 import Threads
@@ -49,7 +50,9 @@ public struct JobPreviews: Sendable {
         try wanted.validate()
         let locator = node.resources.scenes
         return try await node.peerQueries.blocking { [wanted] in
-            do { return try locator.resolveSearch(wanted) } catch let error as EngineError {
+            do { return try locator.resolveSearch(wanted) } catch let error
+                where error is EngineError || error is TooManyScenes
+            {
                 throw RequestError("\(error)")
             }
         }
@@ -81,24 +84,25 @@ public struct JobPreviews: Sendable {
             var work = PlanningWork(threads: MachineSize.cores)
             work.helpers = PeerPlanning(locator)
             work.cache = cache
-            let resolved = try locator.resolveSearch(request).request
+            let (resolved, survey) = try locator.resolveOrSurvey(request)
             let asksNodes = resolved.hasListedScenes || locator.allowedPaths.isSet
             let providers = asksNodes ? try locator.fileProviders(of: resolved) : locator.localProviders
-            let plan = try JobPlanner(resolved, providers: providers, signer: locator.services).planned(
-                work: work
-            )
-            .plan
+            let plan = try JobPlanner(
+                resolved, providers: providers, signer: locator.services, scope: survey?.scope ?? .job
+            ).planned(work: work).plan
             let job = RenderPlan(request: request, plan: plan, fingerprint: "")
-            let estimate = JobEstimate(job, threads: slots)
-            let grid = try JobGrid(plan)
-            let area = grid.area
+            let sheets = try survey.map { try SheetEstimate($0, sample: job, threads: slots) }
+            let estimate = sheets?.estimate ?? JobEstimate(job, threads: slots)
+            let grid = survey?.grid ?? plan.grid
+            // A grid that extends beyond the globe has no bounding box in degrees.
+            let area = try? Area(covering: grid.bounds, in: grid.crs)
             return JobPreview(
-                crs: plan.grid.crs.name,
-                pixels: plan.grid.columns * plan.grid.rows * plan.layers.count * plan.mosaicCount,
-                tasks: plan.tasks.count, inputBytes: estimate.bytesToRead,
-                scenes: grid.scenes, bbox: area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] },
+                crs: grid.crs.name, pixels: grid.columns * grid.rows * plan.layers.count * plan.mosaicCount,
+                tasks: sheets?.tasks ?? plan.tasks.count, inputBytes: estimate.bytesToRead,
+                scenes: try JobGrid(plan).scenes,
+                bbox: area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] },
                 seconds: [estimate.secondsLow, estimate.secondsHigh], slots: slots,
-                warnings: plan.warnings)
+                warnings: (sheets.map { [$0.note] } ?? []) + plan.warnings)
         }
     }
 }

@@ -53,11 +53,7 @@ extension NodeSetup {
     ) -> NodeFunctions {
         let cluster = NodeFunctions.ClusterAccess(
             pythonGroups: { loop.readStateBlocking(within: .seconds(30)) { $0.pythonGroups } },
-            parent: { job in loop.readStateBlocking { $0.jobs?.jobTable[job]?.origin?.parent } ?? nil },
-            children: { key in
-                loop.readStateBlocking { $0.jobs?.jobTable.headers.filter { $0.origin?.key == key } ?? [] }
-                    ?? []
-            })
+            parent: { job in loop.readStateBlocking { $0.jobs?.jobTable[job]?.origin?.parent } ?? nil })
         return NodeFunctions(
             python.map { PythonPool($0, slots: limits.threads) }, localID: localID, peers: peers,
             cluster: cluster,

@@ -1,3 +1,4 @@
+import Basics
 import Cluster
 import Engine
 import Foundation
@@ -32,6 +33,9 @@ public struct PixelQueries: Sendable {
         _ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobView
     ) async throws -> [UInt8]? {
         let outputs = job.outputs
+        if outputs == nil, let bytes = try await finishedSheetsTile(tile, index: index, colours, of: job) {
+            return bytes
+        }
         let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
         if let name, let found = node.queryHandler.images.cache[name] { return found }
         let job = try await sources(of: job, output: index).first ?? job
@@ -104,7 +108,9 @@ public struct PixelQueries: Sendable {
         return try await node.peerQueries.blocking {
             let loaded = try node.shell.contents.planToShow(digest, of: job.id, from: nodes)
             var (scenes, doubt): ([PixelSeries.SceneValue], String?) = ([], point.doubt)
-            if !loaded.renderPlan.plan.isSeries, loaded.renderPlan.request.function == nil {
+            if !loaded.renderPlan.plan.isSeries, !loaded.renderPlan.plan.readsSheets,
+                loaded.renderPlan.request.function == nil
+            {
                 do {
                     let found = try node.queryHandler.images.sceneValues(
                         longitude: longitude, latitude: latitude, loaded, "\(digest.hash)")
@@ -158,6 +164,29 @@ public struct PixelQueries: Sendable {
             cells.contains($0.cell) && $0.job.outputs != nil
         }
         return found.isEmpty ? nil : found.map(\.job)
+    }
+
+    /// Paints the finished sheets of a mosaic that has no overview yet. Returns nil for other jobs.
+    private func finishedSheetsTile(_ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobView)
+        async throws -> [UInt8]?
+    {
+        guard job.header.termState.sheets != nil, let grid = try await node.plans.grid(of: job),
+            let cut = grid.sheets?.cut,
+            grid.layers.indices.contains(index), cut.side.isMultiple(of: grid.finestScale)
+        else { return nil }
+        let layer = grid.layers[index]
+        return try await node.peerQueries.blocking {
+            let pixels = PlanePixels(
+                of: layer, on: grid.grid, deepestLevel: (cut.side / grid.finestScale).trailingZeroBitCount
+            ) {
+                try node.shell.sheetPixels.read(
+                    layer, $0, scale: grid.finestScale << $1, from: cut, isForMap: true)
+            }
+            let painter = MapTilePainter()
+            return try painter.tile(
+                zoom: tile.zoom, column: tile.column, row: tile.row, of: pixels,
+                layer: colours.map(layer.shown) ?? layer) ?? painter.emptyTile()
+        }
     }
 
     /// Combines the map tiles of several sheets. Returns nil if one is unavailable, because browsers would

@@ -77,7 +77,9 @@ extension MosaicImages {
     ) -> (found: [PixelVerdict?], doubt: String?) {
         var found = [PixelVerdict?](repeating: nil, count: values.count)
         // Only the function could explain its result, and showing a result never runs it.
-        guard !plan.hasFunction, plan.layers.first?.result == nil else { return (found, nil) }
+        guard !plan.hasFunction, !plan.readsSheets, plan.layers.first?.result == nil else {
+            return (found, nil)
+        }
         var doubt: String?
         let end = scenes.clock.now + Self.timeout
         do {

@@ -84,35 +84,18 @@ final class MosaicImages: Sendable {
         }
     }
 
-    /// Returns a window of a finished raster after it is halved `level` times, or nil if it is not on this
-    /// node.
+    /// Returns the planes of a finished sheet's raster after it is halved `level` times, or nil if the sheet
+    /// is not on this node. It does without the sheet's plan, which is slow to read.
     func pixels(of job: JobID, output: String, in window: PixelWindow, level: Int) throws -> [Float]? {
-        guard let header = header(job), header.state.outcome.outputs != nil,
-            let plan = try known(header)?.renderPlan.plan,
-            let index = plan.outputs.firstIndex(where: { $0.name == output })
+        guard let digest = header(job)?.state.outcome.outputs,
+            let manifest = outputs.uncheckedManifest(digest.hash)
         else { return nil }
-        return try reading(index, of: job) { _, pixels, layer in
-            guard let pixels else { return [Float](repeating: .nan, count: window.count) }
-            // A file has no overview smaller than a block, so the last level is halved further here.
-            let stored = min(level, pixels.deepestLevel)
-            let factor = 1 << (level - stored)
-            let extent = PixelWindow(
-                x: 0, y: 0, width: (plan.grid.columns - 1) >> stored + 1,
-                height: (plan.grid.rows - 1) >> stored + 1)
-            let part = PixelWindow(
-                x: window.x * factor, y: window.y * factor, width: window.width * factor,
-                height: window.height * factor
-            ).intersection(extent)
-            guard !part.isEmpty else { return [] }
-            var image = (
-                pixels: [Float](repeating: .nan, count: part.count), columns: part.width, rows: part.height
-            )
-            try pixels.read(part, level: stored, into: &image.pixels)
-            for _ in stored..<level {
-                image = Overview.halved(
-                    image.pixels, columns: image.columns, rows: image.rows, isDiscrete: layer.isDiscrete)
-            }
-            return image.pixels
+        // A period without a valid pixel has no file.
+        guard let file = manifest.files.first(where: { $0.name == "\(output).tif" }) else {
+            return [Float](repeating: .nan, count: window.count)
+        }
+        return try ContentHash(hexadecimal: file.digest).flatMap {
+            try OverviewPlanes.read(outputs.path(of: $0), in: window, level: level)
         }
     }
 
@@ -242,7 +225,7 @@ final class TileCache: Sendable {
 
 extension OutputLayer {
     /// Returns the output with the colours that a user chose. An unknown colour map is ignored.
-    fileprivate func shown(in colours: MapColours) -> OutputLayer {
+    func shown(in colours: MapColours) -> OutputLayer {
         shown(
             in: Colormap(rawValue: colours.colormap) ?? colormap,
             over: ValueRange(low: colours.low, high: colours.high))

@@ -77,7 +77,7 @@ extension JobPlan {
             }, taskCount: tasks.count)
         sharedMemory = shared
         assemblyMemory = shared + job.memoryNeed.worker
-        if case .function(let function) = job.plan.computation, !job.plan.isFunctionOverview {
+        if case .function(let function) = job.plan.computation, !job.plan.readsSheets {
             python = function.environment
         }
         partitions = OutputPartition.all(of: job).map {

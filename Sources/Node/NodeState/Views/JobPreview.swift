@@ -51,7 +51,7 @@ extension JobPreview.Footprint {
     /// - Throws: `RasterError` when PROJ cannot transform the grid's CRS to degrees.
     static func all(of plan: MosaicPlan) throws -> [JobPreview.Footprint] {
         let toDegrees = try CoordinateTransform(from: plan.grid.crs, to: .wgs84)
-        return zip(plan.scenes, plan.extents).map { scene, extent in
+        return zip(plan.scenes, plan.extents).filter { !$0.0.isPlaceholder }.map { scene, extent in
             var x = [extent.left, extent.right, extent.right, extent.left]
             var y = [extent.top, extent.top, extent.bottom, extent.bottom]
             toDegrees.transform(x: &x, y: &y)

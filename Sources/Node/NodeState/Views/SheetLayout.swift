@@ -53,11 +53,12 @@ package struct SheetLayout: Sendable {
         return whole
     }
 
-    /// Returns the sheet that contains a point; nil if none does, or the overview has full resolution.
+    /// Returns the sheet that contains a point; nil if none does, or the overview has full resolution and
+    /// knows the scenes.
     ///
     /// - Throws: `RasterError` when PROJ cannot transform the coordinates.
     package func sheet(longitude: Double, latitude: Double) throws -> Cell? {
-        scale == 1 ? nil : try sheets(at: [(longitude, latitude)]).first
+        scale == 1 && cut?.search == nil ? nil : try sheets(at: [(longitude, latitude)]).first
     }
 
     /// The sheets under a map tile, or nil if the overview is fine enough for it.

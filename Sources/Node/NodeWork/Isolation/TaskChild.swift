@@ -104,7 +104,7 @@ public struct TaskChild: Sendable {
         let open = OpenJob(
             job, cacheBytes: work.cacheBytes, sources: parent,
             resources: RenderResources(seriesBytes: work.cacheBytes, spillFolder: work.store),
-            runTag: work.runTag, functions: session.map(FunctionTasks.chunks))
+            runTag: work.runTag, functions: session)
         guard job.plan.tasks.indices.contains(work.task) else {
             return .failed("the plan has no task \(work.task)")
         }

@@ -114,7 +114,7 @@ package final class JobHistories: @unchecked Sendable {
 
     private func scenes(of header: JobHeader) -> [HistoryChapter.SceneName] {
         guard let digest = header.termState.plan,
-            let known = try? contents.plan(digest, of: header.id)
+            let known = try? contents.plan(digest, of: header.id), known.content.plan.hasScenes
         else { return [] }
         return known.renderPlan.plan.scenes.map { HistoryChapter.SceneName(id: $0.id, time: $0.acquired) }
     }

@@ -17,6 +17,7 @@ package final class JobShell: Sendable {
     package let records: JobRecordWriter
     package let planner: PlanMaker
     package let tasks: TaskRunner
+    package let sheetPixels: SheetPixels
     let assembler: OutputAssembler
     package let eraser: JobEraser
     /// Sends an event to the protocol. It may be called from any thread.
@@ -56,8 +57,10 @@ package final class JobShell: Sendable {
         planner = PlanMaker(
             resources: resources, registry: registry, contents: contents, sheets: sheets, reporter: waits,
             cluster: cluster, post: post)
+        sheetPixels = SheetPixels(functions: resources.functions, cluster: cluster)
         tasks = TaskRunner(
-            resources: resources, registry: registry, contents: contents, pins: pins, waits: waits,
+            resources: resources, registry: registry, contents: contents, pins: pins, sheets: sheetPixels,
+            waits: waits,
             transfers: transfers, post: post)
         downloads = ResultDownloads(resources: resources, contents: contents, pins: pins) { [histories] in
             histories.note($0)

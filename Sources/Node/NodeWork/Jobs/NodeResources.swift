@@ -73,12 +73,16 @@ package struct ClusterCalls: Sendable {
     let requestReplicaCheck: @Sendable (JobID) -> Void
     /// Allows the nodes' HTTP credentials for the hosts of these URLs, if an admin owns the job. May block.
     let allowCredentialHosts: @Sendable (_ addresses: [String], JobID) -> Void
+    /// Looks up sheets by their keys. It may block, and finds none on a timeout.
+    let sheets: @Sendable (Set<Digest>) -> [Digest: SheetVariants]
 
     package init(
         maxFreeBytes: @escaping @Sendable (_ enough: Int) -> Int,
         requestReplicaCheck: @escaping @Sendable (JobID) -> Void,
-        allowCredentialHosts: @escaping @Sendable (_ addresses: [String], JobID) -> Void
+        allowCredentialHosts: @escaping @Sendable (_ addresses: [String], JobID) -> Void,
+        sheets: @escaping @Sendable (Set<Digest>) -> [Digest: SheetVariants] = { _ in [:] }
     ) {
+        self.sheets = sheets
         self.maxFreeBytes = maxFreeBytes
         self.requestReplicaCheck = requestReplicaCheck
         self.allowCredentialHosts = allowCredentialHosts

@@ -184,7 +184,10 @@ final class OutputAssembler: Sendable {
                     ?? peerOutputs.manifest(outputs, from: replicas)
             }
             // An incomplete sheet is not recomputed in this run, so its replica nodes may be gone.
-            return try (sheet.isComplete ? manifest.get() : try? manifest.get())?.decodedSummary()
+            var summary = try (sheet.isComplete ? manifest.get() : try? manifest.get())?.decodedSummary()
+            // There may be one warning for each scene of the whole job, and the total does not use them.
+            summary?.warnings = []
+            return summary
         }.compactMap(\.self)
         return facts
     }

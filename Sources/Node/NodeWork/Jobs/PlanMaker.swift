@@ -1,9 +1,11 @@
+import Basics
 import Blobs
 import Cluster
 import Engine
 import Foundation
 import Logging
 import NodeDisk
+import NodeScenes
 import NodeState
 import Plans
 import Platform
@@ -85,12 +87,10 @@ package final class PlanMaker: Sendable {
                     let content =
                         try resources.delegate?.plan(
                             fingerprint: resources.fingerprint, isWanted: isWanted)
-                        ?? sheets.sheetContent(request, of: job)
-                        ?? sheets.cutIfNeeded(
-                            self.content(of: job, request, work, isolated: isolated, asking: &providers) {
-                                !isWanted()
-                            }
-                        ) { formerRequest(of: job) }
+                        ?? self.content(
+                            of: request,
+                            Attempt(job: job, run: run, work: work, isIsolated: isolated) { !isWanted() },
+                            asking: &providers)
                     if !isolated { TaskHold.wait(in: "planning") }
                     return try contents.keep(content, of: job, compacts: true)
                 }
@@ -140,71 +140,135 @@ package final class PlanMaker: Sendable {
         }
     }
 
+    /// The circumstances of one attempt to plan a job.
+    private struct Attempt {
+        let job: JobID
+        let run: RunID
+        var work: PlanningWork
+        /// Whether a child process does the work that may crash.
+        let isIsolated: Bool
+        let isStopped: () -> Bool
+    }
+
     /// Finds a request's scenes and plans it.
     ///
     /// - Parameter providers: receives the providers of the scenes, even if planning fails.
     private func content(
-        of job: JobID, _ request: MosaicRequest, _ work: PlanningWork, isolated: Bool,
-        asking providers: inout SceneProviders, isStopped: () -> Bool
+        of request: MosaicRequest, _ attempt: Attempt, asking providers: inout SceneProviders
     ) throws -> JobContent {
-        let since = registry[job]?.since
+        let job = attempt.job
+        if let part = request.sheet {
+            return try sheet(
+                part, of: sheets.mosaic(of: request, part, job: job), attempt, asking: &providers)
+        }
+        if request.hasPendingSearch, let former = formerContent(of: job), former.cut?.search != nil,
+            former.fingerprint == resources.fingerprint
+        {
+            return try former.withNewOverview(named: "\(attempt.run)")
+        }
         let python = try request.function.flatMap { _ in
             try resources.functions?.environment(
                 for: request, names: resources.scenes.cluster()?.names ?? [:])
         }
-        let allowCredentialHosts = cluster.allowCredentialHosts
-        allowCredentialHosts(request.addresses, job)
-        try HungReads.wait(
-            toRead: (try? SceneProviders.paths(of: request).map(\.file)) ?? [], isStopped: isStopped)
-        providers = try resources.scenes.fileProviders(of: request, since: since?.protocolTime)
-        func inChild(_ request: MosaicRequest) throws -> [UInt8] {
-            resources.logger.warning(
-                "planning job \(job) in a separate process, because two nodes died while planning it")
-            let order = PlanningOrder(
-                request, providers, on: resources.localID, fingerprint: resources.fingerprint)
-            let bytes = try resources.isolation.plan(
-                order, signer: resources.scenes.services, progress: work.progress, isStopped: isStopped)
-            try MemoryAccount.reserve(JobContent.decodingMemory(bytes: bytes.count), for: "reading the plan")
-            return bytes
+        func applyFunction(_ content: JobContent) throws -> JobContent {
+            try python.map { try content.applyingFunction(of: request, environment: $0, warnings: $1) }
+                ?? content
         }
+        providers = try findProviders(of: request, attempt)
         // The search runs in this process and reads the clip or fields file. A child process reads that file
         // first, to show that it causes no crash.
-        if isolated, request.hasPendingSearch { _ = try inChild(request) }
-        let settled = try JobSearch(resources: resources).resolve(request, of: job, providers, since: since) {
-            formerRequest(of: job)
+        if attempt.isIsolated, request.hasPendingSearch {
+            _ = try planInChild(order(request, providers), attempt)
+        }
+        var attempt = attempt
+        attempt.work.cache = service.cache
+        let since = registry[job]?.since
+        let settled: MosaicRequest
+        do {
+            settled = try JobSearch(resources: resources).resolve(request, of: job, providers, since: since) {
+                formerContent(of: job)?.request
+            }
+        } catch let excess as TooManyScenes {
+            let survey = try SheetSurvey(
+                request, excess, providers: providers, now: resources.clock.unixTime,
+                find: resources.scenes.services.find)
+            attempt.work.helpers = PeerPlanning(resources.scenes)
+            return try plan(order(survey.request, providers, survey.scope), attempt)
+                .inSheets(
+                    after: survey, job: "\(job)", room: cluster.maxFreeBytes, applyFunction: applyFunction
+                )
+                .withNewOverview(named: "\(attempt.run)")
         }
         if settled.hasListedScenes {
             providers = try resources.scenes.fileProviders(of: settled, since: since?.protocolTime)
         }
-        if request.hasPendingSearch { allowCredentialHosts(settled.addresses, job) }
         let helpers = PeerPlanning(resources.scenes)
-        var work = work
-        work.helpers = helpers
-        work.cache = service.cache
-        work.willRead = { allowCredentialHosts($0, job) }
-        var content =
-            try isolated
-            ? JobContent(reading: inChild(settled))
-            : PlanningOrder(
-                settled, providers, on: resources.localID, fingerprint: resources.fingerprint
-            ).content(
-                signer: resources.scenes.services, work: work)
-        if let (environment, warnings) = python {
-            content = try content.applyingFunction(of: request, environment: environment, warnings: warnings)
-        }
+        attempt.work.helpers = helpers
+        var content = try applyFunction(plan(order(settled, providers), attempt))
         resources.scenes.downloads.adopt(&content, samples: helpers.downloads)
-        guard content.plan.tasks.count > 1 else { return content }
-        content.inputs = InputLocality(of: content, readers: helpers.readers)
-        resources.scenes.warnOfUnshared(content.inputLocality, logger: resources.logger)
+        if content.plan.tasks.count > 1 {
+            content.inputs = InputLocality(of: content, readers: helpers.readers)
+            resources.scenes.warnOfUnshared(content.inputLocality, logger: resources.logger)
+        }
+        return try sheets.cutIfNeeded(content) { formerContent(of: job)?.request }
+    }
+
+    /// Plans a sheet. No other node helps with that, because each has a sheet of its own.
+    private func sheet(
+        _ part: SheetPart, of mosaic: JobContent, _ attempt: Attempt, asking providers: inout SceneProviders
+    ) throws -> JobContent {
+        guard let (request, scope) = mosaic.order(forSheet: part) else {
+            return try mosaic.part(part, fingerprint: resources.fingerprint)
+        }
+        providers = try findProviders(of: request, attempt)
+        let searched = try sheets.search(
+            request, in: mosaic, job: attempt.job, former: formerContent(of: attempt.job)?.request)
+        var content = try plan(order(searched.request, providers, scope), attempt)
+        content.warn(searched.notes.map { JobWarning(.search, $0) })
+        if content.plan.tasks.count > 1 { resources.scenes.downloads.adopt(&content, samples: [:]) }
         return content
     }
 
-    /// Returns the request with which an earlier run of the job was planned.
-    private func formerRequest(of job: JobID) -> MosaicRequest? {
-        guard let digest = registry.latestPlan(of: job) else { return nil }
-        guard let plan = try? contents.plan(digest, of: job, from: resources.scenes.members()) else {
-            return nil
+    private func findProviders(of request: MosaicRequest, _ attempt: Attempt) throws -> SceneProviders {
+        cluster.allowCredentialHosts(request.addresses, attempt.job)
+        try HungReads.wait(
+            toRead: (try? SceneProviders.paths(of: request).map(\.file)) ?? [], isStopped: attempt.isStopped)
+        return try resources.scenes.fileProviders(
+            of: request, since: registry[attempt.job]?.since.protocolTime)
+    }
+
+    private func order(_ request: MosaicRequest, _ providers: SceneProviders, _ scope: PlanScope = .job)
+        -> PlanningOrder
+    {
+        var order = PlanningOrder(
+            request, providers, on: resources.localID, fingerprint: resources.fingerprint)
+        order.scope = scope
+        return order
+    }
+
+    /// Plans a request whose search has run.
+    private func plan(_ order: PlanningOrder, _ attempt: Attempt) throws -> JobContent {
+        if order.request.search != nil { cluster.allowCredentialHosts(order.request.addresses, attempt.job) }
+        guard !attempt.isIsolated else { return try JobContent(reading: planInChild(order, attempt)) }
+        var work = attempt.work
+        work.willRead = { [cluster, job = attempt.job] in cluster.allowCredentialHosts($0, job) }
+        return try order.content(signer: resources.scenes.services, work: work)
+    }
+
+    private func planInChild(_ order: PlanningOrder, _ attempt: Attempt) throws -> [UInt8] {
+        resources.logger.warning(
+            "planning job \(attempt.job) in a separate process, because two nodes died while planning it")
+        let bytes = try resources.isolation.plan(
+            order, signer: resources.scenes.services, progress: attempt.work.progress,
+            isStopped: attempt.isStopped)
+        try MemoryAccount.reserve(JobContent.decodingMemory(bytes: bytes.count), for: "reading the plan")
+        return bytes
+    }
+
+    /// Returns the plan of an earlier run of the job, if a node still has it.
+    private func formerContent(of job: JobID) -> JobContent? {
+        registry.latestPlan(of: job).flatMap {
+            try? contents.plan($0, of: job, from: resources.scenes.members()).content
         }
-        return plan.content.request
     }
 }

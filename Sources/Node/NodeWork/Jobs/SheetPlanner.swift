@@ -1,11 +1,14 @@
+import Basics
 import Cluster
 import Engine
 import Foundation
 import Logging
 import NodeDisk
+import NodeScenes
 import NodeState
 package import Plans
 import Requests
+import Threads
 
 /// Splits a large mosaic into sheets, which are tiles that each run as a separate job. The cluster protocol
 /// schedules them (Jobs.md, Sheets).
@@ -19,7 +22,9 @@ struct SheetPlanner: Sendable {
     ///
     /// - Throws: `PlanError` when there would be too many.
     func cutIfNeeded(_ content: JobContent, formerRequest: () -> MosaicRequest?) throws -> JobContent {
-        guard content.request.fields == nil, !content.plan.makesTables else { return content }
+        guard content.request.sheet == nil, content.request.fields == nil, !content.plan.makesTables else {
+            return content
+        }
 
         let side =
             content.request.sheets ?? formerRequest()?.sheet?.side
@@ -27,9 +32,8 @@ struct SheetPlanner: Sendable {
         return try side.map(content.inSheets) ?? content
     }
 
-    /// Returns the plan of a job that is a sheet of a larger mosaic, or nil for any other job.
-    func sheetContent(_ request: MosaicRequest, of job: JobID) throws -> JobContent? {
-        guard let part = request.sheet else { return nil }
+    /// Returns the plan of the mosaic of which a request is a sheet.
+    func mosaic(of request: MosaicRequest, _ part: SheetPart, job: JobID) throws -> JobContent {
         guard let digest = Digest(hexadecimal: part.plan) else {
             throw RuntimeError(
                 "this part of the mosaic (a sheet) has no job plan; submit the whole mosaic again")
@@ -41,7 +45,40 @@ struct SheetPlanner: Sendable {
                 "this part of the mosaic (a sheet) does not match the job's plan; submit the whole mosaic "
                     + "again")
         }
-        return try whole.content.part(part, fingerprint: resources.fingerprint)
+        return whole.content
+    }
+
+    /// Returns a sheet's request with its scenes. They are those of an earlier plan of the sheet if a node
+    /// still has one, because the catalogue may have changed since.
+    func search(_ request: MosaicRequest, in mosaic: JobContent, job: JobID, former: MosaicRequest?) throws
+        -> SearchedRequest
+    {
+        guard let former = former ?? earlierRequest(like: request, in: mosaic, job: job) else {
+            var request = request
+            request.sheet?.searched = Timestamp.text(resources.clock.unixTime.rounded())
+            return try mosaic.scenes(ofSheet: request, find: resources.scenes.services.find)
+        }
+        var request = request
+        request.found = former.found
+        request.sheet?.searched = former.sheet?.searched
+        return SearchedRequest(request)
+    }
+
+    private func earlierRequest(like request: MosaicRequest, in mosaic: JobContent, job: JobID)
+        -> MosaicRequest?
+    {
+        guard let cut = mosaic.cut,
+            let sheet = cut.sheets.first(where: {
+                cut.position(of: $0.number).window == request.sheet?.window
+            }),
+            let key = Digest(hexadecimal: sheet.key)
+        else { return nil }
+        return (cluster.sheets([key])[key]?.all ?? []).lazy.compactMap { header -> MosaicRequest? in
+            guard let plan = header.termState.plan else { return nil }
+            let nodes = JobView(header).planProviders.filter(resources.scenes.members().contains)
+            // Without the plan, the sheet searches again.
+            return try? contents.plan(plan, of: header.id, from: nodes).content.request
+        }.first
     }
 
     /// Creates and stores the request of a sheet, which is identical on every node.

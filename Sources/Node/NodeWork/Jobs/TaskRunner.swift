@@ -29,6 +29,7 @@ package final class TaskRunner: Sendable {
     private let registry: JobRegistry
     private let contents: JobContents
     private let pins: BlobPins
+    private let sheets: SheetPixels
     private let waits: WaitReporter
     private let transfers: TransferQueue
     private let post: @Sendable (JobEvent) -> Void
@@ -40,12 +41,14 @@ package final class TaskRunner: Sendable {
 
     init(
         resources: NodeResources, registry: JobRegistry, contents: JobContents, pins: BlobPins,
+        sheets: SheetPixels,
         waits: WaitReporter, transfers: TransferQueue, post: @escaping @Sendable (JobEvent) -> Void
     ) {
         self.resources = resources
         self.registry = registry
         self.contents = contents
         self.pins = pins
+        self.sheets = sheets
         self.waits = waits
         self.transfers = transfers
         self.post = post
@@ -113,8 +116,8 @@ package final class TaskRunner: Sendable {
         }
         let throttle = Throttle(every: .seconds(1), clock: resources.clock)
         let name = TaskCrashLog.Name(job, plan, task)
-        // An overview of a function's sheets reads no scene, and a child could not reach the sheets.
-        let isolated = isolated && !open.job.plan.isFunctionOverview
+        // An overview of finished sheets reads no scene, and a child could not reach the sheets.
+        let isolated = isolated && !open.job.plan.readsSheets
         let renderer: TaskPool.CustomRenderer? = isolated ? childRenderer(task, plan, open) : nil
         startedTasks.add(1, ordering: .relaxed)
         pool.start(task.index, of: open, customRenderer: renderer) { [self] blocks in
@@ -194,7 +197,8 @@ package final class TaskRunner: Sendable {
                 loaded.renderPlan, cacheBytes: cacheBytes(for: loaded.renderPlan), sources: sources,
                 resources: renderResources, runTag: job.tag(of: registry[job]?.run ?? .first),
                 readsPeers: loaded.readsPeers,
-                functions: resources.functions?.tasks(of: loaded.content, job: job)
+                functions: resources.functions?.session(for: loaded.content.plan, job: job),
+                sheets: sheets.reader(for: loaded.content)
             )
             // A job that has ended meanwhile would never be released again.
             if registry[job] != nil { state[job, default: Opened()].open = (plan, open) }
@@ -208,7 +212,8 @@ package final class TaskRunner: Sendable {
             loaded.renderPlan, cacheBytes: cacheBytes(for: loaded.renderPlan) / 4,
             sources: try resources.scenes.opener(of: loaded),
             resources: pool.resources(seriesBytes: seriesBytes(for: loaded.renderPlan)),
-            functions: resources.functions?.tasks(of: loaded.content, job: nil))
+            functions: resources.functions?.session(for: loaded.content.plan, job: nil),
+            sheets: sheets.reader(for: loaded.content))
     }
 
     private func seriesBytes(for job: RenderPlan) -> Int {

@@ -5,7 +5,7 @@ import Functions
 import Transfers
 import Wire
 
-/// A request between nodes about users' functions (Functions.md).
+/// A request between nodes about users' functions (Functions.md), or for a part of an overview.
 package enum FunctionQuestion: Codable {
     /// Asks for the node's Python environment.
     case environment
@@ -19,7 +19,7 @@ package enum FunctionQuestion: Codable {
 package struct FunctionAnswer: Codable {
     var environment: PythonEnvironment?
     package var log: String?
-    /// The float32 values, row by row.
+    /// The float32 values of each band, row by row.
     var pixels: Data?
 }
 

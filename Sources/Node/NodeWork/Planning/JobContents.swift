@@ -5,6 +5,7 @@ import Foundation
 import Journals
 import NodeState
 import Plans
+import Requests
 import Sodium
 import Synchronization
 import Threads
@@ -85,7 +86,11 @@ package final class JobContents: Sendable {
             var scenes = 0
             for (rank, entry) in plans.sorted(by: { $0.value.lastUse > $1.value.lastUse }).enumerated() {
                 scenes += entry.value.plan.content.plan.scenes.count
-                if rank >= Self.maxPlans || rank >= Self.minPlans && scenes > Self.maxScenes {
+                // A node works through the sheets of a mosaic one after the other, and does not return to
+                // them.
+                let content = entry.value.plan.content
+                let isSheet = content.request.sheet != nil && content.cut == nil
+                if rank >= Self.maxPlans || rank >= Self.minPlans && (isSheet || scenes > Self.maxScenes) {
                     plans[entry.key] = nil
                 }
             }
@@ -194,7 +199,7 @@ package final class JobContents: Sendable {
     /// - Parameter compacts: whether a large plan gets the compact form, which has another digest.
     /// - Throws: `RuntimeError` if other nodes would refuse it for its size.
     package func keep(_ content: JobContent, of job: JobID, compacts: Bool = false) throws -> LoadedPlan {
-        let count = content.plan.scenes.count
+        let count = content.plan.hasScenes ? content.plan.scenes.count : 0
         // The factors are the estimated bytes of memory per scene while the plan is encoded.
         try MemoryAccount.reserve(
             count * (compacts ? 4000 : 20000), for: "storing the plan of \(count) scenes")

@@ -21,17 +21,13 @@ package final class NodeFunctions: Sendable {
         let pythonGroups: @Sendable () -> [[NodeID]]?
         /// Returns the job of which a job is a sheet, if there is one.
         let parent: @Sendable (JobID) -> JobID?
-        /// Returns the child jobs that have a key.
-        let children: @Sendable (ChildKey) -> [JobHeader]
 
         package init(
             pythonGroups: @escaping @Sendable () -> [[NodeID]]?,
-            parent: @escaping @Sendable (JobID) -> JobID?,
-            children: @escaping @Sendable (ChildKey) -> [JobHeader]
+            parent: @escaping @Sendable (JobID) -> JobID?
         ) {
             self.pythonGroups = pythonGroups
             self.parent = parent
-            self.children = children
         }
     }
 
@@ -121,13 +117,10 @@ package final class NodeFunctions: Sendable {
 
     // MARK: Tasks
 
-    /// Returns what the tasks of a plan need for its function, or nil without a function or an interpreter.
-    func tasks(of content: JobContent, job: JobID?) -> FunctionTasks? {
-        guard let program = content.plan.functionProgram else { return nil }
-        if case .functionOverview(_, let sheets) = content.plan.result, let cut = content.cut {
-            return .overview { [self] in try read($0, $1, scale: sheets.scale, from: cut) }
-        }
-        return pool.map { .chunks(FunctionSession(program, in: $0) { [self] in log($0, of: job) }) }
+    /// Returns the processes for a plan's function, or nil if its tasks call none or there is no interpreter.
+    func session(for plan: MosaicPlan, job: JobID?) -> FunctionSession? {
+        guard let program = plan.functionProgram, !plan.readsSheets else { return nil }
+        return pool.map { FunctionSession(program, in: $0) { [self] in log($0, of: job) } }
     }
 
     /// Adds text to a job's log. The text of a sheet's job belongs to the whole mosaic.
@@ -142,39 +135,4 @@ package final class NodeFunctions: Sendable {
         }
     }
 
-    /// Returns a window of an overview, from the nodes that hold the sheets under it.
-    private func read(_ output: OutputLayer, _ window: PixelWindow, scale: Int, from cut: SheetCut) throws
-        -> [Float]
-    {
-        var values = [Float](repeating: .nan, count: window.count)
-        for sheet in cut.sheets {
-            let sheetWindow = cut.position(of: sheet.number).window
-            let scaledSheet = PixelWindow(
-                x: sheetWindow.x / scale, y: sheetWindow.y / scale,
-                width: (sheetWindow.width + scale - 1) / scale,
-                height: (sheetWindow.height + scale - 1) / scale)
-            let part = scaledSheet.intersection(window)
-            guard !part.isEmpty else { continue }
-            let key = ChildKey.sheet(Digest(hexadecimal: sheet.key))
-            let sources = cluster.children(key).flatMap { header in
-                JobView(header).outputReplicas.map { (header.id, $0) }
-            }
-            let answers = sources.lazy.compactMap { job, node in
-                let windowInSheet = part.offset(x: -scaledSheet.x, y: -scaledSheet.y)
-                let question = FunctionQuestion.pixels(
-                    sheet: "\(job)", output: output.name, windowInSheet, level: scale.trailingZeroBitCount)
-                return self.ask(question, of: node)?.pixels
-            }
-            guard let data = answers.first(where: { $0.count == 4 * part.count }) else {
-                throw RasterError("no reachable node has sheet \(sheet.number)", .unreachable)
-            }
-            let pixels = data.withUnsafeBytes { Array($0.bindMemory(to: Float.self)) }
-            for row in 0..<part.height {
-                let start = (part.y - window.y + row) * window.width + part.x - window.x
-                values.replaceSubrange(
-                    start..<start + part.width, with: pixels[(row * part.width)...].prefix(part.width))
-            }
-        }
-        return values
-    }
 }

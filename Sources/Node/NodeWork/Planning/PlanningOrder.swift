@@ -9,6 +9,7 @@ import Transfers
 struct PlanningOrder: Codable {
     let request: MosaicRequest
     var disks: SceneProviders
+    var scope = PlanScope.job
     private let node: String
     private let fingerprint: String
 
@@ -20,7 +21,8 @@ struct PlanningOrder: Codable {
     }
 
     func content(signer: any FileSigner, work: PlanningWork) throws -> JobContent {
-        let (plan, sources) = try JobPlanner(request, providers: disks, signer: signer).planned(work: work)
+        let (plan, sources) = try JobPlanner(request, providers: disks, signer: signer, scope: scope).planned(
+            work: work)
         let providers = try plan.providers(planningNode: node, sources.locations)
         let ids = Dictionary(uniqueKeysWithValues: Set(providers.values).map { ($0, NodeID($0)?.short) })
         return JobContent(

@@ -85,6 +85,17 @@ package struct SceneLocator: Sendable {
         return try request.searched(by: services.find, in: searchedArea(of: request))
     }
 
+    /// Resolves the search as `resolveSearch` does. If it finds too many scenes for one plan, the request
+    /// gets those of a survey's sample.
+    package func resolveOrSurvey(_ request: MosaicRequest) throws -> (MosaicRequest, SheetSurvey?) {
+        do { return (try resolveSearch(request).request, nil) } catch let excess as TooManyScenes {
+            let survey = try SheetSurvey(
+                request, excess, providers: fileProviders(of: request), now: clock.unixTime,
+                find: services.find)
+            return (survey.request, survey)
+        }
+    }
+
     /// - Throws: `RequestError` when the request's clip or fields cannot be read.
     private func searchedArea(of request: MosaicRequest) throws -> SearchedArea {
         var shapes = MosaicRequest()
@@ -263,7 +274,7 @@ package struct SceneLocator: Sendable {
     package func opener(of known: JobContents.LoadedPlan, sharesDownloads: Bool = false) throws
         -> any SourceOpener
     {
-        guard known.content.plan.hasScenes else {
+        guard known.content.plan.hasScenes || known.content.plan.readsSheets else {
             throw RuntimeError("the scenes of this result were not read")
         }
         files.forgetStatuses()

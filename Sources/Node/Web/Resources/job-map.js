@@ -21,6 +21,7 @@ export class JobMap {
   #grid = null;
   #mosaic = null;
   #timer = 0;
+  #note = '';
   #outlines = null;
   #frame = null;
   #nodata = null;
@@ -112,6 +113,9 @@ export class JobMap {
       this.#byNode.checked = !hasMosaic;
       this.#showTasks(!hasMosaic);
     }
+    // The note counts the finished sheets, whose tasks belong to other jobs.
+    if (now.state === 'running' && now.note !== this.#note) this.refresh(true);
+    this.#note = now.note;
     const hasEnded = this.state === 'running' && hasMosaic;
     this.state = now.state;
     if (!hasEnded) return;

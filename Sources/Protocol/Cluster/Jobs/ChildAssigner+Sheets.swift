@@ -11,9 +11,15 @@ extension ChildAssigner {
 
     /// Returns the sheet with the job that counts for it, or nil if it has to be handed out.
     func findSheet(_ index: Int, among variants: [JobHeader], _ run: RunID, _ view: PeerView) -> Child? {
-        let usable = variants.filter { Self.provides($0, plan.sheets[index], run, view) }
-        let isLost = usable.count < Self.maxSheetAttempts && usable.allSatisfy(Self.diedWithItsCoordinator)
-        return isLost ? nil : Child(job: usable.bestSheet(in: view))
+        let usable = variants.filter {
+            $0.origin?.key == .sheet(plan.sheets[index].key) && Self.counts($0, in: run, view)
+        }
+        return Self.isLost(usable) ? nil : Child(job: usable.bestSheet(in: view))
+    }
+
+    /// Returns whether a sheet has to be handed out, given its jobs that count for this run.
+    static func isLost(_ usable: [JobHeader]) -> Bool {
+        usable.count < maxSheetAttempts && usable.allSatisfy(diedWithItsCoordinator)
     }
 
     /// Returns why the order for a sheet is withdrawn, or nil if its node may still begin it.
@@ -61,11 +67,10 @@ extension ChildAssigner {
         }
     }
 
-    /// Returns whether a job provides a sheet for this run. A job of an earlier run counts if it is complete.
-    private static func provides(
-        _ job: JobHeader, _ sheet: PlannedSheet, _ run: RunID, _ view: PeerView
-    ) -> Bool {
-        guard let origin = job.origin, origin.key == .sheet(sheet.key) else { return false }
+    /// Returns whether the job of a sheet counts for this run. A job of an earlier run counts if it is
+    /// complete.
+    static func counts(_ job: JobHeader, in run: RunID, _ view: PeerView) -> Bool {
+        guard let origin = job.origin else { return false }
         if job.isLive { return origin.run >= run || job.state.run > .first }
         switch job.state.outcome {
         case .complete: return view.canReadOutputs(of: job)
