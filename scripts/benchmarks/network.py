@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import os
-import signal
 import statistics
 import sys
 import tempfile
@@ -16,8 +14,7 @@ from typing import Any
 
 from measuring import Verdicts
 from network_archive import BLOCK, Archive, new_names, scene_bytes
-from network_sites import HOST, Lab, second_site
-from scaling_machines import enter_private_network
+from network_sites import HOST, Lab, enter_lab, second_site
 
 RUNS = 3
 # The seconds for which a waiting task waits for its pixels.
@@ -136,11 +133,7 @@ PARTS = {"firewall": firewall, "far-data": far_data, "far-waiting": far_waiting,
 
 
 def network(options: argparse.Namespace) -> bool:
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    enter_private_network()
-    # No proxy can be reached from the private network.
-    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
-        del os.environ[name]
+    enter_lab()
     verdicts = Verdicts()
     with tempfile.TemporaryDirectory(dir=options.scratch) as scratch:
         for part in options.only or PARTS:

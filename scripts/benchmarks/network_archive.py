@@ -1,4 +1,4 @@
-"""Generates the scenes of network.py, and serves them with a delay."""
+"""Generates the scenes of network.py and many_nodes.py, and serves them with a delay."""
 
 from __future__ import annotations
 
@@ -16,22 +16,35 @@ from typing import Any
 BLOCK = 512
 # The pixels begin behind the bytes that a reader fetches with the header.
 HEADER_BYTES = 1 << 14
+# These are the GeoTIFF key directories of two CRSs.
+UTM_33: list[float] = [1, 1, 0, 3, 1024, 0, 1, 1, 1025, 0, 1, 1, 3072, 0, 1, 32633]
+WGS_84: list[float] = [1, 1, 0, 3, 1024, 0, 1, 2, 1025, 0, 1, 1, 2048, 0, 1, 4326]
 
 
 @functools.cache
-def scene_bytes(side: int, noise_bits: int) -> bytes:
-    """Returns a tiled GeoTIFF with one band and pixels of 10 m. All its blocks have the same noise."""
-    block = min(side, BLOCK)
-    mask = (1 << noise_bits) - 1
+def _noise(side: int, bits: int) -> bytes:
+    mask = (1 << bits) - 1
     dice = random.Random(1)
-    pixels = [1000 + (dice.getrandbits(16) & mask) for _ in range(block * block)]
-    data, count = zlib.compress(struct.pack(f"<{len(pixels)}H", *pixels), 1), (side // block) ** 2
-    tags: dict[int, tuple[str, list[int]]] = {
+    pixels = [1000 + (dice.getrandbits(16) & mask) for _ in range(side * side)]
+    return zlib.compress(struct.pack(f"<{len(pixels)}H", *pixels), 1)
+
+
+def scene_bytes(side: int, noise_bits: int, corner: tuple[float, float] = (500000, 5200000)) -> bytes:
+    """Returns a scene with pixels of 10 m. All its blocks have the same noise."""
+    return geotiff(side, _noise(min(side, BLOCK), noise_bits), corner, 10, UTM_33, HEADER_BYTES)
+
+
+def geotiff(
+    side: int, data: bytes, corner: tuple[float, float], pixel: float, crs: list[float], header_bytes: int
+) -> bytes:
+    """Returns a tiled GeoTIFF with one band, in which every block is the deflated `data`."""
+    block = min(side, BLOCK)
+    count = (side // block) ** 2
+    tags: dict[int, tuple[str, list[float]]] = {
         256: ("I", [side]), 257: ("I", [side]), 258: ("H", [16]), 259: ("H", [8]), 262: ("H", [1]),
         277: ("H", [1]), 322: ("I", [block]), 323: ("I", [block]),
-        324: ("I", [HEADER_BYTES + n * len(data) for n in range(count)]), 325: ("I", [len(data)] * count),
-        33550: ("d", [10, 10, 0]), 33922: ("d", [0, 0, 0, 500000, 5200000, 0]),
-        34735: ("H", [1, 1, 0, 3, 1024, 0, 1, 1, 1025, 0, 1, 1, 3072, 0, 1, 32633]),
+        324: ("I", [header_bytes + n * len(data) for n in range(count)]), 325: ("I", [len(data)] * count),
+        33550: ("d", [pixel, pixel, 0]), 33922: ("d", [0, 0, 0, *corner, 0]), 34735: ("H", crs),
     }  # fmt: skip
     directory, values = struct.pack("<2sHIH", b"II", 42, 8, len(tags)), b""
     for tag, (kind, numbers) in tags.items():
@@ -41,7 +54,7 @@ def scene_bytes(side: int, noise_bits: int) -> bytes:
             values += value
             value = struct.pack("<I", offset)
         directory += struct.pack("<HHI4s", tag, {"H": 3, "I": 4, "d": 12}[kind], len(numbers), value)
-    return (directory + bytes(4) + values).ljust(HEADER_BYTES, b"\0") + data * count
+    return (directory + bytes(4) + values).ljust(header_bytes, b"\0") + data * count
 
 
 def new_names(count: int) -> list[str]:
@@ -53,15 +66,22 @@ def new_names(count: int) -> list[str]:
 class Archive(http.server.ThreadingHTTPServer):
     """Serves one scene under every name, and delays each request for pixels."""
 
-    request_queue_size = 256
+    request_queue_size = 4096
 
     def __init__(self, host: str, scene: bytes, delay: float = 0) -> None:
-        super().__init__((host, 0), _Handler)
+        super().__init__((host, 0), ArchiveHandler)
         self.scene, self.delay = scene, delay
         self.url = f"http://{host}:{self.server_port}"
         # The number of bytes in each answer.
         self.answers: list[int] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def scene_at(self, path: str) -> bytes | None:
+        return self.scene if path.endswith(".tif") else None
+
+    def wait(self, is_for_pixels: bool) -> None:
+        if is_for_pixels:
+            time.sleep(self.delay)
 
     def new_scenes(self, count: int) -> list[str]:
         return [f"{self.url}/{name}" for name in new_names(count)]
@@ -75,26 +95,27 @@ class Archive(http.server.ThreadingHTTPServer):
         super().server_close()
 
 
-class _Handler(http.server.BaseHTTPRequestHandler):
+class ArchiveHandler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
     server: Archive
 
     def do_GET(self) -> None:
-        if not self.path.endswith(".tif"):
-            return self.send_error(404)
-        scene = self.server.scene
+        if (scene := self.server.scene_at(self.path)) is None:
+            return self.answer(404, b"", {})
         first, last = (self.headers["Range"] or "bytes=0-").removeprefix("bytes=").split("-")
         start, end = int(first), min(len(scene), int(last or len(scene)) + 1)
-        if start >= HEADER_BYTES:
-            time.sleep(self.server.delay)
+        self.server.wait(is_for_pixels=start >= HEADER_BYTES)
         self.server.answers.append(end - start)
-        self.send_response(206)
-        self.send_header("Content-Range", f"bytes {start}-{end - 1}/{len(scene)}")
-        self.send_header("Content-Length", str(end - start))
-        self.send_header("ETag", '"1"')
+        fields = {"Content-Range": f"bytes {start}-{end - 1}/{len(scene)}", "ETag": '"1"'}
+        self.answer(206, scene[start:end], fields)
+
+    def answer(self, status: int, body: bytes, fields: dict[str, str]) -> None:
+        self.send_response(status)
+        for name, value in {**fields, "Content-Length": str(len(body))}.items():
+            self.send_header(name, value)
         self.end_headers()
-        self.wfile.write(scene[start:end])
+        self.wfile.write(body)
 
     def handle(self) -> None:
         # A node drops the connection when another node has finished its task.

@@ -9,13 +9,15 @@ import fcntl
 import os
 import secrets
 import select
+import signal
 import struct
+import sys
 import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from scaling_machines import Machines, Node, command
+from scaling_machines import Machines, Node, command, enter_private_network
 
 # The address of this process on the switch that `enter_private_network` creates.
 HOST = "10.87.0.1"
@@ -24,6 +26,15 @@ MEGABITS = 10
 
 # These are from linux/if_tun.h.
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
+
+
+def enter_lab() -> None:
+    """Moves this process to a private network, and lets it clean up when it is terminated."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    enter_private_network()
+    # No proxy can be reached from the private network.
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        del os.environ[name]
 
 
 def _delay_frames(one: int, other: int, stopped: threading.Event) -> None:

@@ -6,6 +6,7 @@ import argparse
 import contextlib
 import ctypes
 import json
+import math
 import mmap
 import os
 import secrets
@@ -89,9 +90,12 @@ class Machines(contextlib.ExitStack):
         self.callback(command, f"ip netns delete {space}")
         command(f"ip link add {name} type veth peer name eth0 netns {space}")
         self.callback(command, f"ip link delete {name}")
-        command(f"ip link set {name} master switch up", f"tc qdisc add dev {name} {limit}")
+        command(f"ip link set {name} master switch up", f"ip -n {space} link set lo up")
+        # Without an IPv6 address, the kernel sends no packets of its own.
+        command(f"ip -n {space} link set eth0 addrgenmode none")
         command(f"ip -n {space} address add {address}/24 dev eth0", f"ip -n {space} link set eth0 up")
-        command(f"ip -n {space} link set lo up", f"tc -n {space} qdisc add dev eth0 {limit}")
+        if math.isfinite(self.options.link):
+            command(f"tc qdisc add dev {name} {limit}", f"tc -n {space} qdisc add dev eth0 {limit}")
         command("ip neighbour flush dev switch")
         self.namespaces[name] = f"/run/netns/{space}"
         return address
@@ -151,7 +155,9 @@ def peak_megabytes(pid: int) -> int:
 
 
 class Node:
-    def __init__(self, machines: Machines, number: int, key: Path, *more: object) -> None:
+    def __init__(
+        self, machines: Machines, number: int, key: Path, *more: object, memory: str = "2GB"
+    ) -> None:
         self.machines, self.name, first = machines, f"n{number}", machines.options.port + 1
         host = machines.connect(self.name, number)
         seed = "10.87.0.2" if machines.options.link else host
@@ -161,13 +167,16 @@ class Node:
         web = f"{host}:{first + 2 * number + 1}"
         self.url = f"http://{web}"
         self.process = machines.start(
-            self.name, machines.options.arbutus, "node", "--name", self.name, "--slots", 1, "--memory", "2GB",
+            self.name, machines.options.arbutus, "node", "--name", self.name, "--slots", 1,
             "--data", machines.folder / self.name / "data", "--key-file", key, "--web", web,
             "--listen", f"{host}:{first + 2 * number}", "--seed", f"{seed}:{first}",
-            "--web-token-file", token, *more,
+            "--web-token-file", token, "--memory", memory, *more,
         )  # fmt: skip
 
     def ask(self, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
+        return dict(json.loads(self.read(path, body)))
+
+    def read(self, path: str, body: dict[str, Any] | None = None) -> bytes:
         headers = {
             "Content-Type": "application/json",
             "Accept": "application/json",
@@ -177,7 +186,7 @@ class Node:
             self.url + path, json.dumps(body).encode() if body else None, headers
         )
         with OPENER.open(request, timeout=300) as answer:
-            return dict(json.load(answer))
+            return bytes(answer.read())
 
     def wait_for_members(self, count: int) -> None:
         end = time.monotonic() + 120
@@ -188,12 +197,16 @@ class Node:
             time.sleep(0.2)
         sys.exit(f"{self.name} did not join: {self.machines.log(self.name)}")
 
-    def counters(self) -> dict[str, int]:
-        with OPENER.open(self.url + "/metrics", timeout=60) as answer:
-            lines = answer.read().decode().splitlines()
+    def metrics(self) -> dict[str, float]:
+        lines = self.read("/metrics").decode().splitlines()
+        pairs = (line.rsplit(" ", 1) for line in lines if line.startswith("arbutus_"))
+        return {name.removeprefix("arbutus_"): float(value) for name, value in pairs}
 
-        def total(name: str) -> float:
-            return sum(float(line.split()[-1]) for line in lines if line.startswith(f"arbutus_{name}"))
+    def counters(self) -> dict[str, int]:
+        metrics = self.metrics()
+
+        def total(prefix: str) -> float:
+            return sum(value for name, value in metrics.items() if name.startswith(prefix))
 
         return {
             "tasks": round(total('tasks_total{outcome="finished"}')),
