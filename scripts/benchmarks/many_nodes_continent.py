@@ -83,7 +83,8 @@ def count_wrong_sheets(node: Node, job: str, catalogue: SyntheticCatalogue) -> i
     for sheet in range(catalogue.sheets):
         place = sheet * PLACES + sheet * 37 % PLACES
         west, _, _, north = catalogue.footprint(place)
-        value = node.ask(f"/jobs/{job}/point/{west + PIXEL / 2},{north - PIXEL / 2}").get("value")
+        point = node.ask(f"/jobs/{job}/point/{west + PIXEL / 2},{north - PIXEL / 2}")
+        value = point["values"][0].get("value")
         expected = sum(value_of(place * len(DATES) + date) for date in range(len(DATES)))
         if value != expected:
             print(f"  sheet {sheet} has the value {value} instead of {expected}")
