@@ -2,7 +2,7 @@
 // Tests how numbers, nodes and the states of jobs are written.
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { stateOf } from '../../Sources/Node/Web/Resources/cluster-row.js';
+import { stateOf } from '../../Sources/Node/Web/Resources/node-list.js';
 import {
   amount, called, clock, duration, learn, named, range,
 } from '../../Sources/Node/Web/Resources/dom.js';

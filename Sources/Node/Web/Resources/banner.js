@@ -4,6 +4,8 @@ import { cluster, onMembers, onReach } from './api.js';
 
 /** Kept for pages that open without their node. */
 const othersKey = 'arbutus.nodes';
+/** More links would fill the window. */
+const maxLinks = 8;
 const banner = document.getElementById('banner');
 
 function remember({ members }) {
@@ -16,13 +18,15 @@ function remember({ members }) {
 
 function show() {
   const others = JSON.parse(localStorage.getItem(othersKey) ?? '[]');
+  // Nodes with similar names often share a rack, so the links are spread over the list.
+  const offered = others.filter((_, index) => index % Math.ceil(others.length / maxLinks) === 0);
   fill(
     banner,
     h('b', {}, cluster.node ? `${called(cluster.node)} does not answer.` : 'This node does not answer.'),
     others.length
       ? 'Open this page on another node:'
       : 'No other node with a web UI is known. This page keeps trying to reconnect.',
-    others.map(({ name, pages }) =>
+    offered.map(({ name, pages }) =>
       h('a', { class: 'button', href: `${pages}/${location.hash}`, title: pages }, name),
     ),
   );

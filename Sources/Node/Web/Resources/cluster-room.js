@@ -1,7 +1,8 @@
 // What takes the room on each node's disks, with the jobs that have the largest mosaics there.
 
-import { h, fill, amount, nodeName, called } from './dom.js';
+import { h, fill, amount, nodeName } from './dom.js';
 import { onMembers } from './api.js';
+import { maxDetailed, sorted } from './node-list.js';
 
 const columns = ['Free', 'Results', 'Task cache', 'Map entries', 'Journal'];
 
@@ -11,26 +12,18 @@ const columns = ['Free', 'Results', 'Task cache', 'Map entries', 'Journal'];
  */
 export function showRoom(main) {
   const body = h('tbody', {});
+  const names = [
+    h('th', {}, 'Node'),
+    columns.map((name) => h('th', { class: 'n' }, name)),
+    h('th', {}, 'Largest jobs'),
+  ];
+  const table = h('table', { class: 'cards' }, h('thead', {}, h('tr', {}, names)), body);
+  const frame = h('div', { class: 'scroll' }, table);
   const panel = h(
     'section',
-    { class: 'panel scroll room', style: { 'margin-top': 'var(--gap)' } },
+    { class: 'panel room', style: { 'margin-top': 'var(--gap)' } },
     h('h2', {}, 'Disk usage'),
-    h(
-      'table',
-      { class: 'cards' },
-      h(
-        'thead',
-        {},
-        h(
-          'tr',
-          {},
-          h('th', {}, 'Node'),
-          columns.map((name) => h('th', { class: 'n' }, name)),
-          h('th', {}, 'Largest jobs'),
-        ),
-      ),
-      body,
-    ),
+    frame,
     h(
       'p',
       { class: 'small soft' },
@@ -41,10 +34,13 @@ export function showRoom(main) {
   let before = '';
   const forget = onMembers(({ members }) => {
     if (!panel.isConnected) return setTimeout(() => forget());
-    const known = members
+    const all = members
       .filter((member) => member.state === 'alive' && member.facts?.room)
-      .map((member) => ({ node: member.node, room: member.facts.room }))
-      .sort((a, b) => called(a.node).localeCompare(called(b.node)));
+      .map((member) => ({ node: member.node, room: member.facts.room }));
+    const isLarge = members.length > maxDetailed;
+    const known = isLarge ? sorted(all, ({ room }) => -room.free) : sorted(all);
+    table.className = isLarge ? 'compact' : 'cards';
+    frame.classList.toggle('bounded', isLarge);
     panel.hidden = !known.length;
     const text = JSON.stringify(known);
     if (text === before) return undefined;

@@ -1,6 +1,7 @@
 import { h, amount, duration, nodeName, called } from './dom.js';
 import { send } from './api.js';
 import { cpuUse, networkRates } from './cluster-activity.js';
+import { factsOf, look, severity, slowness, splitReasons, stateOf } from './node-list.js';
 
 /**
  * A node as `/members` describes it.
@@ -12,6 +13,10 @@ import { cpuUse, networkRates } from './cluster-activity.js';
  * @property {number} since seconds in this state
  * @property {boolean} [hasShutDown]
  * @property {boolean} [isGuest]
+ * @property {boolean} [isDraining]
+ * @property {boolean} [isDialOnly]
+ * @property {boolean} [isConnected]
+ * @property {boolean} [hasRoom]
  * @property {Record<string, string>} [disks] the state of each folder
  * @property {string} address
  * @property {number} epoch
@@ -23,20 +28,21 @@ import { cpuUse, networkRates } from './cluster-activity.js';
  */
 
 /**
- * A node's row in the table.
+ * Returns a node's row in the table. A long explanation of its state gets a second row that spans the columns.
  * @param {Member} member
  * @param {import('./cluster-steals.js').Steals} steals
  * @param {HTMLElement} [old] the row that it replaces
- * @returns {HTMLElement}
+ * @returns {HTMLElement[]}
  */
-export function memberRow(member, steals, old) {
-  const facts = member.state === 'alive' ? member.facts : undefined;
+export function memberRows(member, steals, old) {
+  const facts = factsOf(member);
+  const { brief, rest } = splitReasons(member);
   const figure = (label, ...content) => h('td', { class: 'n', data: { label } }, ...content);
-  return h(
+  const row = h(
     'tr',
     { class: look(member), data: { node: member.node, state: member.state } },
     h('td', {}, identity(member, facts)),
-    h('td', { class: 'wide' }, condition(member), member.state === 'alive' && drainButton(member, old)),
+    h('td', { class: 'wide' }, condition(member, brief), member.state === 'alive' && drainButton(member, old)),
     h('td', { data: { label: 'Coordinator of' } }, coordinated(member.responsibilities)),
     h('td', { data: { label: 'Holds' } }, held(member.responsibilities)),
     figure('Tasks', facts ? work(facts, steals.by(member.node), steals.from(member.node)) : '–'),
@@ -45,6 +51,10 @@ export function memberRow(member, steals, old) {
     figure('Memory', facts ? memory(facts) : '–'),
     figure('Epoch', String(member.epoch), facts && h('div', { class: 'small soft' }, `v${facts.version}`)),
   );
+  if (!rest) return [row];
+  const text = h('div', { class: `small ${severity(member) === 1 ? 'troubled' : 'soft'}` }, rest);
+  const cell = h('td', { class: 'wide', colSpan: row.cells.length - 1 }, text);
+  return [row, h('tr', { class: `reason ${look(member)}` }, h('td', {}), cell)];
 }
 
 const counted = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
@@ -85,28 +95,18 @@ function identity(member, facts) {
   ];
 }
 
-/** The class of its colours: a node that was shut down is no cause for alarm, nor is a guest that is gone. */
-const look = (member) =>
-  member.hasShutDown || (member.isGuest && member.state !== 'alive') ? 'left' : member.state;
-
-/** The state of a node in words. @param {Member} member */
-export const stateOf = (member) => (member.hasShutDown ? 'shut down' : member.state);
-
 /** What state it is in, since when and why. */
-function condition(member) {
+function condition(member, reason) {
   const state = stateOf(member);
   const isSilent = ['suspect', 'unknown'].includes(member.state) || (member.state === 'dead' && !member.hasShutDown);
-  const isSaid = [state, 'this node', 'reachable'].includes(member.why);
-  const trouble = slowness(member);
   const faults = diskFaults(member);
   return [
     h('span', { class: `chip ${look(member)}` }, state),
     ' ',
     !member.isSelf && !isSilent && h('span', { class: 'small soft num' }, `for ${duration(member.since)}`),
     faults.length > 0 && h('div', { class: 'disks' }, faults),
-    !isSaid && h('div', { class: `small ${member.facts?.hungReads?.length ? 'error' : 'soft'}` }, member.why),
-    trouble && h('div', { class: 'small error' }, trouble),
-    h('div', { class: 'small soft' }, !trouble && roundTrip(member)),
+    reason && h('div', { class: 'small soft num' }, reason),
+    h('div', { class: 'small soft' }, !slowness(member) && roundTrip(member)),
   ];
 }
 
@@ -122,13 +122,6 @@ const diskFaults = (member) =>
 
 const roundTrip = (member) =>
   member.state === 'alive' && member.roundTrip ? `answers in ${(member.roundTrip * 1000).toFixed(1)} ms` : '';
-
-function slowness({ state, facts, roundTrip }) {
-  if (state !== 'alive' || !facts) return '';
-  if (roundTrip > 0.5) return `slow: it takes ${(roundTrip * 1000).toFixed(0)} ms to answer`;
-  if (facts.memory > 1.05 * facts.memoryLimit) return 'it uses more memory than its limit';
-  return '';
-}
 
 const load = (facts) =>
   h('div', { class: 'small soft' }, `load ${facts.load.toFixed(1)} on ${counted(facts.cores, 'core')}`);

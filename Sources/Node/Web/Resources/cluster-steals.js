@@ -1,4 +1,5 @@
 import { h, duration, nodeName } from './dom.js';
+import { maxDetailed, sorted } from './node-list.js';
 
 /** @typedef {import('./cluster-row.js').Member} Member */
 
@@ -22,12 +23,19 @@ export function countSteals(members) {
     const key = `${victim} ${thief}`;
     counts.set(key, Math.max(counts.get(key) ?? 0, count));
   }
-  const sum = (isMeant) => [...counts].reduce((all, [key, count]) => all + (isMeant(key) ? count : 0), 0);
+  const [taken, given] = [new Map(), new Map()];
+  let most = 0;
+  for (const [key, count] of counts) {
+    const [victim, thief] = key.split(' ');
+    taken.set(thief, (taken.get(thief) ?? 0) + count);
+    given.set(victim, (given.get(victim) ?? 0) + count);
+    most = Math.max(most, count);
+  }
   return {
     between: (victim, thief) => counts.get(`${victim} ${thief}`) ?? 0,
-    by: (thief) => sum((key) => key.endsWith(` ${thief}`)),
-    from: (victim) => sum((key) => key.startsWith(`${victim} `)),
-    most: Math.max(0, ...counts.values()),
+    by: (thief) => taken.get(thief) ?? 0,
+    from: (victim) => given.get(victim) ?? 0,
+    most,
   };
 }
 
@@ -44,6 +52,24 @@ export function coverOfSteals(members) {
   ];
 }
 
+/** Names the nodes that took and gave the most tasks, where a matrix of all pairs would be too large. */
+function stealRanking(members, steals) {
+  const line = (title, tasksOf) => {
+    const involved = members.filter(({ node }) => tasksOf(node));
+    const top = sorted(involved, ({ node }) => tasksOf(node)).slice(0, 6);
+    const items = top.map(({ node }) => h('span', {}, nodeName(node), ' ', h('b', {}, tasksOf(node))));
+    return h('p', { class: 'row small ranking' }, h('span', { class: 'soft' }, title), items);
+  };
+  const total = members.reduce((sum, { node }) => sum + steals.by(node), 0);
+  return h(
+    'div',
+    {},
+    h('p', { class: 'small ranking' }, `Stolen tasks: ${total.toLocaleString()}`),
+    line('Took the most', steals.by),
+    line('Gave the most', steals.from),
+  );
+}
+
 /**
  * Thieves as rows, victims as columns.
  * @param {Member[]} members
@@ -58,6 +84,7 @@ export function stealTable(members, steals) {
   const nodes = members
     .filter(({ state, node }) => state === 'alive' || steals.by(node) || steals.from(node))
     .map(({ node }) => node);
+  if (nodes.length > maxDetailed) return stealRanking(members, steals);
   const cell = (victim, thief) => {
     const count = steals.between(victim, thief);
     const depth = Math.round(8 + (42 * count) / steals.most);

@@ -3,6 +3,7 @@
 // each node and as a list.
 import { ask } from './api.js';
 import { called, clock, fill, h, nodeName } from './dom.js';
+import { maxDetailed, sorted } from './node-list.js';
 
 /**
  * An event of `/members/history`.
@@ -66,6 +67,19 @@ function lane(events, begin, end) {
       h('i', { class: 'is-takeover', style: { left: `${percent(time)}%` }, title: `${moment(time)}: ${text}` }),
     );
   return h('div', { class: 'lane' }, bars, marks);
+}
+
+/**
+ * Chooses the nodes that get a lane. If there are too many, those with the latest incidents are preferred.
+ * @param {{ node: string, kind: string }[]} events The earliest event comes first.
+ */
+export function chooseLanes(events) {
+  const all = new Set(events.map(({ node }) => node));
+  const latestFirst = [...events].reverse();
+  const incidents = latestFirst.filter(({ kind }) => kind in stateAfter || kind === 'takeover');
+  const chosen = [...new Set([...incidents, ...latestFirst].map(({ node }) => node))].slice(0, maxDetailed);
+  const nodes = sorted(chosen.map((node) => ({ node }))).map(({ node }) => node);
+  return { nodes, isComplete: nodes.length === all.size };
 }
 
 function colourKey() {
@@ -148,13 +162,14 @@ export class Timeline {
     if (!this.#events.length) return;
     const end = Math.max(this.#now, this.#events[this.#events.length - 1].time + 1);
     const begin = Math.max(this.#events[0].time, end - Number(this.#span.value));
-    const nodes = [...new Set(this.#events.map(({ node }) => node))];
-    nodes.sort((a, b) => called(a).localeCompare(called(b), [], { numeric: true }));
+    const { nodes, isComplete } = chooseLanes(this.#events);
     const rows = nodes.map((node) => {
       const events = this.#events.filter((event) => event.node === node);
       return [nodeName(node), lane(events, begin, end)];
     });
     const axis = [begin, end].map((time) => h('span', {}, moment(time)));
-    fill(this.#lanes, rows, h('div', { class: 'ends small soft' }, axis));
+    const text = `Only the ${nodes.length} nodes with the latest incidents or joins have a lane.`;
+    const note = !isComplete && h('p', { class: 'ends small soft' }, text);
+    fill(this.#lanes, rows, h('div', { class: 'ends small soft' }, axis), note);
   }
 }

@@ -111,10 +111,12 @@ export const short = (node) => (node ? node.slice(0, 6) : '');
 // What people call a node: its name, or the beginning of its id while that is unknown or not its own.
 const names = new Map();
 let present = [];
+/** The ids of the present nodes by their name. */
+const namesakes = new Map();
 export function called(node) {
   const name = names.get(node);
   // A node that came back with an empty data folder has its old name under a new id.
-  const isShared = name && present.some((other) => other !== node && names.get(other) === name);
+  const isShared = name && namesakes.get(name)?.some((other) => other !== node);
   return isShared ? `${name} ${short(node)}` : (name ?? short(node));
 }
 
@@ -166,6 +168,8 @@ export function learn(members) {
   present = members.map((member) => member.node);
   know(present);
   for (const { node, name, facts } of members) if (name ?? facts?.name) names.set(node, name ?? facts.name);
+  namesakes.clear();
+  for (const node of present) namesakes.set(names.get(node), [...(namesakes.get(names.get(node)) ?? []), node]);
 }
 export function colour(node) {
   const place = seen.indexOf(node);

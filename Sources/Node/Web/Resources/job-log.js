@@ -1,8 +1,8 @@
 // What happens to a job while it runs, newest first; single tasks are told by the map.
 import { h, clock, nodeName } from './dom.js';
 import { cluster, onMembers } from './api.js';
-import { stateOf } from './cluster-row.js';
 import { count, doing, sentence } from './job-words.js';
+import { stateOf } from './node-list.js';
 
 /** Lines that are kept. */
 const most = 300;
@@ -102,7 +102,10 @@ export class JobLog {
     this.#lines.get(key)?.line.remove();
     this.#lines.set(key, { line });
     this.element.prepend(line);
-    while (this.element.children.length > most) this.element.lastChild.remove();
+    if (this.element.children.length > most) {
+      // The steals of many nodes must not push the failures out of the list.
+      ([...this.element.querySelectorAll('.steal')].at(-1) ?? this.element.lastChild).remove();
+    }
     if (isTop) this.element.scrollTop = 0;
     return line;
   }

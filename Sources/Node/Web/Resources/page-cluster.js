@@ -2,11 +2,12 @@
 // The cluster page: whether a node may fail now, what each node does, and what has happened to the nodes.
 import { h, fill, called, clock, styles } from './dom.js';
 import { cluster, onMembers, onReach } from './api.js';
-import { explanations, headings } from './cluster-columns.js';
-import { memberRow } from './cluster-row.js';
 import { showRoom } from './cluster-room.js';
 import { countSteals, coverOfSteals, stealTable } from './cluster-steals.js';
+import { MemberTable } from './cluster-table.js';
 import { Timeline } from './cluster-timeline.js';
+import { totalFigures } from './cluster-totals.js';
+import { maxDetailed } from './node-list.js';
 
 /** @typedef {import('./cluster-row.js').Member} Member */
 
@@ -31,20 +32,21 @@ export async function show(main) {
   await styles('cluster.css');
   const status = h('p', { class: 'soft small', role: 'status' });
   const answer = h('p', { class: 'resilience', 'aria-live': 'polite' });
-  const warnings = h('div', { role: 'alert' });
-  const notes = h('div', {});
-  const body = h('tbody', {});
+  const warnings = h('div', { class: 'messages', role: 'alert' });
+  const notes = h('div', { class: 'messages' });
+  const totals = h('dl', { class: 'figures totals' });
   const timeline = new Timeline();
   const steals = h('div', { class: 'scroll' });
   const cover = h('p', { class: 'soft small' });
-  const table = h('table', { class: 'cards' }, h('thead', {}, headings()), body);
+  const table = new MemberTable();
   main.append(
     h('div', { class: 'head' }, h('h1', { class: 'grow' }, 'Cluster'), status),
+    totals,
     answer,
     warnings,
     notes,
     timeline.element,
-    h('section', { class: 'panel scroll member-table' }, table, explanations()),
+    table.element,
     h('div', { class: 'two' }, h('section', { class: 'panel' }, h('h2', {}, 'Work stealing'), steals, cover)),
   );
   showRoom(main);
@@ -57,11 +59,11 @@ export async function show(main) {
     showMessages(warnings, isUp ? (known.warnings ?? []) : [], 'banner warn');
     showMessages(notes, isUp ? (known.notes ?? []) : [], 'small soft');
     const counts = countSteals(known.members);
-    const old = new Map([...body.querySelectorAll('tr')].map((row) => [row.dataset.node, row]));
-    fill(
-      body,
-      known.members.map((member) => memberRow(isUp ? member : unknown(member), counts, old.get(member.node))),
-    );
+    const isLarge = known.members.length > maxDetailed;
+    fill(totals, isLarge && isUp && totalFigures(known.members));
+    table.show(isUp ? known.members : known.members.map(unknown), counts);
+    const [upper, lower] = isLarge ? [table, timeline] : [timeline, table];
+    if (upper.element.nextElementSibling !== lower.element) upper.element.after(lower.element);
     fill(steals, stealTable(known.members, counts));
     fill(cover, coverOfSteals(known.members));
     if (isUp) timeline.update(known);
