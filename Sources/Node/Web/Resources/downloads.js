@@ -3,6 +3,7 @@
 import { h, fill, amount } from './dom.js';
 import { ask } from './api.js';
 import { offerRebuild } from './lost-files.js';
+import { someOf } from './node-list.js';
 import { session } from './session.js';
 
 /** Questions that are not answered yet, by job. */
@@ -79,7 +80,12 @@ async function sheetNote(job) {
   const { sheets } = await ask(`/jobs/${job}/sheets`);
   if (!sheets.length) return null;
   const command = h('code', {}, `arbutus fetch ${job.slice(0, 8)} --out DIR`);
-  return h('p', { class: 'small soft' }, 'These files contain only an overview. Download all sheets with ', command);
+  const lacking = sheets.filter(({ state }) => state !== 'complete').map(({ column, row }) => `${column}-${row}`);
+  const text = `Incomplete sheets (${lacking.length} of ${sheets.length.toLocaleString()}): ${someOf(lacking)}.`;
+  return [
+    lacking.length > 0 && h('p', { class: 'small troubled' }, text),
+    h('p', { class: 'small soft' }, 'These files contain only an overview. Download all sheets with ', command),
+  ];
 }
 
 /** `arbutus view` keeps the results of new jobs in a temporary folder. */

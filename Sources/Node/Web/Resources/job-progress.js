@@ -1,11 +1,16 @@
 // How far a running job is, how fast it goes, and what each node does for it.
-import { h, fill, say, amount, range, duration, nodeName, called } from './dom.js';
+import { h, fill, say, amount, range, duration, nodeName } from './dom.js';
+import { JobNodes } from './job-nodes.js';
+import { maxDetailed } from './node-list.js';
 
 /** A bar whose parts are the nodes' tasks: done in full colour, running in half. */
 function drawBar(bar, now) {
   const whole = Math.max(1, now.count ?? 0);
   bar.setAttribute('aria-valuenow', String(Math.round((100 * (now.done ?? 0)) / whole)));
-  const nodes = now.nodes?.length ? now.nodes : [{ node: null, done: now.done ?? 0, running: 0 }];
+  const isLarge = now.nodes?.length > maxDetailed;
+  const total = { node: null, done: now.done ?? 0, running: isLarge ? now.running : 0 };
+  const nodes = now.nodes?.length && !isLarge ? now.nodes : [total];
+  const plain = isLarge ? 'var(--accent)' : 'var(--soft)';
   const parts = nodes.flatMap(({ node, done, running }) => [
     { node, tasks: done, kind: 'done' },
     { node, tasks: running, kind: 'running' },
@@ -16,7 +21,7 @@ function drawBar(bar, now) {
     const part = bar.children[place];
     part.className = kind;
     part.style.flexBasis = `${(100 * tasks) / whole}%`;
-    part.style.background = (node && nodeName(node).querySelector('i')?.style.background) || 'var(--soft)';
+    part.style.background = (node && nodeName(node).querySelector('i')?.style.background) || plain;
   });
 }
 
@@ -60,24 +65,12 @@ export class JobProgress {
   }
 }
 
-/** What a node did and does for the job. */
-function share(node, isLive) {
-  const parts = [`${node.done} done`];
-  if (isLive && (node.running || node.queued)) parts.push(`${node.running} running, ${node.queued} queued`);
-  if (node.stolenIn) parts.push(`stole ${node.stolenIn}`);
-  if (node.stolenOut) parts.push(`gave up ${node.stolenOut}`);
-  const about =
-    `${node.done} tasks done, ${node.running} running, ${node.queued} queued; ` +
-    `this node stole ${node.stolenIn} tasks, and other nodes stole ${node.stolenOut} from it`;
-  return h('li', {}, nodeName(node.node), h('span', { class: 'num soft', title: about }, parts.join(' · ')));
-}
-
 /** Which node did how much, and which tasks took longest. */
 export class JobShares {
-  #nodes = h('ul', { class: 'shares' });
+  #nodes = new JobNodes();
   #slowest = h('ol', { class: 'shares' });
   #slowTitle = h('h2', {}, 'Slowest tasks');
-  element = h('div', { class: 'stack' }, this.#nodes, this.#slowTitle, this.#slowest);
+  element = h('div', { class: 'stack' }, this.#nodes.element, this.#slowTitle, this.#slowest);
 
   /** @param {(task: number) => void} look called with a task that the reader wants to see */
   constructor(look) {
@@ -86,18 +79,17 @@ export class JobShares {
 
   /** @param {import('./job-feed.js').JobNow} now */
   show(now) {
-    const isLive = now.state === 'running';
-    const nodes = [...(now.nodes ?? [])].sort((a, b) => called(a.node).localeCompare(called(b.node)));
-    fill(
-      this.#nodes,
-      nodes.map((node) => share(node, isLive)),
-    );
+    this.#nodes.show(now.nodes ?? [], now.state === 'running');
     const slowest = now.slowest ?? [];
     this.#slowTitle.hidden = slowest.length === 0;
     fill(
       this.#slowest,
       slowest.map((item) => this.#slow(item)),
     );
+  }
+
+  close() {
+    this.#nodes.close();
   }
 
   #slow({ task, node, seconds }) {

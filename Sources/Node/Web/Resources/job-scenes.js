@@ -11,6 +11,9 @@ import { count } from './job-words.js';
  * @property {number[]} outline longitude, latitude, … of its corners
  */
 
+/** A list of all scenes of a continent would stall the browser. */
+const maxListed = 1000;
+
 const dayOf = (date) => new Date(date).toLocaleDateString([], { dateStyle: 'medium', timeZone: 'UTC' });
 
 /** `<1 %`, `12 %`, or nothing where nobody knows. */
@@ -52,7 +55,10 @@ export function scenesOf(job, mark) {
   ask(`/jobs/${job}/scenes`)
     .then(({ scenes }) => {
       scenes.sort((a, b) => (b.date ?? '').localeCompare(a.date ?? ''));
-      const list = h('ul', { class: 'scenes', onpointerleave: () => mark([]) }, scenes.map(row));
+      const rows = scenes.slice(0, maxListed).map(row);
+      const rest = scenes.length - rows.length;
+      if (rest) rows.push(h('li', { class: 'soft' }, `and ${count(rest, 'older scene')}`));
+      const list = h('ul', { class: 'scenes', onpointerleave: () => mark([]) }, rows);
       fill(element, h('h2', {}, count(scenes.length, 'scene'), span(scenes)), list);
       element.hidden = scenes.length === 0;
     })

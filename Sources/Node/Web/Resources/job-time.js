@@ -1,6 +1,7 @@
 // Where the time of a job went: a row for each node, with the tasks that it ran.
 import { h, fill, called, draw, duration, know, styles } from './dom.js';
 import { follow } from './job-story.js';
+import { matches, maxDetailed, sorted } from './node-list.js';
 
 const kinds = {
   rendered: 'Rendered',
@@ -24,17 +25,21 @@ function box(kind, { begin, end }, whole, y, height, words) {
   return draw('rect', { class: kind, ...place, y, height }, draw('title', {}, words));
 }
 
-function nodeRow(row, whole) {
-  const height = heightOf(row.slots);
+const nameOf = (row) => (/^[0-9a-f]{6}$/.test(row.name) ? called(row.node) : row.name);
+
+const countFailures = (row) => row.bars.filter(({ kind }) => ['failed', 'unfinished'].includes(kind)).length;
+
+function nodeRow(row, whole, isCompact) {
+  const height = isCompact ? 12 / Math.max(1, row.slots) : heightOf(row.slots);
   const base = row.slots * height + 2;
   const bars = row.bars.map((bar) => {
     const tasks = bar.count > 1 ? `${bar.count} tasks, starting with task ${bar.task}` : `Task ${bar.task}`;
     const words = `${tasks}: ${kinds[bar.kind] ?? bar.kind}, ${brief(bar.end - bar.begin)}`;
     const isTransfer = bar.kind === 'transfer';
     const y = isTransfer ? base : Math.min(bar.lane, row.slots - 1) * height;
-    return box(bar.kind, bar, whole, y, isTransfer ? 3 : height - 1, words);
+    return box(bar.kind, bar, whole, y, isTransfer ? 3 : Math.max(height - 1, height / 2), words);
   });
-  const name = /^[0-9a-f]{6}$/.test(row.name) ? called(row.node) : row.name;
+  const name = nameOf(row);
   const busy = Math.min(100, Math.round((100 * row.busy) / (whole * row.slots)));
   return [
     h('span', { class: 'who', title: row.node }, name, h('small', {}, `${busy} % with tasks`)),
@@ -91,21 +96,30 @@ function legend(rows, phases) {
  */
 export async function mount(place, page) {
   await styles('job-time.css');
-  follow(place, page, ({ timeline }) => {
-    if (!timeline || !timeline.rows.length) return fill(place);
+  let timeline;
+  // These elements outlive each drawing, so that the focus and the scroll position stay.
+  const filter = h('input', { type: 'search', 'aria-label': 'Filter the timeline', placeholder: 'Filter by node' });
+  const [why, grid, key] = [h('p', { class: 'reason' }), h('div', { class: 'rows' }), h('div', {})];
+  const save = h('a', { href: `jobs/${page.job}/report`, download: '' }, 'Download the report');
+  const panel = h('section', { class: 'panel jobtime' }, h('h2', {}, 'Timeline'), why, filter, grid, key, save);
+  const show = () => {
     const { rows, phases, reason } = timeline;
     const whole = Math.max(0.1, timeline.seconds);
     know(rows.map((row) => row.node));
-    const grid = h(
-      'div',
-      { class: 'rows' },
-      phaseRow(phases, whole),
-      ...rows.map((row) => nodeRow(row, whole)),
-    );
-    grid.append(...axis(whole));
-    const save = h('a', { href: `jobs/${page.job}/report`, download: '' }, 'Download the report');
-    const head = h('h2', {}, 'Timeline');
-    const why = reason && h('p', { class: 'reason' }, reason);
-    fill(place, h('section', { class: 'panel jobtime' }, head, why, grid, legend(rows, phases), save));
+    const isLarge = rows.length > maxDetailed;
+    const found = rows.filter((row) => matches(nameOf(row), filter.value));
+    const lanes = (isLarge ? sorted(found, countFailures) : rows).map((row) => nodeRow(row, whole, isLarge));
+    filter.hidden = !isLarge;
+    grid.classList.toggle('bounded', isLarge);
+    fill(why, reason || null);
+    fill(grid, phaseRow(phases, whole), lanes, axis(whole));
+    fill(key, legend(rows, phases));
+  };
+  filter.addEventListener('input', show);
+  follow(place, page, (story) => {
+    timeline = story.timeline;
+    if (!timeline?.rows.length) return fill(place);
+    show();
+    if (!panel.parentNode) fill(place, panel);
   });
 }

@@ -3,6 +3,7 @@
 import { setAddress } from './address.js';
 import { ask, send } from './api.js';
 import { called, h, say } from './dom.js';
+import { someOf } from './node-list.js';
 import { mayChange } from './session.js';
 
 /**
@@ -12,7 +13,7 @@ import { mayChange } from './session.js';
  */
 function offlineText(storage) {
   const nodes = [...new Set(storage?.offline.flatMap((part) => part.nodes))].map(called).sort();
-  const where = nodes.length ? ` They are stored on ${nodes.join(', ')}.` : '';
+  const where = nodes.length ? ` They are stored on ${someOf(nodes)}.` : '';
   if (!storage || storage.partsOffline === storage.parts) {
     return `The files are offline.${where}`;
   }

@@ -114,6 +114,7 @@ class JobPage {
     clearTimeout(this.#late);
     this.feed.close();
     this.log.close();
+    this.shares.close();
     this.map.close();
     this.tables.close();
   }

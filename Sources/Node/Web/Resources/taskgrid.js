@@ -7,6 +7,8 @@ import { paintArrow, paintMoved, paintTask } from './task-painting.js';
 const calm = matchMedia('(prefers-reduced-motion: reduce)');
 /** Milliseconds for which an arrow is seen. */
 const arrowTime = 5000;
+/** More arrows would hide the tasks. */
+const maxArrows = 8;
 
 /** A layer for Leaflet: `new TaskGrid(tasks)`. Of a job with periods it shows the tasks of `period`. */
 export const TaskGrid =
@@ -73,6 +75,7 @@ export const TaskGrid =
       const left = this.tasks.filter((task) => task.node === event.victim && task.state !== 'waiting');
       const from = left.length ? left : taken;
       this.arrows.push({ from, to: taken, thief: event.thief, began: performance.now() });
+      this.arrows = this.arrows.slice(-maxArrows);
       this.draw();
     },
 
