@@ -30,4 +30,32 @@ import Testing
                 vm10  a1            dead   c:1          1      –  –     –        –             shut down
                 """)
     }
+
+    @Test func aLongListBeginsWithTotalsAndTheMembersWithTrouble() throws {
+        let unusual: [Int: String] = [
+            20: #""state": "dead", "hasShutDown": true"#,
+            30: #""state": "dead", "isGuest": true"#,
+            40: #""state": "alive", "hasRoom": false, "isDraining": true"#,
+            50: #""state": "alive", "disks": {"cache": "hung"}"#,
+            60: #""state": "alive", "isConnected": false"#,
+            70: #""state": "suspect""#,
+            80: #""state": "dead""#,
+        ]
+        let members = (1...200).map { (number: Int) -> String in
+            let state = unusual[number] ?? #""state": "alive""#
+            return """
+                {"node": "\(number)", "name": "vm\(number)", "address": "a:1", "epoch": 1, "slots": 2,
+                 \(state)}
+                """
+        }
+        let list = members.joined(separator: ",")
+        let json = #"{"node": "1", "members": [\#(list)]}"#
+        let report = try JSONDecoder().decode(MembersReport.self, from: Data(json.utf8))
+        let lines = MemberListing.text(report).components(separatedBy: "\n")
+        let names = lines.dropFirst(2).map { $0.components(separatedBy: " ")[0] }
+        let totals = "200 nodes: 196 alive, 1 suspect, 3 dead; 392 slots; 4 with trouble, listed first"
+        #expect(lines[0] == totals)
+        #expect(Array(names.prefix(7)) == ["name", "vm80", "vm70", "vm50", "vm60", "vm1", "vm2"])
+        #expect(names.count == 201)
+    }
 }

@@ -25,13 +25,19 @@ struct MembersCommand: ParsableCommand {
 
 /// Formats the members of a cluster as a text table.
 enum MemberListing {
+    /// A longer list cannot be read at a glance.
+    private static let maxShortList = 12
+
     /// Returns whether a node may fail, then one row per member, sorted by name. The node that answered is
-    /// marked.
+    /// marked. A long list begins with totals, and has the members with trouble first.
     static func text(_ report: MembersReport) -> String {
         var table = Table([.left, .left, .left, .left, .right, .right, .left, .left, .left, .left])
         table.add("name", "node", "state", "address", "epoch", "slots", "room", "version", "disks", "why")
-        let members = report.members.sorted {
-            NodeOrder(name: $0.displayName, id: $0.node) < NodeOrder(name: $1.displayName, id: $1.node)
+        let isLong = report.members.count > maxShortList
+        let members = report.members.sorted { one, other in
+            if isLong, one.trouble != other.trouble { return one.trouble > other.trouble }
+            return NodeOrder(name: one.displayName, id: one.node)
+                < NodeOrder(name: other.displayName, id: other.node)
         }
         for member in members {
             let isGone = ["dead", "left"].contains(member.state)
@@ -48,7 +54,20 @@ enum MemberListing {
             table.add("–", report.node + " (answers)", "alive", "–", "–", "–", "–", "–", "–", "this node")
         }
         let answer = report.resilience.map { "Can I lose a node now? \(Terminal.printable($0.text))\n\n" }
-        return (answer ?? "") + table.text
+        let heading = isLong ? totals(of: members) + "\n\n" : ""
+        return (answer ?? "") + heading + table.text
+    }
+
+    /// Counts the members in each state, the slots of the live ones, and the members with trouble.
+    private static func totals(of members: [MemberReport]) -> String {
+        let states = ["alive", "suspect", "dead", "left"].compactMap { state -> String? in
+            let count = members.filter { $0.state == state }.count
+            return count == 0 ? nil : "\(count) \(state)"
+        }
+        let slots = members.filter { $0.state == "alive" }.compactMap(\.slots).reduce(0, +)
+        let troubled = members.filter { $0.trouble != .untroubled }.count
+        let trouble = troubled == 0 ? "none with trouble" : "\(troubled) with trouble, listed first"
+        return "\(members.count) nodes: \(states.joined(separator: ", ")); \(slots) slots; \(trouble)"
     }
 
     /// Returns `ok`, or the states of the folders that are not.
@@ -59,7 +78,29 @@ enum MemberListing {
     }
 }
 
+/// Says how urgently a member needs attention, in ascending order.
+private enum MemberTrouble: Comparable {
+    case untroubled, impaired, suspect, dead
+}
+
 extension MemberReport {
     /// The member's name, if the answering node knows it.
     var displayName: String? { name ?? facts?.name }
+
+    /// A shutdown, a drain and a guest that is gone are no trouble, unless they take results offline.
+    fileprivate var trouble: MemberTrouble {
+        guard state == "alive" else {
+            if state != "left", hasShutDown != true, isGuest != true {
+                return state == "dead" ? .dead : .suspect
+            }
+            let offline = responsibilities?.resultsOffline ?? 0
+            return offline > 0 ? .impaired : .untroubled
+        }
+        let hasBadDisk = (disks ?? [:]).values.contains { $0 != "ok" }
+        let isFull = hasRoom == false && isDraining != true
+        // Two dial-only nodes are never connected, which is no fault.
+        let isCutOff = isConnected == false && isDialOnly != true
+        let hasHungReads = facts?.hungReads?.isEmpty == false
+        return hasBadDisk || isFull || isCutOff || hasHungReads ? .impaired : .untroubled
+    }
 }
