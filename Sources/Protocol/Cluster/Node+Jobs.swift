@@ -78,7 +78,9 @@ extension Node {
             jobLayer.seenChanges = membership.changes
             actions += jobLayer.jobs?.viewChanged(membership.view, now: now) ?? []
         }
-        if event != nil || viewChanged || !actions.isEmpty || notes.contains(where: \.isWork) {
+        // Progress is the most frequent event, and only postpones deadlines.
+        let isProgress = if case .progressed? = event { true } else { false }
+        if event != nil && !isProgress || viewChanged || !actions.isEmpty || notes.contains(where: \.isWork) {
             jobLayer.scheduleAdvance(now)
         }
         // Timeouts are checked only on the timer, after all queued input. A node that is behind thus advances

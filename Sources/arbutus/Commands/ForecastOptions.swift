@@ -58,7 +58,8 @@ struct ForecastOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Duration of planning in seconds, at relative speed 1 (see --speeds).", valueName: "s"))
+            "Duration of planning in seconds, at relative speed 1 (see --speeds). It is divided evenly "
+                + "among the sheets.", valueName: "s"))
     var planSeconds = 0.1
 
     @Option(
@@ -85,8 +86,8 @@ struct ForecastOptions: ParsableArguments {
 
     /// Configures the simulation for a forecast: an established cluster, and one job soon after the start.
     func apply(to options: inout Simulation.Options, tasks: Int) throws {
-        guard (1...100_000).contains(tasks) else {
-            throw RequestError("a forecast needs the number of tasks: --tasks N, from 1 to 100000")
+        guard (1...1_000_000).contains(tasks) else {
+            throw RequestError("a forecast needs the number of tasks: --tasks N, from 1 to 1000000")
         }
         options.speeds = try speedList()
         if let scenesAt, !(0..<options.nodes).contains(scenesAt) {
@@ -211,7 +212,7 @@ extension SimulateCommand {
         }
         let limit = Span.seconds(100) + .seconds(3 * forecast.slowestNodeSeconds(options))
         if options.kinds.isEmpty { options.faultSpan = .seconds(2) }
-        let singleNodeTime = Simulation.runJob(options.onFastestNode, limit: limit).makespan
+        let singleNodeTime = options.makespanOnFastestNode(limit: limit)
         if forecast.sheets != nil {
             var result = SheetForecast(Simulation.runSheets(options, limit: limit))
             result.scaling = ScalingForecast(result.makespanSeconds, oneNode: singleNodeTime, options)

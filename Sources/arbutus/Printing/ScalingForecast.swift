@@ -29,8 +29,24 @@ struct ScalingForecast: Codable {
 extension Simulation.Options {
     fileprivate var nodeSpeeds: [Double] { (0..<nodes).map { speeds[$0 % speeds.count] } }
 
+    /// Simulates the job on the fastest node alone. That node would need days for very many sheets, so the
+    /// time of the first of them is scaled by their share of the work.
+    func makespanOnFastestNode(limit: Span) -> Span? {
+        let maxSheets = 32
+        var alone = onFastestNode
+        guard let job = jobs.first, job.sheets > maxSheets else {
+            return Simulation.runJob(alone, limit: limit).makespan
+        }
+        let tasks = job.tasks.prefix(1 + (job.tasks.count - 1) * maxSheets / job.sheets)
+        alone.jobs[0].tasks = Array(tasks)
+        alone.jobs[0].sheets = maxSheets
+        alone.jobs[0].planningSeconds *= Double(maxSheets) / Double(job.sheets)
+        let factor = job.tasks.reduce(0) { $0 + $1.seconds } / tasks.reduce(0) { $0 + $1.seconds }
+        return Simulation.runJob(alone, limit: limit).makespan.map { $0 * factor }
+    }
+
     /// The options that run this job on the fastest node alone, without faults.
-    var onFastestNode: Self {
+    private var onFastestNode: Self {
         var alone = self
         (alone.nodes, alone.speeds, alone.checks) = (1, [nodeSpeeds.max() ?? 1], false)
         alone.kinds = []

@@ -46,13 +46,14 @@ extension Simulation {
 
     /// Returns a machine's disk usage for mosaics and the results of running jobs.
     private func bytes(on machine: Machine) -> Int {
-        world.jobsByPlan.reduce(0) { sum, entry in
-            guard let plan = world.plans[entry.key] else { return sum }
-            let size = plan.resultBytes(plan.all)
-            guard world.checks.completedAt[entry.value] == nil else {
-                return sum + (machine.work.outputsByJob[entry.value] == nil ? 0 : size)
-            }
-            return sum + size * (machine.work.blobs[entry.key]?.count ?? 0) / max(1, plan.count)
+        let outputs = machine.work.outputsByJob.values.joined().reduce(0) {
+            $0 + (world.checks.observed.outputs[$1]?.bytes ?? 0)
+        }
+        return machine.work.blobs.reduce(outputs) { sum, entry in
+            guard let id = world.jobsByPlan[entry.key], world.checks.completedAt[id] == nil,
+                let plan = world.plans[entry.key]
+            else { return sum }
+            return sum + plan.resultBytes(plan.all) * entry.value.count / max(1, plan.count)
         }
     }
 }

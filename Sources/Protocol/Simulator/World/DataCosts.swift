@@ -9,6 +9,13 @@ public struct DataCosts: Equatable, Sendable {
     var store = 1.6
     /// Reading results, and compressing overviews and images.
     var assemble = 1.0
+    /// The seconds that the coordinator of a job or sheet spends on each of its tasks. This cost and the
+    /// next two come from `scripts/bench many-nodes`.
+    var task = 0.003
+    /// The seconds that a sheet costs its home node, apart from its scenes and pixels.
+    var sheet = 0.1
+    /// The seconds that a sheet costs each other node, which learns of it.
+    var sheetNews = 0.002
 
     public init() {}
 

@@ -13,6 +13,21 @@ extension World {
         compute(machine)
     }
 
+    /// Returns the seconds that one plan of a job takes. Each sheet is planned on its home node, and the
+    /// sample from which the job itself is planned counts as one more sheet.
+    func planningSeconds(of job: Workload) -> Double {
+        guard job.sheets > 0, let costs = checks.options.dataCosts else { return job.planningSeconds }
+        // Each node is home to its share of the sheets, so this adds up to the news of all sheets.
+        let news = costs.sheetNews * Double(machines.count - 1)
+        return job.planningSeconds / Double(job.sheets) + costs.sheet + news
+    }
+
+    /// Charges a machine for finished tasks, if it coordinates their job.
+    func chargeCoordinator(_ machine: Machine, forTasks count: Int, of id: JobID) {
+        guard let costs = checks.options.dataCosts, machine.node.jobs?.coordinators[id] != nil else { return }
+        spend(costs.task * Double(count), on: machine) { _ in }
+    }
+
     /// Returns the seconds that these kinds of work take for `bytes`.
     func seconds(_ kinds: [KeyPath<DataCosts, Double>], for bytes: Int) -> Double {
         kinds.reduce(0) { $0 + (checks.options.dataCosts?[keyPath: $1] ?? 0) } * Double(bytes) / 1e9

@@ -74,9 +74,10 @@ extension World {
         case .persist(let header, let source, let age):
             machine.work.ends[header.id] = header.isLive ? nil : wallClock - age.nanoseconds
             persist(header, from: source, machine)
-        case .persistResults(_, let plan, let results):
+        case .persistResults(let id, let plan, let results):
             if machine.canWrite(.journal) { machine.work.done[plan, default: []] += results }
             checks.checkDigests(results, of: plan, self)
+            chargeCoordinator(machine, forTasks: results.count, of: id)
         case .plan(let id, let run, let engine, let isolated):
             plan(id, run, engine, isolated: isolated, machine)
         case .fetchPlan(let id, let digest, _): fetch(digest, id, machine)
@@ -148,7 +149,7 @@ extension World {
             (world.plans[plan.digest], world.jobsByPlan[plan.digest]) = (plan, id)
             machine.work.requests.insert(request)
             machine.work.plans.insert(plan.digest)
-            world.spend(Workload.sheet(of: request) == 0 ? job.planningSeconds : 0, on: machine) {
+            world.spend(world.planningSeconds(of: job), on: machine) {
                 $0.deliver(machine, .job(.planned(id, run, plan)))
             }
         }
