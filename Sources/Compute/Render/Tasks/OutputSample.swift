@@ -23,7 +23,8 @@ public enum OutputSample {
         let context = RenderContext(
             plan: thinned(plan), cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing)
         if let models { context.use(models) }
-        let renderer = try BlockRenderer(context, ahead: ReadAhead([context]))
+        let ahead = ReadAhead([context])
+        let renderer = try BlockRenderer(context, ahead: ahead)
         var samples = plan.layers.map { _ in [Double]() }
         let mosaics = plan.mosaicsOfTasks
         let bySceneCount = plan.tasks.sorted {
@@ -45,6 +46,10 @@ public enum OutputSample {
                 x: area.x + (area.width - side) / 2, y: area.y + (area.height - side) / 2, width: side,
                 height: side
             ).intersection(area)
+            let prefetch =
+                plan.readsBySweep(task)
+                ? nil : ahead?.begin([step(for: window, of: task, in: plan)], of: context)
+            defer { prefetch?.end() }
             let image = renderer.render(window, of: task, rows: 0..<window.height)
             defer { image.recycle() }
             for failure in image.failures { ReadWatch.note(failure) }
@@ -54,6 +59,14 @@ public enum OutputSample {
             }
         }
         return samples
+    }
+
+    /// Returns the reads of a window. The centre of a task is often the corner of four blocks or scenes,
+    /// which would otherwise be requested one after the other.
+    private static func step(for window: PixelWindow, of task: MosaicTask, in plan: MosaicPlan) -> ReadStep {
+        ReadStep(
+            blocks: task.window.blocks.map(window.intersection).filter { !$0.isEmpty }, scenes: task.scenes,
+            choices: Array(plan.choices.all.indices), depth: plan.stopsEarly ? 1 : .max)
     }
 
     /// Warns of each model whose features miss all its thresholds in a sample.

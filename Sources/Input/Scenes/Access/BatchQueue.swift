@@ -19,7 +19,10 @@ struct BatchQueue: Sendable {
     static let minItems = 32
     private static let batchSizes = 8...256
     private static let batchesPerNode = 8
-    private static let maxHelpers = 32
+    /// Within these bounds, there is one helper for every `itemsPerHelper` items. More cost more than they
+    /// save.
+    private static let helperCounts = 8...32
+    private static let itemsPerHelper = 128
 
     private(set) var batches: [Batch] = []
     /// The nodes that are asked to work on batches for the planning node.
@@ -29,12 +32,14 @@ struct BatchQueue: Sendable {
 
     init(_ itemsByProvider: [String?: [Int]], nodes: [String]) {
         let providers = nodes.filter { itemsByProvider[$0] != nil }
+        let wanted = itemsByProvider.values.joined().count / Self.itemsPerHelper
+        let maxHelpers = min(max(wanted, Self.helperCounts.lowerBound), Self.helperCounts.upperBound)
         for provider in (nodes.isEmpty ? [] : [nil]) + providers.map(Optional.some) {
             guard let items = itemsByProvider[provider], provider != nil || items.count >= Self.minItems
             else {
                 continue
             }
-            let evenSize = items.count / (Self.batchesPerNode * (min(nodes.count, Self.maxHelpers) + 1))
+            let evenSize = items.count / (Self.batchesPerNode * (min(nodes.count, maxHelpers) + 1))
             let size =
                 items.count < Self.minItems
                 ? items.count : min(max(evenSize, Self.batchSizes.lowerBound), Self.batchSizes.upperBound)
@@ -43,7 +48,7 @@ struct BatchQueue: Sendable {
             }
         }
         let spare = max(0, batches.count - max(1, providers.count))
-        helpers = providers + nodes.filter { itemsByProvider[$0] == nil }.prefix(min(spare, Self.maxHelpers))
+        helpers = providers + nodes.filter { itemsByProvider[$0] == nil }.prefix(min(spare, maxHelpers))
     }
 
     /// Whether no helper will add anything. The planning node reads the files of a failed provider itself.

@@ -40,6 +40,15 @@ public struct PlanningWork: Sendable {
         self.progress = progress
     }
 
+    /// Runs independent reads, at the same time if they wait for a server.
+    ///
+    /// - Parameter addresses: the files that are read.
+    package static func overlap(_ reads: [@Sendable () throws -> Void], of addresses: [String]) throws {
+        for result in try PlanningWork().map(reads, as: .checking, reading: addresses, { try $0() }) {
+            try result.get()
+        }
+    }
+
     /// Applies `body` to the items in parallel, and returns the results in their order.
     ///
     /// - Parameter addresses: the files that `body` reads.

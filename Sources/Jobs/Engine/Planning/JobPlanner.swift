@@ -176,11 +176,14 @@ public struct JobPlanner {
         try plan.checkTime()
         let sources = resolver.sources
         // The plan fixes the colour ranges that the request leaves unspecified.
-        let ranges = try SampledRange.ranges(of: OutputLayer.unranged(request), in: plan, sources)
-        plan.layers = try OutputLayer.resolve(request, ranges: ranges)
         let uses = try BandUses(request)
+        let (ranges, samples) = try Self.readSamples(
+            for: PixelCheck(plan: plan, request: request, uses: uses, sources: sources),
+            isChecked: checkRadiometry)
+        plan.layers = try OutputLayer.resolve(request, ranges: ranges)
         plan.describeOutputs(by: uses)
-        let check = PixelCheck(plan: plan, request: request, uses: uses, sources: sources)
+        let check = PixelCheck(
+            plan: plan, request: request, uses: uses, sources: sources, knownSamples: samples)
         var jobWarnings = try warnings + request.expressionWarnings() + plan.shortSeriesWarnings(by: uses)
         if checkRadiometry {
             jobWarnings +=
@@ -194,6 +197,30 @@ public struct JobPlanner {
         ].compactMap(\.self)
         plan.jobWarnings = jobWarnings.isEmpty ? nil : jobWarnings
         return (plan, sources)
+    }
+
+    /// Reads the pixels for the colour ranges and for the check together, because all nodes wait meanwhile.
+    private static func readSamples(for check: PixelCheck, isChecked: Bool) throws -> (
+        [String: ValueRange], [Band: [Double]]
+    ) {
+        let found = Monitor<(ranges: [String: ValueRange], samples: [Band: [Double]])>(([:], [:]))
+        // The dates of a data cube share their chunks, which are cached only for one reader after the other.
+        let bands = isChecked && check.plan.cubeBands.isEmpty ? check.sampledBands : []
+        var reads: [@Sendable () throws -> Void] = [
+            {
+                let ranges = try SampledRange.ranges(
+                    of: OutputLayer.unranged(check.request), in: check.plan, check.sources)
+                found.withLock { $0.ranges = ranges }
+            }
+        ]
+        for band in bands {
+            reads.append {
+                let numbers = check.numbers(of: band)
+                found.withLock { $0.samples[band] = numbers }
+            }
+        }
+        try PlanningWork.overlap(reads, of: bands.map(\.file.address))
+        return found.withLock { $0 }
     }
 
     /// The inputs to planning that are known before the grid is chosen.

@@ -10,11 +10,25 @@ struct PixelCheck {
     let request: MosaicRequest
     let uses: BandUses
     let sources: any SourceOpener
+    /// The results of `numbers(of:)` that have been read in advance.
+    var knownSamples: [Band: [Double]] = [:]
 
     /// The width and height of the sample in pixels.
     private static let side = 128
     /// Reflectances and indices rarely exceed this magnitude, even over snow or in deep shadow.
     private static let maxRatio = 3.0
+
+    /// The bands of scenes that `warnings` samples.
+    var sampledBands: [Band] {
+        plan.usedBands.sorted().flatMap { name in
+            let bands = plan.scenes.compactMap { $0.bands[name] }
+            return bands.first?.radiometry.keepsSign == true ? Self.firstAndMiddle(of: bands) : []
+        }
+    }
+
+    private static func firstAndMiddle(of bands: [Band]) -> [Band] {
+        Set([0, bands.count / 2]).sorted().map { bands[$0] }
+    }
 
     /// One warning for each suspected problem.
     var warnings: [JobWarning] {
@@ -27,9 +41,7 @@ struct PixelCheck {
                 lines += limits.map { ratioWarning(name, comparedWith: $0, isIndex: bands.isEmpty) }
                 continue
             }
-            let samples = Set([0, bands.count / 2]).sorted().map {
-                (band: bands[$0], numbers: numbers(of: bands[$0]))
-            }
+            let samples = Self.firstAndMiddle(of: bands).map { (band: $0, numbers: numbers(of: $0)) }
             let values = samples.flatMap { $0.numbers.compactMap($0.band.reflectance) }.sorted()
             let scale = unscaledIndexWarning(
                 name, values, isDeclared: ![.plain, .scaleOption].contains(first.radiometry.origin))
@@ -47,6 +59,7 @@ struct PixelCheck {
 
     /// Returns a sorted sample of valid raw values. It is empty for an unreadable file, which tasks report.
     func numbers(of band: Band) -> [Double] {
+        if let known = knownSamples[band] { return known }
         let sample = try? sources.sampled(band.file).sparseSample(
             band: band.number, side: Self.side, rest: .nan)
         return (sample?.values ?? []).filter { band.reflectance(of: $0) != nil }.sorted()
