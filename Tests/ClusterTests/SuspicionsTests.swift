@@ -10,6 +10,20 @@ import Testing
 
     private func at(_ seconds: Double) -> Instant { .zero + .seconds(seconds) }
 
+    @Test func onlyRecentRefutationsByManyMembersShowAnOverload() {
+        var refutations = FalseSuspicions()
+        for _ in 0..<100 { refutations.refuted(by: a, at: .zero) }
+        #expect(refutations.level == 0)
+        for member in 1...100 {
+            refutations.refuted(by: NodeID(short: UInt64(member)), at: at(member > 12 ? 0 : 10))
+        }
+        #expect(refutations.level == 5)
+        refutations.advance(to: at(20))
+        #expect(refutations.level == 2)
+        refutations.advance(to: at(30))
+        #expect(refutations.level == 0)
+    }
+
     @Test func aClusterOfTwoUsesTheMinimumTimeout() {
         var suspicions = Suspicions(Configuration())
         suspicions.liveMembers(1)

@@ -4,6 +4,7 @@ import Foundation
 import Journals
 import Logging
 import Synchronization
+import TestClock
 import TestSupport
 import Testing
 import Threads
@@ -38,7 +39,7 @@ import Wire
 
     /// Creates one node's transfer endpoint, which can serve the test file.
     private func endpoint(
-        _ name: String, limits: LinkLimits = LinkLimits()
+        _ name: String, limits: LinkLimits = LinkLimits(), clock: NodeClock = .system
     ) async throws -> BulkEndpoint {
         let nodeFolder = "\(folder)/\(name)"
         try FileManager.default.createDirectory(atPath: nodeFolder, withIntermediateDirectories: true)
@@ -48,7 +49,7 @@ import Wire
             journal: try Journal(path: nodeFolder + "/journal.sqlite", clock: .system),
             store: try BlobStore(folder: nodeFolder + "/store", limit: 1 << 30), outputs: outputs,
             roots: SceneRoots([]), answer: { _ in nil })
-        return try await BulkEndpoint(key: nodeFolder + "/node.key", items, limits: limits)
+        return try await BulkEndpoint(key: nodeFolder + "/node.key", items, limits: limits, clock: clock)
     }
 
     private struct Copied: Sendable {
@@ -78,6 +79,24 @@ import Wire
         #expect(copied.bytes == bytes)
         #expect(reader.dials == 3)
         #expect(relay.forwardedBytes < Self.size + Self.slack)
+        await BulkEndpoint.shutDown([provider, reader])
+    }
+
+    @Test(.timeLimit(.minutes(1))) func anIdleLinkIsClosedAndDialledAgain() async throws {
+        let time = TestClock()
+        let (provider, reader) = (
+            try await endpoint("owner"), try await endpoint("reader", clock: time.clock)
+        )
+        reader.knows(provider.id, at: provider.port)
+        for _ in 0..<3 {
+            _ = try await copy(to: reader, from: [provider])
+            time.advance(by: BulkClient.idleTimeout * 0.6)
+        }
+        #expect(reader.dials == 1)
+        while reader.dials == 1 {
+            time.advance(by: BulkClient.idleTimeout)
+            #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
+        }
         await BulkEndpoint.shutDown([provider, reader])
     }
 
@@ -149,7 +168,7 @@ private final class BulkEndpoint: @unchecked Sendable {
         }
     }
 
-    init(key: String, _ items: LocalItems, limits: LinkLimits) async throws {
+    init(key: String, _ items: LocalItems, limits: LinkLimits, clock: NodeClock) async throws {
         let (identity, _) = try NodeKeyFile(path: key, machine: "m").load()
         let secret = [UInt8](repeating: 7, count: 32)
         var options = Transport.Options(
@@ -159,7 +178,7 @@ private final class BulkEndpoint: @unchecked Sendable {
         options.limits = limits
         let (dialer, logger, threads) = (Dialer(), Logger(label: "test"), serving)
         let client = BulkClient(
-            tally: NodeCounters(), meter: LinkMeter(clock: .system) { _ in }, clock: .system
+            tally: NodeCounters(), meter: LinkMeter(clock: .system) { _ in }, clock: clock
         ) { dialer.dial($0) }
         let uplink = UplinkWatch(clock: .system, logger: logger) { _ in }
         transport = Transport(

@@ -87,6 +87,7 @@ extension Node {
         // its jobs once for many messages.
         if isTimer, jobLayer.due <= now {
             jobLayer.jobs?.backoff.healthScore = membership.health.score
+            jobLayer.jobs?.backoff.overload = membership.falseSuspicions.level
             actions += jobLayer.jobs?.advance(now: now, using: &jobLayer.generator) ?? []
             jobLayer.didAdvance()
         }
@@ -101,6 +102,8 @@ extension Node {
             return
         }
         jobLayer.nextRating = now + .seconds(1)
+        // In an overloaded cluster, every link would seem slow.
+        guard membership.falseSuspicions.level == 0 else { return }
         for row in (jobLayer.jobs?.nodesToRate ?? []).compactMap({ membership.table[$0] })
         where row.status == .alive && row.record.reachability != nil && !row.record.address.isLoopback
             && !row.record.address.text.isEmpty && membership.isConnected(to: row.id)

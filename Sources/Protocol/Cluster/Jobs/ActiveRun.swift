@@ -177,7 +177,8 @@ struct ActiveRun: Sendable {
         guard stage != .over, let answer = scheduler.handleHeartbeat(beat, from: node, slots: slots, now: now)
         else { return actions }
         let reply = results.reply(to: beat, of: node, over: answer.over, elsewhere: answer.elsewhere)
-        actions.append(record.send(.order(.reply(reply)), to: node))
+        // Replies are a large part of what many workers cost their coordinator, and most say nothing.
+        if !view.isLarge || !reply.isEmpty { actions.append(record.send(.order(.reply(reply)), to: node)) }
         if stage == .granting { actions += scheduler.recall(to: node, record, view, now: now) }
         return actions + complete(&record, now: now)
     }

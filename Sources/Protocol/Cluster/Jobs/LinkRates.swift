@@ -32,8 +32,10 @@ public struct LinkRates: Equatable, Sendable {
         expiry[node] = now + (link == nil || slow[node] != nil ? Self.slowFor : Self.fastFor)
     }
 
-    /// Orders links by preference: 0 if measured to be fast, 1 if never measured, and 2 if slow.
-    func rank(of node: NodeID) -> Int { slow[node] != nil ? 2 : expiry[node] == nil ? 1 : 0 }
+    /// Orders links by preference: 0 if measured to be fast or to a neighbour, 2 if slow, and 1 otherwise.
+    func rank(of node: NodeID, neighbours: [NodeID]) -> Int {
+        neighbours.contains(node) ? 0 : slow[node] != nil ? 2 : expiry[node] == nil ? 1 : 0
+    }
 
     /// Forgets the other nodes, such as those that have restarted.
     mutating func keep(where isKept: (NodeID) -> Bool) {

@@ -48,8 +48,10 @@ extension NodeJobs {
         let countsSheets =
             header.waitsForSheets && header.termState.phase == .running && header.termState.sheets?.ended != 0
         guard let parent = countsSheets ? header : jobTable.parent(of: header), parent.isLive,
-            !header.isDeleted, !view.hasNetworkFaults, let relay = view[parent.term.node],
-            relay.status == .alive, relay.start == parent.term.start, relay.disks != nil
+            !header.isDeleted, let relay = view[parent.term.node],
+            relay.status.isPresent, relay.start == parent.term.start, relay.disks != nil,
+            // A large cluster nearly always has some fault, and would drown in the gossip.
+            view.isLarge ? view.isConnected(relay.id) : !view.hasNetworkFaults && relay.status == .alive
         else { return nil }
         return relay.id
     }

@@ -66,26 +66,19 @@ extension NodeJobs {
         return actions
     }
 
-    /// The home node of a sheet measures its links to this many nodes, from which it chooses its replica
-    /// nodes.
-    private static let ratedNeighbours = 4
+    /// The samples of a measurement would cost more than a slow link costs a smaller sheet.
+    private static let minRatedSheetBytes = 32 << 20
 
     /// The nodes whose links this coordinator measures. In a large cluster, every node may be the home of a
-    /// sheet, so those measure only their workers and their next neighbours by id that are not slow.
+    /// sheet, so those measure only their workers and their neighbours.
     var nodesToRate: [NodeID] {
         guard view.isLarge, coordinators.values.allSatisfy({ $0.header.origin != nil }) else {
             return view.peers.map(\.id)
         }
-        let position = view.peers.firstIndex { $0.id == me } ?? 0
-        var nodes = coordinators.values.flatMap { $0.claims.map { Array($0.nodes.keys) } ?? [] }.sorted()
-        var wanted = Self.ratedNeighbours
-        for step in 1..<view.peers.count where wanted > 0 {
-            let peer = view.peers[(position + step) % view.peers.count]
-            guard peer.status == .alive, peer.canCoordinateAndStore else { continue }
-            nodes.append(peer.id)
-            if !view.isSlow(peer.id) || view.isBeingMeasured(peer.id) { wanted -= 1 }
-        }
-        return Array(nodes.prefix(PeerView.maxSmallCluster))
+        let bytes = coordinators.values.compactMap(\.plan).map { $0.resultBytes($0.all) }
+        guard bytes.contains(where: { $0 >= Self.minRatedSheetBytes }) else { return [] }
+        let workers = coordinators.values.flatMap { $0.claims.map { Array($0.nodes.keys) } ?? [] }.sorted()
+        return Array((view.neighbours + workers).prefix(PeerView.maxSmallCluster))
     }
 
     /// Returns whether the parent run that requested a sheet is over. A sheet that was resumed separately

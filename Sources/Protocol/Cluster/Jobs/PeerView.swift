@@ -172,6 +172,23 @@ public struct PeerView: Equatable, Sendable {
     /// The other live nodes to which this one is connected, sorted.
     public var others: [Peer] { peers.filter { $0.id != me && $0.status == .alive && isConnected($0.id) } }
 
+    /// In a large cluster, the next nodes by id that can store replicas and are not known to be slow. A node
+    /// prefers them for replicas, so that it needs no new links for each job.
+    var neighbours: [NodeID] {
+        guard isLarge, let position = peers.firstIndex(where: { $0.id == me }) else { return [] }
+        var nodes: [NodeID] = []
+        for step in 1..<peers.count where nodes.count < Self.neighbourCount {
+            let peer = peers[(position + step) % peers.count]
+            if peer.status == .alive, peer.canCoordinateAndStore, !isSlow(peer.id) || isBeingMeasured(peer.id)
+            {
+                nodes.append(peer.id)
+            }
+        }
+        return nodes
+    }
+
+    private static let neighbourCount = 2
+
     /// The `others` in the order of the rendezvous hash of `job`: the same order on every node.
     public func ranked(for job: JobID) -> [Peer] {
         func score(_ peer: Peer) -> UInt64 {

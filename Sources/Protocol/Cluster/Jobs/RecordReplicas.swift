@@ -187,7 +187,10 @@ public struct RecordReplicas: Equatable, Sendable {
             !confirmed.contains { $0.id == peer.id } && refused[peer.id] == nil
                 && peer.canStoreRecord(for: fingerprint)
         }
-        return (0...2).flatMap { rank in able.filter { view.linkRates.rank(of: $0.id) == rank } }
+        let neighbours = view.neighbours
+        return (0...2).flatMap { rank in
+            able.filter { view.linkRates.rank(of: $0.id, neighbours: neighbours) == rank }
+        }
     }
 
     private func isUsable(_ replica: RecordReplica, _ view: PeerView, _ fingerprint: Digest?, _ now: Instant)

@@ -14,10 +14,12 @@ struct TakeoverBackoff: Sendable {
 
     /// This node's `LocalHealth` score. A slow node receives messages late, so it waits longer.
     var healthScore = 0
+    /// The `FalseSuspicions.level` of the cluster. Each level adds one base timeout.
+    var overload = 0
 
     /// How long a coordinator may be silent. Every three points of `healthScore` add one base timeout, unless
     /// the doublings for mistakes give more.
-    var silence: Span { TakeOver.silence * max(1 << mistakes, 1 + healthScore / 3) }
+    var silence: Span { TakeOver.silence * max(1 << mistakes, 1 + healthScore / 3 + overload) }
 
     /// Records a takeover from `node`.
     mutating func takes(from node: NodeID, start: UInt64, now: Instant) {

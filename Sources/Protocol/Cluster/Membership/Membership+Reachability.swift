@@ -124,6 +124,8 @@ extension Membership {
     mutating func probeEnded(of id: NodeID, isAnswered: Bool) {
         guard !dials.steps.isEmpty, case .confirming(let obstacle)? = dials.steps[id] else { return }
         dials.steps[id] = isAnswered ? nil : .due
+        // In an overloaded cluster, dials time out without a fault. A real one makes the next dial fail too.
+        guard falseSuspicions.level == 0 else { return }
         guard isAnswered, let slot = table.slot(of: id) else { return }
         dials.local.undialable[id] = obstacle
         // A large frame may be stuck on the link, with all messages behind it.

@@ -68,12 +68,14 @@ struct ReplicaSet: Equatable, Sendable {
         let usedFolders = Set(lasting.map(folder))
         // Release 0.6.0 copies only from the node that asks, and does not report a failure.
         let source = kind == .contents ? .ok : view.localPeer.state(of: .mosaics)
+        let neighbours = view.neighbours
         func order(_ peer: Peer) -> (Int, Int, Int, Int, Int, Int) {
             (
                 peer.disks == nil && !source.keepsData ? 1 : 0,
                 usedFolders.contains(folder(peer)) ? 1 : 0, peer.freeBytes < bytes ?? 0 ? 1 : 0,
                 view.isSlow(peer.id) ? 1 : 0, preferred.firstIndex(of: peer.id) ?? .max,
-                peer.freeBytes < Self.lowSpace ? .max : view.linkRates.rank(of: peer.id)
+                peer.freeBytes < Self.lowSpace
+                    ? .max : view.linkRates.rank(of: peer.id, neighbours: neighbours)
             )
         }
         // A second node of a shared folder adds no replica, but can serve the files while the first is away.

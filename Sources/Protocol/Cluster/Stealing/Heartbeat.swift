@@ -116,6 +116,9 @@ public struct HeartbeatReply: Hashable, Sendable {
         self.elsewhere = elsewhere
         self.wantsHoldings = wantsHoldings
     }
+
+    /// Whether the worker would do nothing about it.
+    var isEmpty: Bool { over.isEmpty && elsewhere.isEmpty && !wantsHoldings }
 }
 
 /// Tasks that go to a node, from the coordinator or from a victim.
