@@ -115,6 +115,7 @@ public final class RenderContext: Sendable {
     /// The scenes of a task that are fetched from servers before it begins. A sweep fetches the others
     /// itself.
     func prefetchedScenes(of task: MosaicTask) -> [Int] {
+        guard !plan.readsSheets else { return [] }
         guard plan.readsBySweep(task) else { return task.scenes }
         guard steps != nil, plan.tasks.indices.contains(task.number - 1) else { return [] }
         let before = plan.tasks[task.number - 1]

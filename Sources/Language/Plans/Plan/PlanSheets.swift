@@ -47,6 +47,9 @@ extension MosaicPlan {
         }
     }
 
+    /// The overview of a mosaic with the area of more sheets is made from these, and reads no scene again.
+    private static let maxRereadSheets = 64
+
     /// Returns a part of the mosaic as a separate plan, with the scenes that touch it. Its pixels equal those
     /// of the whole mosaic, or are averages of them.
     ///
@@ -88,7 +91,10 @@ extension MosaicPlan {
                 periods: try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), layers: layers)
             )
         }
-        let readsSheets = isOverview && (hasFunction || !hasScenes)
+        let hasManySheets =
+            part.window.count > Self.maxRereadSheets * part.side * part.side && part.side % part.scale == 0
+            && !rules.provenance
+        let readsSheets = isOverview && (hasFunction || !hasScenes || hasManySheets)
         guard !readsSheets || part.side % part.scale == 0 else {
             throw PlanError(
                 "the sheets are too small to build the overview of this mosaic; choose larger `sheets`")

@@ -45,7 +45,7 @@ package final class SheetPixels: Sendable {
     /// Returns the planes of an output in a window of the mosaic after it has been shrunk by `scale`.
     ///
     /// - Parameter isForMap: leaves out the sheets that have not ended.
-    /// - Throws: a transient `RasterError` if a sheet is unavailable.
+    /// - Throws: `RasterError` if a sheet is unavailable.
     package func read(
         _ output: OutputLayer, _ window: PixelWindow, scale: Int, from cut: SheetCut?, isForMap: Bool
     ) throws -> [Float] {
@@ -65,10 +65,13 @@ package final class SheetPixels: Sendable {
         var reads: [(sheet: Int, part: PixelWindow, answer: BlockingFuture<[Float]?>)] = []
         for sheet in touched {
             let jobs = variants[sheet.key]?.finished ?? []
-            // Other overviews keep their task keys from run to run, so they must never be stored with a gap.
-            if isForMap ? jobs.isEmpty : cut.search != nil && variants[sheet.key]?.hasFailed == true {
-                continue
+            let hasFailed = variants[sheet.key]?.hasFailed == true
+            // The overview of one plan keeps its task keys from run to run, so it must not be stored with a
+            // gap.
+            if !isForMap, cut.search == nil, hasFailed || jobs.first?.isComplete == false {
+                throw RasterError("sheet \(sheet.number) is incomplete", .damaged)
             }
+            if isForMap ? jobs.isEmpty : hasFailed { continue }
             for part in sheet.window.intersection(window).blocks {
                 let piece = Piece(
                     outputs: jobs.first?.state.outcome.outputs, output: output.name,
