@@ -158,6 +158,14 @@ final class OutputFolder {
         return WrittenFile(name: name, bytes: bytes.count, digest: ContentHash(of: bytes))
     }
 
+    /// Gives a written file a second name. Returns nil if the file system has no hard links.
+    func link(_ name: String, to file: WrittenFile) throws -> WrittenFile? {
+        try appendToList(name)
+        guard Foundation.link(temporaryPath(of: file.name), temporaryPath(of: name)) == 0 else { return nil }
+        temporaryFiles.append((temporaryPath(of: name), name))
+        return WrittenFile(name: name, bytes: file.bytes, digest: file.digest)
+    }
+
     /// A new temporary file for the output `name`, to be written from start to end.
     func stream(_ name: String) throws -> HashedOutput {
         HashedOutput(try create(name), name: name, bypassingCache: bypassesCache)

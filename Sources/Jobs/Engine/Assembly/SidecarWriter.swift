@@ -28,14 +28,22 @@ struct SidecarWriter {
     func write(into folder: OutputFolder) throws -> [WrittenFile] {
         let grid = job.plan.grid
         var files: [WrittenFile] = []
+        var written: [String: WrittenFile] = [:]
+        // The periods of a series have equal sidecars, which a node stores only once. Users' folders get
+        // separate files, which they can edit one by one.
+        func add(_ name: String, _ text: String) throws {
+            let file =
+                try written[text].flatMap { try folder.link(name, to: $0) }
+                ?? folder.write(name, Array(text.utf8))
+            if run.makers != nil { written[text] = file }
+            files.append(file)
+        }
         for output in outputs where output.cog != nil {
             let layer = output.layer
-            let style = QgisStyle.xml(of: layer)
-            files.append(try folder.write("\(layer.name).qml", Array(style.utf8)))
+            try add("\(layer.name).qml", QgisStyle.xml(of: layer))
             guard output.png != nil else { continue }
-            files.append(try folder.write("\(layer.name).pgw", Array(WorldFile.lines(for: grid).utf8)))
-            let projection = try WorldFile.auxiliaryXML(for: grid.crs, of: layer)
-            files.append(try folder.write("\(layer.name).png.aux.xml", Array(projection.utf8)))
+            try add("\(layer.name).pgw", WorldFile.lines(for: grid))
+            try add("\(layer.name).png.aux.xml", WorldFile.auxiliaryXML(for: grid.crs, of: layer))
         }
         files += images
         let assetImages = images.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }

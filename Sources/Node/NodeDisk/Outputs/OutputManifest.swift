@@ -20,6 +20,12 @@ package struct OutputManifest: Codable, Equatable {
         self.summary = summary
     }
 
+    /// The first of the `storedFiles` with each digest. Equal files share one file on disk.
+    package var distinctStoredFiles: [WrittenFile] {
+        var digests: Set<String> = []
+        return storedFiles.filter { digests.insert($0.digest).inserted }
+    }
+
     /// The files that the replica nodes of this manifest store.
     package var storedFiles: [WrittenFile] { files.filter { partitions?[$0.name] == nil } }
 

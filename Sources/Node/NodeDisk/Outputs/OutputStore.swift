@@ -124,7 +124,7 @@ package struct OutputStore {
     package func publish(_ manifest: OutputManifest, of job: JobID, from work: String) throws -> ContentHash {
         try withFolderLock {
             try addReference(manifest.digest, by: job)
-            try publish(manifest.storedFiles, in: manifest, from: work)
+            try publish(manifest.distinctStoredFiles, in: manifest, from: work)
             return manifest.digest
         }
     }

@@ -122,12 +122,13 @@ final class OutputCopier: Sendable {
             try resources.outputs.checkIsThere()
             try FileManager.default.createDirectory(atPath: workFolder, withIntermediateDirectories: true)
             TaskHold.wait(in: "replica")
+            let files = manifest.distinctStoredFiles
             // The temporary names include digests, because provenance.json differs between assemblies.
-            let partialPaths = manifest.storedFiles.enumerated().map { "\(workFolder)/.\($0)-\($1.digest)" }
-            for (file, path) in zip(manifest.storedFiles, partialPaths) {
+            let partialPaths = files.enumerated().map { "\(workFolder)/.\($0)-\($1.digest)" }
+            for (file, path) in zip(files, partialPaths) {
                 try PeerOutputs(peers: resources.peers).copy(file, from: node, to: path)
             }
-            for (file, path) in zip(manifest.storedFiles, partialPaths) {
+            for (file, path) in zip(files, partialPaths) {
                 try FileManager.default.moveItem(atPath: path, toPath: "\(workFolder)/\(file.name)")
             }
             try resources.outputs.publish(manifest, of: job, from: workFolder)
