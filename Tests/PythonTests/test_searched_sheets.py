@@ -106,6 +106,21 @@ def test_the_overview_shrinks_the_sheets(server, nodes):
         np.testing.assert_allclose(overview.read(1), expected, rtol=1e-5)
 
 
+def test_one_plan_of_many_sheets_reads_no_scene_for_its_overview(server, nodes):
+    server.fill(11)
+    server.items.clear()
+    for value, corner in enumerate([(0, 0), (4200, 4200)], 1):
+        server.add(f"corner{value}", corner, "2020-01-05", np.full((SIDE, SIDE), value, "uint16"))
+    square = ",".join(map(str, degrees(0, 0, 4500, 4500)))
+    job = nodes.submit(*SEARCH, *GRID, *RAIN, "--bbox", square, "--sheets", 512)
+    nodes.call("watch", job)
+    client = ab.Client(nodes.address(0))
+    tasks = json.loads(client.read(f"/artifacts/{job}/provenance.json"))["tasks"]
+    assert {task["bytesRead"] for task in tasks} == {0}
+    with rasterio.MemoryFile(client.read(f"/artifacts/{job}/rain.tif")) as file, file.open() as overview:
+        np.testing.assert_array_equal(overview.read(1).diagonal()[[50, 1000, 2200]], [1, np.nan, 2])
+
+
 def test_the_advice_of_a_refusal_works(server, nodes):
     server.fill(12)
     words = *SEARCH, *BBOX, *RAIN
