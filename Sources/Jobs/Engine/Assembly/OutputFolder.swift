@@ -159,9 +159,9 @@ final class OutputFolder {
     }
 
     /// Gives a written file a second name. Returns nil if the file system has no hard links.
-    func link(_ name: String, to file: WrittenFile) throws -> WrittenFile? {
+    func addName(_ name: String, to file: WrittenFile) throws -> WrittenFile? {
         try appendToList(name)
-        guard Foundation.link(temporaryPath(of: file.name), temporaryPath(of: name)) == 0 else { return nil }
+        guard link(temporaryPath(of: file.name), temporaryPath(of: name)) == 0 else { return nil }
         temporaryFiles.append((temporaryPath(of: name), name))
         return WrittenFile(name: name, bytes: file.bytes, digest: file.digest)
     }

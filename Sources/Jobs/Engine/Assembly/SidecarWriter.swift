@@ -33,7 +33,7 @@ struct SidecarWriter {
         // separate files, which they can edit one by one.
         func add(_ name: String, _ text: String) throws {
             let file =
-                try written[text].flatMap { try folder.link(name, to: $0) }
+                try written[text].flatMap { try folder.addName(name, to: $0) }
                 ?? folder.write(name, Array(text.utf8))
             if run.makers != nil { written[text] = file }
             files.append(file)
