@@ -90,11 +90,11 @@ import Wire
         reader.knows(provider.id, at: provider.port)
         for _ in 0..<3 {
             _ = try await copy(to: reader, from: [provider])
-            time.advance(by: BulkClient.idleTimeout * 0.6)
+            time.advance(by: BulkClient.maxIdleTime * 0.6)
         }
         #expect(reader.dials == 1)
         while reader.dials == 1 {
-            time.advance(by: BulkClient.idleTimeout)
+            time.advance(by: BulkClient.maxIdleTime)
             #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
         }
         await BulkEndpoint.shutDown([provider, reader])

@@ -42,7 +42,7 @@ package final class BulkClient: PeerFiles, Sendable {
     /// An unresponsive node is not dialled again for this long.
     private static let redialDelay = Duration.seconds(5)
     /// A link without a request for this long is closed.
-    static let idleTimeout = Duration.seconds(10)
+    static let maxIdleTime = Duration.seconds(10)
     private let meter: LinkMeter
 
     /// - Parameter connectTimeout: the timeout for connecting.
@@ -208,7 +208,7 @@ package final class BulkClient: PeerFiles, Sendable {
             return (kept, state.dialling.removeValue(forKey: link.peer.id))
         }
         if kept === multiplexer {
-            closeWhenIdle(multiplexer, to: link.peer.id, after: Self.idleTimeout)
+            closeWhenIdle(multiplexer, to: link.peer.id, after: Self.maxIdleTime)
         } else {
             multiplexer.close()
         }
@@ -219,7 +219,7 @@ package final class BulkClient: PeerFiles, Sendable {
     private func closeWhenIdle(_ multiplexer: BulkMultiplexer, to node: NodeID, after span: Duration) {
         clock.after(span) { [weak self, weak multiplexer] in
             guard let self, let multiplexer, !multiplexer.isOver else { return }
-            if let left = multiplexer.closeIfIdle(for: Self.idleTimeout) {
+            if let left = multiplexer.closeIfIdle(for: Self.maxIdleTime) {
                 return closeWhenIdle(multiplexer, to: node, after: left)
             }
             state.withLock { if $0.links[node] === multiplexer { $0.links[node] = nil } }
