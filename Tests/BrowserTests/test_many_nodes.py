@@ -21,9 +21,8 @@ window.EventSource = class extends EventTarget {
     super();
     window.tellMembers = () => this.dispatchEvent(new MessageEvent('members', { data: JSON.stringify(%s) }));
     queueMicrotask(tellMembers);
-    this.timer = setInterval(() => this.dispatchEvent(new Event('alive')), 500);
   }
-  close() { clearInterval(this.timer); }
+  close() {}
 };
 """
 

@@ -12,7 +12,7 @@ public enum OverviewPlanes {
     /// - Parameter window: the pixels of the raster after it has been halved `level` times.
     /// - Throws: `RasterError` when the file cannot be read.
     public static func read(_ path: String, in window: PixelWindow, level: Int) throws -> [Float]? {
-        let dataset = try Dataset(opening: SourceAccess(path), mayHaveSideCars: false)
+        let dataset = try Dataset(opening: path)
         func extent(_ level: Int) -> PixelWindow {
             PixelWindow(
                 x: 0, y: 0, width: (dataset.size.columns - 1) >> level + 1,

@@ -79,17 +79,11 @@ public struct SceneSearch: Sendable {
             filter.order = .leastCloud
             if filter.dates == nil, filter.limit == nil { filter.limit = Self.defaultLimit }
         }
-        if filter.dates == nil {
-            let dates = DateRange(
-                from: ((now - Self.year) / 86_400).rounded(.down) * 86_400, to: now.rounded(.down))
-            notes.append("no dates given; searching the last 12 months, \(dates.sentence)")
-            filter.dates = dates
-        }
+        if filter.dates == nil { notes.append(limitToLastYear(&filter)) }
         filter.collections =
             query.collections.isEmpty ? try await collections(of: catalogue) : query.collections
-        let assets =
-            query.collections.isEmpty && bands?.isSubset(of: BandName.common) != false
-            ? service.assets(of: reader.bands) : []
+        let hasKnownAssets = query.collections.isEmpty && bands?.isSubset(of: BandName.common) != false
+        let assets = hasKnownAssets ? service.assets(of: reader.bands) : []
         let maxItems = bands == nil ? .max : maxItems(of: request, filter)
         var (results, cloudier) = try await searchWithFallbacks(
             filter, assets, catalogue, reader, query.scope, maxItems: maxItems)
@@ -125,6 +119,14 @@ public struct SceneSearch: Sendable {
         // Attaching the warning to a scene carries it into plans and outputs.
         if let gapNote { outcome.request.found?[0].warnings = [gapNote] }
         return outcome
+    }
+
+    /// Gives a search the default dates, and returns a note that says so.
+    private func limitToLastYear(_ filter: inout SceneFilter) -> String {
+        let dates = DateRange(
+            from: ((now - Self.year) / 86_400).rounded(.down) * 86_400, to: now.rounded(.down))
+        filter.dates = dates
+        return "no dates given; searching the last 12 months, \(dates.sentence)"
     }
 
     /// Returns the number of items above which a job's scenes cannot fit into one plan, even without the
