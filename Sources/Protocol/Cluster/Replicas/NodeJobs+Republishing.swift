@@ -58,6 +58,14 @@ extension NodeJobs {
         guard current.isLive || current.state.outcome.outputs != nil && !current.isComplete else {
             return true
         }
+        // Parts that the run has just made again need their replicas before the job counts as complete.
+        let awaitsReplica =
+            current.isLive
+            && jobTable.children(of: current.id).contains {
+                $0.origin?.run == current.state.run && $0.isServed(in: view)
+                    && !view.isReplicated(on: $0.outputReplicas, bytes: 0)
+            }
+        guard !awaitsReplica else { return false }
         // A run that is at work, or has files of its own, gives way only to files that are all available.
         return local.state(of: .mosaics).keepsData && !lacksChildren(new)
     }
