@@ -37,9 +37,16 @@ public enum OutputSample {
             (task, plan.makesTables ? plan.blocks(of: task).first ?? task.window : task.window)
         }
         // Scenes that are smaller than the tasks may miss all their centres.
-        if let task = bySceneCount.first, task.zone == nil, !plan.makesTables, let scene = task.scenes.first {
-            let covered = plan.grid.windowCovering(plan.extents[scene]).intersection(task.window)
-            if !covered.isEmpty, covered != task.window { places.append((task, covered)) }
+        for task in bySceneCount.prefix(plan.makesTables ? 0 : attempts) where task.zone == nil {
+            let windows = task.scenes.map {
+                plan.grid.windowCovering(plan.extents[$0]).intersection(task.window)
+            }
+            let counts = Dictionary(windows.map { ($0, 1) }, uniquingKeysWith: +)
+            if let covered = windows.max(by: { counts[$0] ?? 0 < counts[$1] ?? 0 }), !covered.isEmpty,
+                covered != task.window
+            {
+                places.append((task, covered))
+            }
         }
         for (task, area) in places where samples.contains(where: \.isEmpty) {
             let window = PixelWindow(
