@@ -9,8 +9,8 @@ public struct DataCosts: Equatable, Sendable {
     var store = 1.6
     /// Reading results, and compressing overviews and images.
     var assemble = 1.0
-    /// The seconds that the coordinator of a job or sheet spends on each of its tasks. This cost and the
-    /// next two come from `scripts/bench many-nodes`.
+    /// The seconds that the coordinator of a job or sheet spends on each of its tasks, without planning and
+    /// assembly. It comes from a profile of a series on 64 nodes; the next two costs are estimates.
     var task = 0.003
     /// The seconds that a sheet costs its home node, apart from its scenes and pixels.
     var sheet = 0.1
