@@ -30,6 +30,13 @@ import Testing
         #expect(busy < 2 * idle)
     }
 
+    @Test func staggeredStartsStillReachNearlyAllNodes() throws {
+        let run = scenario(nodes: 24, seed: 1)
+        try run.run { run.children.count > 60 }
+        #expect(Set(run.children.map(\.term.node)).count > 20)
+        try run.runToCompletion()
+    }
+
     @Test(arguments: 1...3) func allNodesKnowAllSheetsAfterTheRelayHasDied(seed: Int) throws {
         let run = scenario(nodes: 20, seed: UInt64(seed))
         try run.run { run.children.count > 15 * seed }

@@ -83,6 +83,15 @@ public enum Downloads {
         if isDamaged { former?.discard() }
     }
 
+    /// Frees the memory for files that no job reads any more. Their pieces on disk stay.
+    package static func release(_ addresses: some Sequence<String>) {
+        state.withLock { state in
+            for address in addresses {
+                if let key = state.keys.removeValue(forKey: address) { state.files[key] = nil }
+            }
+        }
+    }
+
     /// Forgets the files in a folder.
     static func forget(below path: String, isDamaged: Bool = false) {
         let start = path.prefix { $0 != "?" } + "/"

@@ -19,6 +19,8 @@ struct JobLayer: Sendable {
     static let compareEvery = Span.seconds(10)
     /// The shorter interval between job table comparisons after the gossip queue has overflowed.
     static let compareSoon = Span.seconds(1)
+    /// While a large cluster makes sheets, only one in so many comparisons takes place.
+    static let thinningForSheets = 6
 
     init(generator: SeededGenerator) { self.generator = generator }
 
@@ -206,6 +208,12 @@ extension Node {
         jobLayer.rumours.compared()
         jobLayer.nextComparison =
             now + (jobLayer.rumours.missing > 0 ? JobLayer.compareSoon : JobLayer.compareEvery)
+        if jobLayer.rumours.missing == 0, !membership.dials.hasFaults,
+            jobLayer.jobs?.lagsBehindSheets == true,
+            Int.random(in: 0..<JobLayer.thinningForSheets, using: &jobLayer.generator) > 0
+        {
+            return
+        }
         let slots =
             membership.dials.hasFaults
             ? membership.chooseConnected(1) : membership.table.choose(1, excluding: nil, &jobLayer.generator)

@@ -42,6 +42,15 @@ import Testing
         }
     }
 
+    @Test func onlyTheStartANewCoordinatorAndTheEndOfASheetAreMilestones() {
+        let running = header(JobID(high: 9, low: 9), origin: origin(1), isLive: true)
+        var takenOver = running
+        takenOver.termState = TermState(term: Term(counter: 2, node: node(2), start: 1))
+        var relay = HeaderRelay()
+        let found = [running, running, takenOver, takenOver, header(running.id)].map { relay.isMilestone($0) }
+        #expect(found == [true, false, true, false, true])
+    }
+
     @Test func aSheetExpiresWithItsParentJob() {
         var table = JobTable()
         let sheet = JobID(high: 9, low: 9)

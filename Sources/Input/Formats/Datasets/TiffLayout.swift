@@ -42,7 +42,10 @@ package struct TiffLayout: Sendable {
         else { return nil }
         self.index = index
         let isSmall = Location(dataset.path).isAtServer && index.firstEnd <= ServerProbe.length
-        beginning = isSmall ? directory.file.piece(at: 0, bytes: ServerProbe.length) : []
+        // The copy frees the rest of the read buffer, which the cache's limit would not count.
+        beginning =
+            isSmall
+            ? directory.file.piece(at: 0, bytes: ServerProbe.length).withUnsafeBytes { Array($0) } : []
     }
 
     /// Reads the directory of a file that `hasRawBlocks`.

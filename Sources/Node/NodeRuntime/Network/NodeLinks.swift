@@ -21,6 +21,8 @@ final class NodeLinks: Sendable {
     /// The failed connection attempts.
     let missed = MissedDials()
     private let records = VerifiedRecords()
+    /// The last headers that were sent, with their encoding. A batch of them goes to every node.
+    private let lastHeaders = Mutex<(frame: Frame, bytes: [UInt8])?>(nil)
     private let port = Mutex(0)
     private let selfAddresses = Mutex<[Address]>([])
     private let dials = Mutex<(last: UInt64, pending: [UInt64: Purpose])>((0, [:]))
@@ -71,8 +73,18 @@ final class NodeLinks: Sendable {
         transport.send(body, to: datagram.target, at: address)
     }
 
+    private func encoded(_ frame: Frame) -> [UInt8] {
+        guard case .jobTable(.headers) = frame else { return WireFrame.encode(frame) }
+        return lastHeaders.withLock { last in
+            if let last, last.frame == frame { return last.bytes }
+            let bytes = WireFrame.encode(frame)
+            last = (frame, bytes)
+            return bytes
+        }
+    }
+
     func send(_ frame: Frame, to peer: NodeID) {
-        let bytes = WireFrame.encode(frame)
+        let bytes = encoded(frame)
         guard bytes.count <= FrameKind.control.payloadLimit else {
             logger.error("a message of \(bytes.count) bytes to node \(peer) is too large and was not sent")
             return

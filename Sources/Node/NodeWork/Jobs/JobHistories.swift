@@ -22,10 +22,13 @@ package final class JobHistories: @unchecked Sendable {
     private struct Recording {
         var history: JobHistory
         var writer: HistoryWriter
+        let isSheet: Bool
     }
 
     /// The minimum interval between writes of a history. Large histories are written less often.
     private static let writeInterval = Duration.seconds(2)
+    /// Most sheets end within this time, and their histories are then written and sent only once.
+    private static let sheetWriteInterval = Duration.seconds(30)
     private static let urgentDelay = Duration.milliseconds(200)
     /// The average rate at which one history may be rewritten, which sets the interval for large ones.
     private static let bytesPerSecond = 50_000.0
@@ -100,7 +103,9 @@ package final class JobHistories: @unchecked Sendable {
         let known = history.chapters.first {
             $0.term == header.term.counter && $0.node == "\(header.term.node)"
         }
-        return Recording(history: history, writer: HistoryWriter(header, known: known, at: time))
+        return Recording(
+            history: history, writer: HistoryWriter(header, known: known, at: time),
+            isSheet: header.origin != nil)
     }
 
     /// Records the task events of a job that this node coordinates.
@@ -270,7 +275,13 @@ package final class JobHistories: @unchecked Sendable {
         if unsaved.contains(job), !isUrgent { return }
         unsaved.insert(job)
         let bytes = open[job]?.writer.chapter.bytes ?? 0
-        let pause = isUrgent ? span : max(span, .seconds(Double(bytes) / Self.bytesPerSecond))
+        let isRunningSheet = open[job].map { $0.isSheet && !$0.writer.isOver } == true
+        let pause =
+            isUrgent
+            ? span
+            : max(
+                isRunningSheet ? Self.sheetWriteInterval : span, .seconds(Double(bytes) / Self.bytesPerSecond)
+            )
         clock.after(pause, on: queue) { [weak self] in self?.write(job) }
     }
 

@@ -4,6 +4,7 @@ import Journals
 import Logging
 import NodeDisk
 import NodeState
+import Synchronization
 import Threads
 import Wire
 
@@ -17,6 +18,8 @@ package final class JobRecordWriter: Sendable {
     /// share a disk sync.
     private let queues = (0..<16).map { DispatchQueue(label: "arbutus journal \($0)") }
     private let unsavedResults = UnsavedResults()
+    /// The last header that was queued for each job, until it is written.
+    private let lastQueued = Mutex<[JobID: (header: JobHeader, source: NodeID?)]>([:])
 
     init(
         resources: NodeResources, registry: JobRegistry, contents: JobContents,
@@ -36,7 +39,9 @@ package final class JobRecordWriter: Sendable {
     /// - Parameter age: the time since the job ended.
     func persist(_ header: JobHeader, from source: NodeID?, age: Span) {
         let finished = header.isLive ? nil : resources.clock.unixTime - age.seconds
+        lastQueued.withLock { $0[header.id] = (header, source) }
         queue(of: header.id).async { [self] in
+            guard !isSuperseded(header, from: source) else { return }
             persistResults(of: header.id)
             persist(header, from: source, finished: finished)
         }
@@ -99,6 +104,18 @@ package final class JobRecordWriter: Sendable {
         guard header.isDeleted || stored != nil && !header.isLive else { return false }
         try store(header, finished: resources.clock.unixTime)
         return true
+    }
+
+    /// Returns whether a later revision of a running job's header is queued, which makes this write needless.
+    private func isSuperseded(_ header: JobHeader, from source: NodeID?) -> Bool {
+        lastQueued.withLock { queued in
+            guard let last = queued[header.id] else { return false }
+            if last.header == header { queued[header.id] = nil }
+            // A coordinator skips none, because it must have each phase on disk before that phase begins.
+            return source != nil && header.isLive && last.source == source && last.header.term == header.term
+                && last.header.state == header.state
+                && last.header.termState.revision > header.termState.revision
+        }
     }
 
     private func storedHeader(of job: JobID) throws -> JobHeader? {

@@ -142,6 +142,7 @@ package final class JobShell: Sendable {
 
     /// Records a header, and releases what the job holds if it has ended.
     private func note(_ header: JobHeader) {
+        if !header.isLive, let plan = header.termState.plan { contents.retire(plan) }
         guard registry.note(header) else { return }
         tasks.release(header.id)
         pins.release(header.id)

@@ -1,6 +1,7 @@
 import Blobs
 package import Cluster
 package import Engine
+import Files
 import Foundation
 import Journals
 import NodeState
@@ -21,6 +22,8 @@ package final class JobContents: Sendable {
         package let renderPlan: RenderPlan
         /// Whether this node must read some input files from other nodes.
         let readsPeers: Bool
+
+        var isSearchedSheet: Bool { content.request.sheet?.searched != nil }
 
         /// - Parameter scenes: checks whether this node also has the files that the plan assigns to others.
         /// - Parameter size: the bytes of the encoded plan.
@@ -59,6 +62,9 @@ package final class JobContents: Sendable {
         private static let minPlans = 8
 
         private var plans: [Digest: (plan: LoadedPlan, lastUse: Int)] = [:]
+        /// The plans of sheets that have ended. They stay until the next plan comes, for the last writes of
+        /// their headers.
+        private var retired: Set<Digest> = []
         private var useCounter = 0
         private var lastAdded: NodeClock.Instant?
 
@@ -76,6 +82,22 @@ package final class JobContents: Sendable {
             plans = plans.filter {
                 needed.contains($0.key) || $0.value.lastUse == useCounter && isRecent
             }
+        }
+
+        mutating func retire(_ digest: Digest) {
+            if plans[digest]?.plan.isSearchedSheet == true { retired.insert(digest) }
+        }
+
+        /// Evicts the retired plans, and returns the files that only they have read.
+        mutating func evictRetired() -> Set<String> {
+            var files = Set(
+                exchange(&retired, with: []).flatMap {
+                    plans.removeValue(forKey: $0)?.plan.content.plan.addresses ?? []
+                })
+            for entry in plans.values where !files.isEmpty && entry.plan.isSearchedSheet {
+                files.subtract(entry.plan.content.plan.addresses)
+            }
+            return files
         }
 
         /// Adds a plan, and evicts the least recently used ones.
@@ -177,6 +199,10 @@ package final class JobContents: Sendable {
         cache.withLock { $0.forget(except: needed, at: clock.now) }
     }
 
+    /// Notes that a job has ended. The memory of a node must not grow with the number of sheets that it has
+    /// searched.
+    func retire(_ digest: Digest) { cache.withLock { $0.retire(digest) } }
+
     /// Returns a plan for display, which also works when the journal is full or broken.
     ///
     /// - Throws: `RuntimeError` when nobody has it.
@@ -215,7 +241,14 @@ package final class JobContents: Sendable {
 
     private func remember(_ content: JobContent, _ digest: Digest, size: Int) -> LoadedPlan {
         let found = LoadedPlan(content, digest, size: size, scenes)
-        cache.withLock { $0.add(found, digest, at: clock.now) }
+        let unusedFiles = cache.withLock { cache in
+            cache.add(found, digest, at: clock.now)
+            return cache.evictRetired()
+        }
+        if !unusedFiles.isEmpty {
+            Downloads.release(unusedFiles)
+            ResidentMemory.trim()
+        }
         return found
     }
 }

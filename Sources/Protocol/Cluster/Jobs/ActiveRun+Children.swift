@@ -66,9 +66,10 @@ extension ActiveRun {
             $0.termState.reason =
                 finished != nil
                 ? .none
-                : JobReason(
-                    "\(tally.ended) of \(tally.count) sheets are complete", code: .makingSheets,
-                    tally: JobReason.Tally(tally.ended, of: tally.count))
+                : children?.sheetWait
+                    ?? JobReason(
+                        "\(tally.ended) of \(tally.count) sheets are complete", code: .makingSheets,
+                        tally: JobReason.Tally(tally.ended, of: tally.count))
         }
         if let note = children?.note, !plan.allowsHoles || finished?.isEmpty == true {
             return actions + fail(note, &record)

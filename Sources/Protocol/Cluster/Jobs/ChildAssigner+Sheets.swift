@@ -6,6 +6,11 @@ extension ChildAssigner {
     static let maxSheetsPerNode = 3
     /// A node that has not begun a sheet after so long is passed over.
     static let sheetTimeout = Span.seconds(5)
+    /// In a large cluster, the nodes queue up for the parent's plan.
+    static let longSheetTimeout = Span.seconds(15)
+    /// One node in so many of a large cluster begins a sheet at a time. Otherwise all would search, download
+    /// and replicate at the same moments.
+    static let nodesPerStart = 6
     /// The maximum number of attempts at a sheet that fails after its coordinator died.
     static let maxSheetAttempts = 3
 
@@ -23,8 +28,8 @@ extension ChildAssigner {
     }
 
     /// Returns why the order for a sheet is withdrawn, or nil if its node may still begin it.
-    static func withdrawal(ofSheet assignment: Assignment, _ now: Instant) -> Withdrawal? {
-        now - (assignment.sent ?? now) < sheetTimeout ? nil : .homeFailed
+    static func withdrawal(ofSheet assignment: Assignment, _ view: PeerView, _ now: Instant) -> Withdrawal? {
+        now - (assignment.sent ?? now) < (view.isLarge ? longSheetTimeout : sheetTimeout) ? nil : .homeFailed
     }
 
     /// Gives a sheet to each suitable node that renders none. Nodes that store the scenes come first.
@@ -34,9 +39,11 @@ extension ChildAssigner {
         let assemblers = view.assemblers(with: plan.fingerprint, plan.sheetNeed).map(\.id)
         let homes = view.withoutSlowNodes(assemblers, for: plan)
         var free = vacancies(on: homes)
+        let starting = children.flatMap(\.assignments).count { now - ($0.sent ?? now) < Self.sheetTimeout }
+        var starts = view.isLarge ? view.peers.count / Self.nodesPerStart - starting : .max
         // A node gets a sheet with remote scenes only when none with its own scenes is left.
         for needsLocalScenes in [true, false] {
-            for index in ready where !free.isEmpty && children[index].assignments.isEmpty {
+            for index in ready where starts > 0 && !free.isEmpty && children[index].assignments.isEmpty {
                 let sheet = plan.sheets[index]
                 var failures = children[index].failures
                 let suitable = view.withAccess(homes, to: sheet)
@@ -47,10 +54,17 @@ extension ChildAssigner {
                 }
                 guard let home = position.map({ free.remove(at: $0) }) else { continue }
                 let order = Order.sheet(Self.id(of: sheet, parent, jobTable), sheet)
+                starts -= 1
                 children[index].failures = failures
                 children[index].assignments = [Assignment(order, to: home, view, now: now)]
             }
         }
+    }
+
+    /// What the first running sheet waits for, if all of them wait.
+    var sheetWait: JobReason? {
+        let reasons = children.lazy.compactMap(\.job).filter(\.isLive).map(\.reason)
+        return reasons.allSatisfy(\.code.isWait) ? reasons.first : nil
     }
 
     /// Returns each node as many times as it can take further sheets.

@@ -212,7 +212,7 @@ struct ChildAssigner: Sendable {
             for assignment in children[index].assignments {
                 let withdrawal =
                     switch assignment.order {
-                    case .sheet: Self.withdrawal(ofSheet: assignment, now)
+                    case .sheet: Self.withdrawal(ofSheet: assignment, view, now)
                     case .partition(let order):
                         Self.withdrawal(
                             ofPartition: assignment,

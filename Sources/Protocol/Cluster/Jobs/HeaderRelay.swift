@@ -6,6 +6,8 @@ struct HeaderRelay: Equatable, Sendable {
     static let pausePerNode = Span.milliseconds(15)
 
     private var pending: Set<JobID> = []
+    /// The term under which each running sheet was passed on.
+    private var announced: [JobID: Term] = [:]
     private var pausedUntil = Instant(nanoseconds: .min)
     /// The time at which `batch` must next be called.
     private(set) var nextDeadline: Instant?
@@ -14,6 +16,14 @@ struct HeaderRelay: Equatable, Sendable {
         pending.insert(job)
         nextDeadline = nextDeadline ?? max(now, pausedUntil)
     }
+
+    /// Returns whether a sheet's header tells of its start, its end or a new coordinator.
+    mutating func isMilestone(_ sheet: JobHeader) -> Bool {
+        guard sheet.isLive else { return true }
+        return announced.updateValue(sheet.term, forKey: sheet.id) != sheet.term
+    }
+
+    mutating func forget(_ job: JobID) { announced[job] = nil }
 
     /// Returns the jobs whose headers have changed since the last batch, and begins a pause if there are any.
     mutating func batch(for nodes: Int, now: Instant) -> [JobID] {

@@ -7,6 +7,7 @@ extension NodeJobs {
     /// - Parameter isReceived: whether another node has made the change, and so has announced it.
     mutating func announce(_ rumour: JobRumour, isReceived: Bool, _ now: Instant) -> [JobAction] {
         guard let header = jobTable[rumour.job] else { return [] }
+        if !header.isLive { headerRelay.forget(header.id) }
         guard let relay = relayNode(of: header) else {
             // Nodes must know the children before they hear that the parent has moved on.
             return (header.term.node == me ? relayHeaders(now) : []) + [.rumour(rumour)]
@@ -16,8 +17,17 @@ extension NodeJobs {
         }
         // No other node can work on a sheet before it is planned.
         let isStarting = header.isLive && [.accepted, .planning].contains(header.termState.phase)
-        if !isStarting { headerRelay.add(header.id, now: now) }
+        // Idle nodes do not poll a sheet in most other phases, so they must hear when it returns to work.
+        let isAtWork = [.running, .assembling].contains(header.termState.phase)
+        if !isAtWork { headerRelay.forget(header.id) }
+        let isDetail = view.isLarge && header.origin != nil && isAtWork && !headerRelay.isMilestone(header)
+        if !isStarting, !isDetail { headerRelay.add(header.id, now: now) }
         return []
+    }
+
+    /// Whether the job tables of a large cluster differ all the time, in details of its running sheets.
+    var lagsBehindSheets: Bool {
+        view.isLarge && takeoverMonitors.keys.contains { jobTable.parentID(of: $0) != nil }
     }
 
     /// Sends the collected headers to all other nodes.
@@ -46,7 +56,8 @@ extension NodeJobs {
     /// nothing on, and in a faulty network a coordinator may not reach every node.
     func relayNode(of header: JobHeader) -> NodeID? {
         let countsSheets =
-            header.waitsForSheets && header.termState.phase == .running && header.termState.sheets?.ended != 0
+            header.waitsForSheets && header.termState.phase == .running
+            && (view.isLarge || header.termState.sheets?.ended != 0)
         guard let parent = countsSheets ? header : jobTable.parent(of: header), parent.isLive,
             !header.isDeleted, let relay = view[parent.term.node],
             relay.status.isPresent, relay.start == parent.term.start, relay.disks != nil,

@@ -174,7 +174,9 @@ extension NodeJobs {
             return coordinate(id, now) { $0.asked(ask, by: peer, $1, now: now) }
         case .ask(let ask, asVictim: true): return asked(ask, header, by: peer, link, now: now)
         case .nothing(let request, let byVictim):
-            thief.refused(request, byVictim: byVictim, now: now)
+            // At the end of a mosaic, nearly all nodes poll its last sheets.
+            let isUnhurried = view.isLarge && header.origin != nil && peer != me
+            thief.refused(request, byVictim: byVictim, isUnhurried: isUnhurried, now: now)
             return []
         case .request(let kind, let number):
             return userRequest(kind, number, message, from: peer, now: now)

@@ -78,6 +78,9 @@ extension NodeJobs {
                 if [.accepted, .planning].contains(child.termState.phase), child.term.counter == 1 {
                     return true
                 }
+                // The tasks of other sheets would wait as well, and a slow server would make every node poll
+                // them.
+                if view.isLarge, worker.isStalled(child.id) { return true }
                 if child.termState.phase == .assembling { busy += 1 }
             }
         }

@@ -142,12 +142,15 @@ public struct Thief: Equatable, Sendable {
     }
 
     /// Handles a refusal. The pause is short after a victim's, and long after a coordinator's.
-    mutating func refused(_ request: UInt64, byVictim: Bool, now: Instant) {
+    ///
+    /// - Parameter isUnhurried: whether the job gets a whole long pause, instead of sharing it with other
+    ///   jobs.
+    mutating func refused(_ request: UInt64, byVictim: Bool, isUnhurried: Bool = false, now: Instant) {
         openRequests[request] = nil
         guard case .asking(_, _, request, _) = state else { return }
         silent = nil
         // The next job may have work, so a whole round of jobs gets one long rest.
-        let longest = Self.longRest * (1 / Double(round))
+        let longest = isUnhurried ? Self.longRest : Self.longRest * (1 / Double(round))
         let rest = byVictim ? min(longest, Self.shortRest * (1 << min(refusals, 7))) : longest
         refusals += byVictim ? 1 : 0
         state = .resting(until: now + rest)

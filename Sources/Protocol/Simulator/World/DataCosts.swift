@@ -10,12 +10,13 @@ public struct DataCosts: Equatable, Sendable {
     /// Reading results, and compressing overviews and images.
     var assemble = 1.0
     /// The seconds that the coordinator of a job or sheet spends on each of its tasks, without planning and
-    /// assembly. It comes from a profile of a series on 64 nodes; the next two costs are estimates.
+    /// assembly. It comes from a profile of a series on 64 nodes.
     var task = 0.003
     /// The seconds that a sheet costs its home node, apart from its scenes and pixels.
     var sheet = 0.1
-    /// The seconds that a sheet costs each other node, which learns of it.
-    var sheetNews = 0.002
+    /// The seconds that a sheet costs each other node, which learns of it. On 64 nodes, both costs
+    /// together were measured as 0.29 s.
+    var sheetNews = 0.003
 
     public init() {}
 

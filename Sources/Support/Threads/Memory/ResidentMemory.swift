@@ -19,7 +19,7 @@ public enum ResidentMemory {
     }
 
     /// Makes the allocator return its free pages to the system.
-    static func trim() { _ = mallocTrim?(0) }
+    package static func trim() { _ = mallocTrim?(0) }
 
     /// Removes the machine code of the program and its libraries from the resident set. Pages that are needed
     /// again come back from the system's file cache.
