@@ -34,12 +34,18 @@ enum ExpressionHelp {
               doy month year season_day      the date of an observation
               lag(X, N)  moving(X, N)        X as of N dates earlier; mean of N dates
 
+            STATISTICS OF THE WHOLE AREA (one number for each period)
+              area_mean area_std area_min area_max area_sum area_count
+              area_percentile(X, P)          P from 0 to 100
+              area_otsu(X)                   the threshold between two classes
+
             MODELS (--model crop=forest.onnx)
               crop()  probability(crop(), CLASS)
 
             EXAMPLES
               change = median(ndvi[2020-06/2020-08]) - median(ndvi[2016-06/2016-08])
               wet = mean(ndwi > 0)
+              water = median(ndwi) > area_otsu(median(ndwi))
               peak = earliest(doy where ndvi == max(ndvi))
 
             The manual has the details in reference/Expressions.md.

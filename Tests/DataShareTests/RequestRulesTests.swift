@@ -21,6 +21,11 @@ import Testing
         #expect(request.scenes == ["/data/a.SAFE"])
     }
 
+    @Test func takesResultsOfJobs() throws {
+        let request = try validated(#"{"scenes": ["job:5f1c"], "mask_file": "job:ab12/water"}"#)
+        #expect(request.scenes == ["job:5f1c"] && request.maskFile == "job:ab12/water")
+    }
+
     @Test(arguments: [
         (#"[1]"#, "JSON object"),
         (#"{"indices": "ndvi", "scenes": ["/data/a"]}"#, "`indices` must be an array"),

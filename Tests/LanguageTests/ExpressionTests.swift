@@ -139,9 +139,10 @@ import Testing
         (
             "system(nir)",
             "cannot read expression \"system(nir)\" at character 1: unknown function "
-                + "\"system\"; use abs, bit, count, earliest, exp, kendall, lag, latest, log, log10, max, "
-                + "mean, median, min, mode, moving, p90, pow, probability, sen, slope, sqrt, std, sum, "
-                + "welch, where"
+                + "\"system\"; use abs, area_count, area_max, area_mean, area_min, area_otsu, "
+                + "area_percentile, area_std, area_sum, bit, count, earliest, exp, kendall, lag, latest, "
+                + "log, log10, max, mean, median, min, mode, moving, p90, pow, probability, sen, slope, "
+                + "sqrt, std, sum, welch, where"
         ),
         ("pow(nir)", "cannot read expression \"pow(nir)\" at character 8: expected ,, found \")\""),
         (

@@ -42,7 +42,7 @@ import Testing
             "SceneFence", "SceneProviders", "SceneFiles", "SceneLocator", "FoundFiles", "SourceOpener",
         ]
         // These files take their paths from the command line or from the node itself.
-        let trusted = ["Dataset", "ClipFile", "ChecksumKind", "EmbeddedFields"]
+        let trusted = ["Dataset", "ClipFile", "ChecksumKind", "EmbeddedFields", "FinishedMosaic"]
         // The last two files name a plan's file for a caller that does the check.
         #expect(try files(with: ["SourceAccess("]) == Set(checked + trusted + ["CubeFile", "JobContent"]))
     }

@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import Basics
+@testable import Cluster
 @testable import Engine
 @testable import Entries
 @testable import Files
@@ -157,7 +158,7 @@ import Testing
         "working memory per thread": PlanGraph.maxBytes, "names of `--let`": OutputLayer.maxLets,
         "models": MosaicRequest.maxModels, "file of a model": ModelStore.maxFileBytes,
         "models in the request": MosaicRequest.maxInlineModelBytes,
-        "classes of a model": OutputClass.maxCount,
+        "classes of a model": OutputClass.maxCount, "other jobs as inputs": JobHeader.maxInputs,
     ]
 
     @Test(.timeLimit(.minutes(5))) func pastEachLimitIsARefusalThatNamesIt() async throws {

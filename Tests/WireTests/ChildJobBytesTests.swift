@@ -21,6 +21,17 @@ import Wire
         return .job(JobMessage(job: parent, run: RunID(3), term: term, body: body))
     }
 
+    @Test func aStageAndItsInputsSurviveTheEncoding() throws {
+        let origin = ChildOrigin(parent: parent, number: 1, key: .stage(7, 8), run: RunID(3))
+        let term = Term(counter: 1, node: NodeID(short: 1), start: 2)
+        var header = JobHeader(
+            id: JobID(high: 9, low: 9), title: "s", request: Digest(1, 1, 1, 1),
+            termState: TermState(term: term),
+            state: RunState(run: .first, outcome: .running, author: term), outputReplicas: [], origin: origin)
+        header.inputs = [JobID(high: 1, low: 2), JobID(high: 3, low: 4)]
+        #expect(try WireHeader.decode(WireHeader.encode(header)) == header)
+    }
+
     @Test func theHeaderOfAPartitionIsTheseBytes() throws {
         let expected = bytes(
             """

@@ -40,6 +40,23 @@ def write_rain(folder, days, size, places=1, cell=1):
     return folder
 
 
+def write_raster(path, values, column=0):
+    """Writes one band with NaN as nodata, which begins at this column of the grid of `write_rain`."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with rasterio.open(
+        path, "w", driver="COG", count=1, height=values.shape[0], width=values.shape[1], dtype=values.dtype,
+        crs="EPSG:32633", transform=rasterio.Affine(10, 0, 500000 + 10 * column, 0, -10, 5200000),
+        compress="deflate", blocksize=128, nodata=np.nan,
+    ) as file:  # fmt: skip
+        file.write(values, 1)
+    return path
+
+
+def read(path):
+    with rasterio.open(path) as file:
+        return file.read(1).astype(float)
+
+
 class Nodes(Cluster):
     """Nodes of which the first takes the jobs."""
 

@@ -23,6 +23,7 @@ PARTS = [
     "statistics",
     "fill",
     "spill",
+    "area",
     "deep",
     "growth",
     "server",
@@ -140,6 +141,31 @@ class SeriesBench:
         self.verdicts.most("memory", little.peak / 1e6, 500, " MB")
         self.verdicts.most("CPU / that with room", little.cpu / room.cpu, 1.5)
         self.compare(little, room)
+
+    def area(self) -> None:
+        formulas = {
+            "z = (median(ndvi) - area_mean(median(ndvi))) / area_std(median(ndvi))": (
+                "z = (median(ndvi) - 0.5) / 0.2"
+            ),
+            "z = median(ndvi) > area_otsu(median(ndvi))": "z = median(ndvi) > 0.5",
+        }
+        for dates, size in (24, 2048), (1, 8192):
+            stack = self.inputs.stack(dates, size)
+            for pair in formulas.items():
+                measured, constant = (
+                    self.ours(name, *scenes(stack), "--expression", formula, file="z")
+                    for name, formula in zip(("area statistics", "constants"), pair)
+                )
+                self.measure(f"{pair[0]} on {dates} dates of {size} px", measured, constant)
+                self.verdicts.most("CPU / that with constants", measured.cpu / constant.cpu, 2.2)
+        stack, items, downloads = self.inputs.stack(24), self.scratch / "served.json", []
+        with FileServer(stack, 0) as server:
+            items.write_text((stack / "items.json").read_text().replace(str(stack), server.address))
+            for number, formula in enumerate(next(iter(formulas.items()))):
+                job = self.ours("from a server", items, "--expression", formula, file="z")
+                job.measure(self.scratch / f"served{number}")
+                downloads.append(server.counts()["bytes"])
+        self.verdicts.most("downloaded bytes / those with constants", downloads[0] / downloads[1], 1.01)
 
     def deep(self) -> None:
         limited = ("bash", "-c", 'ulimit -n 1024 && exec "$@"', "-")

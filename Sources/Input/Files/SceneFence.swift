@@ -20,7 +20,7 @@ public struct SceneFence: Codable, Hashable, Sendable {
     public func allows(_ address: String) -> Bool {
         guard isSet else { return true }
         var location = Location(fileOf: address)
-        guard location.peer == nil else { return true }
+        guard location.peer == nil, location.fileSystem != .job else { return true }
         for format in [Location.FileSystem.zip, .tar, .gzip] where location.fileSystem == format {
             location = location.unwrapping([format])
         }

@@ -10,6 +10,7 @@ extension SourceAccess {
 
     /// Names what a read waits for: a local path, a host without any secrets, or a file of another node.
     var sourceName: String {
+        if Location(address).fileSystem == .job { return address }
         if case .peer(let disk) = way { return "node \(disk.node) (\(address))" }
         let location = Location(fileOf: address)
         return location.localFile ?? (location.isOnDisk ? address : origin)

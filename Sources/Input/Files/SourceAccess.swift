@@ -49,7 +49,7 @@ public struct SourceAccess: Codable, Hashable, Sendable {
         _ address: String, by way: AccessRoute = .direct, options: [String: String] = [:], end: Date? = nil
     ) {
         self.address = address
-        self.way = way
+        self.way = Location(address).fileSystem == .job ? .peer(PeerDisk(node: Location.resultNode)) : way
         self.options = options
         self.end = end
     }

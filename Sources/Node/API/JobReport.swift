@@ -8,6 +8,8 @@ public struct JobReport: Codable, Equatable, Sendable {
     public var title: String
     /// The name of the token that submitted the job; nil if the node uses no tokens.
     public var owner: String?
+    /// The ids of the jobs whose results it reads; nil without any.
+    public var inputs: [String]?
     /// Explains why the job is waiting or has failed; nil when all is well.
     public var message: String?
     /// The machine-readable form of `message`.

@@ -53,6 +53,8 @@ package final class PeerScenes: PeerFileSource {
     private let peers: any PeerFiles
     private let clock: NodeClock
     private let state = Mutex(State())
+    /// Serves the outputs of jobs, which have no single provider.
+    private let resultFiles = Mutex<ResultFiles?>(nil)
 
     /// - Parameter roots: the local scene roots, for paths whose provider is this node.
     package init(localID: NodeID, roots: SceneRoots, peers: any PeerFiles, clock: NodeClock) {
@@ -74,9 +76,16 @@ package final class PeerScenes: PeerFileSource {
     /// Clears the metadata cache, so that a new job sees the current versions of the files.
     package func forgetStatuses() { state.withLock { $0.cache = [:] } }
 
+    package func serve(_ results: ResultFiles) { resultFiles.withLock { $0 = results } }
+
     // MARK: GDAL's questions
 
+    private func results(on node: String) -> ResultFiles? {
+        node == Location.resultNode ? resultFiles.withLock { $0 } : nil
+    }
+
     package func status(node: String, path: String) throws -> PeerFileStatus? {
+        if let results = results(on: node) { return try results.status(node: node, path: path) }
         let remote = RemotePath(node: try provider(node), path: path)
         let now = clock.now
         if let cached = state.withLock({ $0.cache[remote] }),
@@ -102,6 +111,9 @@ package final class PeerScenes: PeerFileSource {
     package func read(
         node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
     ) throws -> Int {
+        if let results = results(on: node) {
+            return try results.read(node: node, path: path, version: version, offset: offset, into: target)
+        }
         let count = target.count
         let remote = RemotePath(node: try provider(node), path: path)
         guard remote.node != localID else {
@@ -128,6 +140,7 @@ package final class PeerScenes: PeerFileSource {
     }
 
     package func list(node: String, path: String) throws -> [String] {
+        if let results = results(on: node) { return results.list(node: node, path: path) }
         let remote = RemotePath(node: try provider(node), path: path)
         let names = try ask(.sceneFolder(path: path), remote) { reply in
             if case .folder(let entries, _) = reply { entries.map(\.name) } else { nil }

@@ -1,7 +1,8 @@
 import Cluster
 
 // The wire format and the journal have no field for the kind of a child job, only a key of 32 bytes. The key
-// of a partition ends with the letters "partitio", and any other key belongs to a sheet.
+// of a partition ends with the letters "partitio", that of a stage with "areastag", and any other key belongs
+// to a sheet.
 
 extension PartitionKey {
     /// The last word of the encoded key, which is "partitio" in ASCII.
@@ -21,14 +22,21 @@ extension PartitionKey {
 }
 
 extension ChildKey {
+    private static let stageMark: UInt64 = 0x6172_6561_7374_6167
+
     init(encoded key: Digest?) {
-        self = key.flatMap(PartitionKey.init(encoded:)).map(ChildKey.partition) ?? .sheet(key)
+        if let words = key?.words, words.2 == 0, words.3 == Self.stageMark {
+            self = .stage(words.0, words.1)
+        } else {
+            self = key.flatMap(PartitionKey.init(encoded:)).map(ChildKey.partition) ?? .sheet(key)
+        }
     }
 
     var encoded: Digest? {
         switch self {
         case .sheet(let digest): digest
         case .partition(let key): key.encoded
+        case .stage(let first, let second): Digest(first, second, 0, Self.stageMark)
         }
     }
 }

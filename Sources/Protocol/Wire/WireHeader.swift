@@ -55,6 +55,7 @@ extension ProtoJobHeader {
         outputHolders = header.outputReplicas.map(\.short)
         holderChanges = header.replicaRemovals
         owner = header.owner
+        inputs = Data(header.inputs)
         if let known = header.dates {
             dates = .with {
                 ($0.created, $0.run) = (known.created ?? 0, known.run.number)
@@ -99,6 +100,8 @@ extension JobHeader {
             replicaRemovals: proto.holderChanges,
             origin: origin)
         owner = proto.owner
+        guard proto.inputs.count % 16 == 0 else { throw .refused("inputs", "a part of a job id") }
+        inputs = Field.jobs(proto.inputs)
         if proto.hasDates {
             func known(_ seconds: UInt32) -> UInt32? { seconds == 0 ? nil : seconds }
             dates = JobDates(

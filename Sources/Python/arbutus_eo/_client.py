@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
 from ._functions import embed, probed
+from ._job_inputs import JobInput, access
 from ._models import for_nodes
 from ._mosaic import Mosaic
 from ._options import Names, Options
@@ -217,14 +218,19 @@ class Client:
         return list(self.ask("/jobs")["jobs"])
 
 
-class Job:
+class Job(JobInput):
     """A job on a cluster. It keeps running if your Python process exits or if a node fails."""
 
     def __init__(self, client: Client, id: str) -> None:
+        super().__init__(client, f"job:{id}")
         self.client, self.id = client, id
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
+
+    def output(self, name: str) -> JobInput:
+        """Returns one output, such as `"ndvi"` or `"ndvi_2024-07"`, as an input for another job."""
+        return JobInput(self.client, f"{self.location}/{name}")
 
     @property
     def status(self) -> dict[str, Any]:
@@ -284,8 +290,7 @@ class Job:
         Raises:
             ArbutusError: The job has no output files, or they cannot be downloaded.
         """
-        access = {"ARBUTUS_NODES": ",".join(self.client.nodes), "ARBUTUS_TOKEN": self.client.token or ""}
-        program_answer("fetch", self.id, f"--out={os.path.expanduser(folder)}", variables=access)
+        program_answer("fetch", self.id, f"--out={os.path.expanduser(folder)}", variables=access(self))
         return Mosaic(folder)
 
     def cancel(self) -> None:
@@ -382,4 +387,4 @@ def _reason(error: urllib.error.HTTPError) -> str:
 
 def _on_nodes(path: str) -> str:
     """Makes a relative path absolute. Absolute paths and URLs refer to the nodes, and stay unchanged."""
-    return path if path.startswith("/") or "://" in path else os.path.abspath(path)
+    return path if path.startswith(("/", "job:")) or "://" in path else os.path.abspath(path)

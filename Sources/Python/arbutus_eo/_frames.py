@@ -6,6 +6,7 @@ import json
 import warnings
 from typing import TYPE_CHECKING
 
+from ._job_inputs import access
 from ._local import allowing, written
 from ._options import Names, Options
 from ._program import answer
@@ -59,7 +60,9 @@ def plan(scenes: Scenes = (), *, index: Names | None = None, **options: Unpack[O
     import pandas
 
     with written(scenes, {"index": index, **options}) as request:
-        report = answer("plan", "--request", "-", *allowing(options), text=request)
+        report = answer(
+            "plan", "--request", "-", *allowing(options), text=request, variables=access(scenes, options)
+        )
     for warning in report["warnings"]:
         warnings.warn(warning, stacklevel=2)
     names = {"id": "scene", "acquired": "date", "cloudCover": "cloud_cover"}

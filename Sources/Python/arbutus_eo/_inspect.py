@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING, Any
 
+from ._job_inputs import access
 from ._local import written
 from ._options import Options, Path
 from ._program import answer
@@ -33,4 +34,6 @@ def inspect(scenes: Scenes = (), *, config: Path | None = None, **options: Unpac
     """
     words = [] if config is None else ["--config", os.path.expanduser(config)]
     with written(scenes, options) as request:
-        return Description(answer("inspect", "--request", "-", *words, text=request))
+        return Description(
+            answer("inspect", "--request", "-", *words, text=request, variables=access(scenes, options))
+        )

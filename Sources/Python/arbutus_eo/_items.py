@@ -8,12 +8,15 @@ from typing import Any
 from urllib.parse import urljoin
 
 from ._errors import ArbutusError
+from ._job_inputs import JobInput
 
 
 def scenes_in(value: Any) -> Iterator[Any]:
     """Yields paths, xarray objects, and STAC items as dictionaries whose assets have absolute URLs."""
     if isinstance(value, (str, os.PathLike)):
         yield os.fspath(value)
+    elif isinstance(value, JobInput):
+        yield value.location
     elif hasattr(value, "isel"):
         yield value
     elif hasattr(value, "iloc") and (value.ndim > 1 or "item" in value):  # the frame of a search, or a row

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from ._cubes import write_cube
 from ._function_chunks import read_chunk, receive
 from ._grids import empty_raster, frame_of
+from ._job_inputs import access
 from ._mosaic import Mosaic
 from ._options import Names, Options
 from ._program import answer, call, program
@@ -68,6 +69,7 @@ def run(
     - `clip` takes the path of a vector file, GeoJSON, a shapely geometry or a GeoDataFrame.
     - `fields` takes the same types as `clip`. The job then computes zonal statistics instead of rasters, and
       `Mosaic.table()` returns them.
+    - `scenes`, `layer`, `like` and `mask_file` take a `Job` of a cluster, or `job.output(name)`.
     - `model` maps names to models, as in `model={"crop": estimator}`. A model is the path of an ONNX file, or
       any estimator that `save_model` accepts.
     - `function` takes a Python function that receives an xarray Dataset and returns one. It is called for
@@ -82,7 +84,16 @@ def run(
     ]
     words += ["--verify-inputs"] if verify_inputs else []
     with written(scenes, {"index": index, **options}) as request:
-        call("run", "--request", "-", *words, *allowing(options), text=request, progress=progress)
+        words += allowing(options)
+        call(
+            "run",
+            "--request",
+            "-",
+            *words,
+            text=request,
+            progress=progress,
+            variables=access(scenes, options),
+        )
     mosaic = Mosaic(out)
     mosaic._like = frame_of(options.get("like"))
     if progress:
@@ -110,7 +121,8 @@ def chunk(
     words = [f"--at={at[0]},{at[1]}"] if at else []
     words += [f"--config={os.path.expanduser(config)}"] if config else []
     with TemporaryDirectory(prefix="arbutus-") as folder, written(scenes, {"index": index, **inputs}) as text:
-        answer("chunk", "--request", "-", "--save", f"{folder}/chunk", *words, text=text)
+        words += ["--save", f"{folder}/chunk"]
+        answer("chunk", "--request", "-", *words, text=text, variables=access(scenes, options))
         with open(f"{folder}/chunk", "rb") as file:
             return read_chunk(file, (receive(file) or {})["chunk"])
 

@@ -60,12 +60,14 @@ def answer(*words: str, text: str = "", variables: Mapping[str, str] | None = No
     return json.loads(done.stdout)
 
 
-def call(*words: str, text: str = "", progress: bool = False) -> None:
+def call(
+    *words: str, text: str = "", progress: bool = False, variables: Mapping[str, str] | None = None
+) -> None:
     """Runs a command of the program with `text` as its input, and shows its progress and warnings."""
     bar, doubts = Progress(progress), list[str]()
     with TemporaryFile("w+", encoding="utf-8") as said:
-        command = [program(), *words, "--json-lines"]
-        child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=_environment())
+        command, own = [program(), *words, "--json-lines"], {**_environment(), **(variables or {})}
+        child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=own)
         assert child.stdin and child.stdout
         try:
             bar.show(None, "planning")

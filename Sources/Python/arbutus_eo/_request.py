@@ -12,6 +12,7 @@ from typing import Any
 from ._errors import ArbutusError
 from ._functions import function_fields
 from ._items import scenes_in
+from ._job_inputs import JobInput, located
 from ._models import model_of
 from ._options import Names, Path
 from ._shapes import outlines
@@ -24,7 +25,7 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
 
     STAC items remain in the list of scenes as dictionaries.
     """
-    request = {name: value for name, value in options.items() if value is not None}
+    request = {name: value for name, value in located(options).items() if value is not None}
     searched = _searched(scenes, request)
     given = scenes_in(() if searched else scenes)
     request["scenes"] = [
@@ -95,6 +96,8 @@ def _searched(scenes: Any, request: dict[str, Any]) -> dict[str, Any]:
 
 
 def _layer(layer: Any) -> Any:
+    if isinstance(layer, JobInput):
+        return layer.location
     if isinstance(layer, (str, os.PathLike)):
         return os.path.expanduser(layer)
     if not hasattr(layer, "isel"):

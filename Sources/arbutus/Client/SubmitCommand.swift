@@ -107,7 +107,7 @@ extension MosaicRequest {
 
     /// URLs and GDAL's virtual paths stay as they are.
     private static func absolute(_ path: String, from folder: String) -> String {
-        if path.hasPrefix("/") || path.contains("://") { return path }
+        if path.hasPrefix("/") || path.contains("://") || ResultAddress(path) != nil { return path }
         return URL(filePath: path, relativeTo: URL(filePath: folder, directoryHint: .isDirectory))
             .standardizedFileURL.path
     }

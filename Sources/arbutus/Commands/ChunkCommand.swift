@@ -20,7 +20,7 @@ struct ChunkCommand: RequestCommand {
 
     var request = RequestOptions()
 
-    @OptionGroup(title: "Cluster, for --stac nodes")
+    @OptionGroup(title: "Cluster, for job:ID and --stac nodes")
     var cluster: ClientOptions
 
     @OptionGroup(title: "Local resources")
@@ -60,7 +60,8 @@ struct ChunkCommand: RequestCommand {
         let found = try request.search.resolveSearch(wanted, on: cluster)
         let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
             threads: limits.threads, showing: .automatic(json: json))
-        let chunks = try FunctionChunks(plan, of: found.request, from: sources)
+        let chunks = try FunctionChunks(
+            machine.measuringArea(of: plan, found.request, from: sources), of: found.request, from: sources)
         let task = try point.map { try chunks.task(longitude: $0, latitude: $1) } ?? chunks.sample().task
         var outputs: [FunctionProbe.Output] = []
         if let save {

@@ -21,7 +21,7 @@ struct ExplainCommand: RequestCommand {
 
     var request = RequestOptions()
 
-    @OptionGroup(title: "Cluster, for --stac nodes")
+    @OptionGroup(title: "Cluster, for job:ID and --stac nodes")
     var cluster: ClientOptions
 
     @Option(
@@ -60,11 +60,14 @@ struct ExplainCommand: RequestCommand {
         }
         let place = try field == nil ? place() : nil
         let found = try request.search.resolveSearch(wanted, on: cluster)
-        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
+        let (planned, sources) = try JobPlanner(found.request, signer: found.signer).planned(
             threads: MachineSize.cores, showing: .automatic(json: json))
+        let plan = try MachineOptions.parse([]).measuringArea(of: planned, found.request, from: sources)
         guard let place else {
-            let row = try FieldExplanation(plan, from: sources, field: field ?? "", period: period)
-            return try Terminal.print(json ? JSONText.of(row) : row.text)
+            var row = try FieldExplanation(plan, from: sources, field: field ?? "", period: period)
+            row.areaStatistics = plan.rules.areaValues == nil ? nil : AreaReport.all(of: plan)
+            let lines = [row.text] + (row.areaStatistics ?? []).map(\.line)
+            return try Terminal.print(json ? JSONText.of(row) : lines.joined(separator: "\n"))
         }
         guard !plan.hasZones else {
             throw RequestError(

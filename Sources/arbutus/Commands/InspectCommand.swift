@@ -27,6 +27,9 @@ struct InspectCommand: RequestCommand {
 
     var request = RequestOptions()
 
+    @OptionGroup(title: "Cluster, for job:ID")
+    var cluster: ClientOptions
+
     @Flag(help: "Write the description as JSON to stdout.")
     var json = false
 
@@ -38,6 +41,7 @@ struct InspectCommand: RequestCommand {
             withArea.area = withArea.area ?? Area(west: -180, south: -90, east: 180, north: 90)
         }
         try withArea.validateNew()
+        wanted = try cluster.openResults(of: wanted)
         guard wanted.search?.searchesNodes != true else {
             throw RequestError(
                 "inspect reads files and catalogues; to list the scenes on the nodes, use arbutus scenes")
@@ -74,7 +78,8 @@ struct InspectCommand: RequestCommand {
         let scene = wanted.found?.first { $0.bands[index] != nil } ?? wanted.found?.first
         let bands = wanted.bands.map { "\($0)=\($1)" }.sorted().joined(separator: ",")
         let options: KeyValuePairs<String, String?> = [
-            "config": request.search.config, "stac": wanted.search?.stac, "collection": scene?.collection,
+            "node": cluster.nodes.first, "token-file": cluster.tokenFile, "config": request.search.config,
+            "stac": wanted.search?.stac, "collection": scene?.collection,
             "bbox": (wanted.area ?? scene.flatMap { Self.sampleArea(in: $0, series.grids) })?.numbers,
             "datetime": (wanted.search?.datetime ?? wanted.datetime)?.text
                 ?? scene?.acquired.map(Timestamp.day),

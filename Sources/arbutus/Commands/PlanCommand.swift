@@ -16,7 +16,7 @@ struct PlanCommand: RequestCommand {
 
     var request = RequestOptions()
 
-    @OptionGroup(title: "Cluster, for --stac nodes")
+    @OptionGroup(title: "Cluster, for job:ID and --stac nodes")
     var cluster: ClientOptions
 
     @OptionGroup(title: "Local resources")

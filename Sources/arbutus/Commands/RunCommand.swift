@@ -25,7 +25,7 @@ struct RunCommand: RequestCommand {
 
     var request = RequestOptions()
 
-    @OptionGroup(title: "Cluster, for --stac nodes")
+    @OptionGroup(title: "Cluster, for job:ID and --stac nodes")
     var cluster: ClientOptions
 
     @OptionGroup(title: "Local resources")
@@ -122,6 +122,7 @@ struct RunCommand: RequestCommand {
                 "invalid address \(RequestError.quoted(listen ?? host)) for --listen: use a name or "
                     + "an IP address of this machine, without a port")
         }
+        let wanted = try cluster.openResults(of: wanted)
         let storeFolder = machine.storeOptions.store == nil ? nil : try machine.storeOptions.folder()
         let folder = try RendezvousFolder(sharedFolder, command: try TogetherRun.name(of: wanted, into: out))
         let options = SharedJob.Options(

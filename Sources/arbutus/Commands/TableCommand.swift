@@ -16,7 +16,7 @@ struct TableCommand: ParsableCommand {
             without a mosaic, use arbutus run --fields.
             """)
 
-    @Argument(help: "Output folder of arbutus run or fetch.", completion: .directory)
+    @Argument(help: "Output folder of arbutus run or fetch, or job:ID.", completion: .directory)
     var mosaic: String
 
     @OptionGroup
@@ -38,6 +38,9 @@ struct TableCommand: ParsableCommand {
     @Flag(help: "Write progress, warnings and the summary to stdout, one JSON object per line.")
     var jsonLines = false
 
+    @OptionGroup(title: "Cluster, for job:ID")
+    var cluster: ClientOptions
+
     @OptionGroup(title: "Local resources")
     var machine: MachineOptions
 
@@ -49,8 +52,11 @@ struct TableCommand: ParsableCommand {
         let output = try RunOutput(json: json, jsonLines: jsonLines)
         var request = MosaicRequest()
         try table.apply(to: &request)
-        let job = try FinishedMosaic(in: mosaic).job(
-            measuring: request, of: indices.flatMap(ArgumentText.list),
+        request.scenes = [mosaic]
+        let result = try cluster.openResults(of: request).resultInputs.first
+        let outputs = [result?.member].compactMap(\.self).filter { !$0.isEmpty && !indices.contains($0) }
+        let job = try FinishedMosaic(in: result?.folder ?? mosaic).job(
+            measuring: request, of: outputs + indices.flatMap(ArgumentText.list),
             fingerprint: try EngineFingerprint().text)
         try output.warn(job.plan.mergedWarnings.filter { $0.code == .fields })
         let store = try BlobStore(folder: machine.storeOptions.folder())

@@ -1,11 +1,13 @@
 import ArgumentParser
 import Basics
+import Blobs
 import Engine
 import Formats
 import Foundation
 import HTTP
 import Plans
 import Platform
+import Requests
 
 /// The options for a job on this machine: threads, memory, retries, input verification and the cache folder.
 struct MachineOptions: ParsableArguments {
@@ -49,6 +51,18 @@ struct MachineOptions: ParsableArguments {
         for line in try InputCheck.run(plan, from: sources, threads: threadCount()).lines {
             Terminal.say("arbutus: " + Terminal.userMessage(line))
         }
+    }
+
+    /// Returns the plan with its area statistics, for which it may have to read all scenes.
+    func measuringArea(of plan: MosaicPlan, _ request: MosaicRequest, from sources: any SourceOpener) throws
+        -> MosaicPlan
+    {
+        guard !plan.pendingStages.isEmpty else { return plan }
+        Terminal.say("arbutus: measuring the area statistics, which takes about as long as the job")
+        let job = RenderPlan(
+            request: request, plan: plan, fingerprint: try EngineFingerprint().text, sources: sources)
+        return try JobRunner(job: job, store: BlobStore(folder: storeOptions.folder()), limits: limits())
+            .measured().plan
     }
 
     /// Applies `--retry-seconds`, or checks its environment variable.

@@ -29,6 +29,8 @@ struct Explanation: Codable {
     var inputs: [String]?
     /// The statistics that the expressions use. With `--each`, they are repeated for each period.
     var statistics: [Statistic]?
+    /// The statistics of the whole area that the expressions use.
+    var areaStatistics: [AreaReport]?
     /// The expression given with `--where`.
     var condition: String?
     /// Whether `--clip` leaves the pixel out.
@@ -78,6 +80,7 @@ struct Explanation: Codable {
         y = centre.y
         crs = plan.grid.crs.name
         select = plan.rules.select
+        areaStatistics = plan.rules.areaValues == nil ? nil : AreaReport.all(of: plan)
         condition = plan.rules.condition?.text
         indices = plan.layers.map(\.name)
         mosaics =
@@ -143,6 +146,7 @@ struct Explanation: Codable {
             Terminal.printable(statistic.text) + (statistic.period.map { " in \($0)" } ?? "")
                 + " = \(statistic.verdict.valueText ?? "nodata")"
         }
+        lines += (areaStatistics ?? []).map(\.line)
         lines += zip(mosaics ?? indices, decision).map { "\($0): \(sentence($1))" }
         return lines.joined(separator: "\n")
     }
@@ -202,5 +206,14 @@ extension PixelVerdict {
         (value.map { [$0] } ?? reflectances).map { values in
             values.map { "\(Float($0))" }.joined(separator: " ")
         }
+    }
+}
+
+extension AreaReport {
+    /// The statistic and its value as one line of text.
+    var line: String {
+        Terminal.printable(text) + (period.map { " in \($0)" } ?? "") + " = "
+            + (value.map { Int(exactly: $0)?.description ?? "\(Float($0))" } ?? "nodata")
+            + (error.flatMap { $0 > 0 ? " (within \($0.brief))" : nil } ?? "")
     }
 }

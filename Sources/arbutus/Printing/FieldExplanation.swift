@@ -12,6 +12,8 @@ struct FieldExplanation: Codable {
     var from: String
     var to: String
     var crs: String
+    /// The statistics of the whole area that the expressions use.
+    var areaStatistics: [AreaReport]?
     var indices: [String]
     /// The scene ids, to which pixels refer by index.
     var scenes: [String]

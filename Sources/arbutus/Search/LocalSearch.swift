@@ -87,6 +87,7 @@ extension SearchOptions {
     func resolveSearch(
         _ request: MosaicRequest, on cluster: ClientOptions
     ) throws -> (request: MosaicRequest, signer: (any FileSigner)?) {
+        let request = try cluster.openResults(of: request)
         guard let query = request.search else {
             try applyConnectionLimits(for: request)
             return (request, nil)

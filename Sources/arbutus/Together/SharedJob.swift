@@ -169,7 +169,11 @@ final class SharedJob: SingleJobDelegate {
                 let verdict = RendezvousFolder.RoundResult(
                     status: isDone ? ExitStatus.done : ExitStatus.partial, summary: summary,
                     stamp: isDone ? try stamp(job, summary) : nil)
-                end(verdict) { if isDone, options.isTemporaryStore { job.keys.forEach(store.remove) } }
+                end(verdict) {
+                    guard isDone, options.isTemporaryStore else { return }
+                    job.keys.forEach(store.remove)
+                    if job.plan.rules.areaValues != nil { store.collect(everything: true) }
+                }
             }
         } catch {
             if !(error is JobCancelled) { fail(error) }
@@ -239,6 +243,10 @@ final class SharedJob: SingleJobDelegate {
         // task keys cover everything else about the function.
         var request = job.request
         request.functionProbe = nil
+        // The area statistics follow from the rest, and are not known before the job runs.
+        var plan = job.plan
+        plan.rules.areaValues = nil
+        let job = plan.rules == job.plan.rules ? job : job.with(plan)
         var bytes = try JobContent(request: request, plan: job.plan.withoutFunction, fingerprint: "").bytes()
         bytes += job.identity.bytes
         for name in summary.files {

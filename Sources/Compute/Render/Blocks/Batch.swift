@@ -63,13 +63,13 @@ final class Batch: Sendable {
             guard !names.isEmpty else { return .success([:]) }
             return Result {
                 try context.withObserver { observer in
-                    try observer.auxiliaryLayers.values(in: block).filter { names.contains($0.key) }.mapValues
-                    {
-                        values in
-                        let plane = PooledPlane<Float>(count: block.count, from: pool)
-                        plane.values.update(from: values, count: block.count)
-                        return plane
-                    }
+                    try observer.auxiliaryLayers.values(in: block, month: context.plan.layerMonth(of: task))
+                        .filter { names.contains($0.key) }.mapValues {
+                            values in
+                            let plane = PooledPlane<Float>(count: block.count, from: pool)
+                            plane.values.update(from: values, count: block.count)
+                            return plane
+                        }
                 }
             }.mapError { RasterError($0) }
         }

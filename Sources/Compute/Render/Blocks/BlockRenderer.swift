@@ -128,7 +128,8 @@ final class BlockRenderer {
     /// can skip pixels; stored series and formulas over time work on whole planes.
     private func sparsePixels(of block: PixelWindow, _ task: MosaicTask, _ graph: TaskGraph) -> SparsePixels?
     {
-        guard context.shortcuts.contains(.sparsePixels), let fields = context.plan.fields(of: task),
+        guard context.shortcuts.contains(.sparsePixels), !context.plan.isStage,
+            let fields = context.plan.fields(of: task),
             graph.overSteps == nil,
             graph.sweeps.allSatisfy({ sweep, _ in
                 sweep.storedSeriesRows.isEmpty && sweep.stage.targets.isEmpty

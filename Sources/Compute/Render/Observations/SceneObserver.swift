@@ -418,7 +418,8 @@ final class SceneObserver {
         guard group.problem == nil, !wanted.isEmpty else { return sampled }
         sampled.setting = Result {
             IndexKernel.Environment(
-                auxiliaryLayers: try auxiliaryLayers.values(in: window), date: scene.date,
+                auxiliaryLayers: try auxiliaryLayers.values(
+                    in: window, month: Int(exactly: scene.date[.month])), date: scene.date,
                 models: try models.get(of: plan, from: sources))
         }
         let names = Set(wanted.flatMap { choices.all[$0].reads }).sorted()

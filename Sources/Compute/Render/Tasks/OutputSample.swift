@@ -48,7 +48,10 @@ public enum OutputSample {
                 places.append((task, covered))
             }
         }
-        for (task, area) in places where samples.contains(where: \.isEmpty) {
+        let spread = spreadBlocks(of: plan, in: bySceneCount)
+        for (place, (task, area)) in (spread + places).enumerated() {
+            let wanted = samples.indices.filter { place < spread.count || samples[$0].isEmpty }
+            if wanted.isEmpty { break }
             let window = PixelWindow(
                 x: area.x + (area.width - side) / 2, y: area.y + (area.height - side) / 2, width: side,
                 height: side
@@ -60,12 +63,28 @@ public enum OutputSample {
             let image = renderer.render(window, of: task, rows: 0..<window.height)
             defer { image.recycle() }
             for failure in image.failures { ReadWatch.note(failure) }
-            for (number, plane) in image.planes.enumerated() where samples[number].isEmpty {
+            for (number, plane) in image.planes.enumerated() where wanted.contains(number) {
                 let values = UnsafeBufferPointer(start: plane.values, count: plane.count * plane.depth)
                 samples[number] += values.lazy.filter(\.isFinite).map(Double.init)
             }
         }
         return samples
+    }
+
+    /// Returns blocks in different rows and columns if the plan has area statistics, which no single place
+    /// represents.
+    private static func spreadBlocks(of plan: MosaicPlan, in tasks: [MosaicTask]) -> [(
+        MosaicTask, PixelWindow
+    )] {
+        guard plan.rules.areaValues != nil, !plan.makesTables else { return [] }
+        return [(1, 3), (3, 7), (5, 1), (7, 5)].compactMap { across, down in
+            let pixel = PixelWindow(
+                x: plan.grid.columns * across / 8, y: plan.grid.rows * down / 8, width: 1, height: 1)
+            guard let task = tasks.first(where: { !$0.window.intersection(pixel).isEmpty }),
+                let block = task.window.blocks.first(where: { !$0.intersection(pixel).isEmpty })
+            else { return nil }
+            return (task, pixel.padded(by: side).intersection(block))
+        }
     }
 
     /// Returns the reads of a window. The centre of a task is often the corner of four blocks or scenes,

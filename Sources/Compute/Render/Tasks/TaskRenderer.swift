@@ -48,7 +48,8 @@ public final class TaskRenderer {
         zone = context.plan.tasks.first?.zone
         blocks = try BlockRenderer(context.zone(zone), ahead: ahead)
         aggregator =
-            context.jobPlan.makesTables ? ZonalAggregator(layerCount: context.jobPlan.layers.count) : nil
+            context.jobPlan.makesTables && !context.jobPlan.isStage
+            ? ZonalAggregator(layerCount: context.jobPlan.layers.count) : nil
     }
 
     /// A renderer that works alone, on the calling thread.
@@ -163,6 +164,7 @@ public final class TaskRenderer {
 
     /// - Parameter image: renders a block of the job grid, or returns nil to cancel the task.
     func build(_ task: MosaicTask, _ image: (PixelWindow) -> RenderedBlock?) -> RenderedTask? {
+        if plan.isStage { return summarise(task, image) }
         if let aggregator { return aggregator.measure(task, of: plan, blocks.context, into: sink, image) }
         let window = task.window
         let reserved = beginBlob(of: window)
@@ -181,6 +183,24 @@ public final class TaskRenderer {
         }
         for builder in builders { builder.finish(to: sink) }
         return finishBlob(of: window, builders.map(\.encoded), reserved: reserved, failures: failures)
+    }
+
+    /// Sums the outputs of a stage over a task.
+    private func summarise(_ task: MosaicTask, _ image: (PixelWindow) -> RenderedBlock?) -> RenderedTask? {
+        var summaries = plan.layers.map(AreaSummary.init)
+        var failures: [RasterError] = []
+        for block in plan.blocks(of: task) {
+            guard let image = image(block) else { return nil }
+            defer { image.recycle() }
+            for failure in image.failures where !failures.contains(failure) { failures.append(failure) }
+            for index in summaries.indices {
+                summaries[index].add(image.planes[index].values, columns: block.width, rows: block.height)
+            }
+        }
+        let records = summaries.map(\.bytes)
+        ZonalAggregator.begin(task.window, edge: plan.taskEdge, lengths: records.map(\.count), in: sink)
+        for record in records { sink.append(record) }
+        return RenderedTask(blob: sink, counts: [], failures: failures)
     }
 
     /// Empties the sink, and returns the bytes that it reserves for the directory.

@@ -70,7 +70,8 @@ final class ZonalAggregator {
                 zip(planes, plan.layers).filter { $1.result?.period == period }.map(\.0))
         }
         if classOutputs.isEmpty { measure(fields, in: task, of: plan, planes) }
-        write(task.window, edge: plan.taskEdge, to: sink)
+        Self.begin(task.window, edge: plan.taskEdge, lengths: planes.map(\.records.count), in: sink)
+        for plane in planes { sink.append(plane.records.bytes) }
         return RenderedTask(blob: sink, counts: [], failures: failures)
     }
 
@@ -113,7 +114,8 @@ final class ZonalAggregator {
             guard
                 let values = try plane.map({ UnsafePointer($0.values) })
                     ?? observer.auxiliaryLayers.values(
-                        in: block.offset(x: inner.x - window.x, y: inner.y - window.y))[
+                        in: block.offset(x: inner.x - window.x, y: inner.y - window.y),
+                        month: context.plan.layerMonth(of: task))[
                         name]
             else { return }
             for row in 0..<block.height {
@@ -193,16 +195,16 @@ final class ZonalAggregator {
         }
     }
 
-    private func write(_ window: PixelWindow, edge: Int, to sink: ByteSink) {
+    /// Starts a task's result with its directory. The records of each output must follow.
+    static func begin(_ window: PixelWindow, edge: Int, lengths: [Int], in sink: ByteSink) {
         var blob = Blob(columns: window.width, rows: window.height, taskEdge: edge, layers: [])
-        var offset = Blob.fieldDirectoryBytes(layerCount: planes.count)
-        for plane in planes {
-            blob.fields.append(Blob.Part(offset: offset, length: plane.records.count))
-            offset += plane.records.count
+        var offset = Blob.fieldDirectoryBytes(layerCount: lengths.count)
+        for length in lengths {
+            blob.fields.append(Blob.Part(offset: offset, length: length))
+            offset += length
         }
         sink.truncate()
         sink.append(blob.directory)
-        for plane in planes { sink.append(plane.records.bytes) }
     }
 }
 

@@ -72,6 +72,8 @@ extension Dataset {
     /// there is nothing to include.
     private func dependencyChecksum() throws -> String? {
         guard Location(fileOf: path).isOnDisk || driver == "VRT" else { return nil }
+        // The version of a job's output is a checksum of all its pixels.
+        guard Location(address).fileSystem != .job else { return nil }
         var states = try (dependencies + (Location(path).archive.map { [$0] } ?? [])).map { path in
             let status = try VirtualFile.checkedStatus(Location.cachedPath(of: path))
             let name = path.split(separator: "/").last ?? ""

@@ -37,7 +37,9 @@ extension BandFacts {
         // A floating-point output of this program states in its `kind` tag whether it is categorical.
         guard band.tags["arbutus_version"] != nil, !band.sample.isInteger else { return }
         isReflectance = false
-        isClasses = ["classes", "day", "year"].contains(band.tags["kind"]) ? true : nil
+        let kind = band.tags["kind"]
+        isClasses = kind == "classes" || kind.flatMap(OutputKind.init(rawValue:))?.isDate == true ? true : nil
+        classes = band.tags["classes"].flatMap(OutputClass.list)
     }
 
     /// Returns the valid range in stored values, as CF requires. Some producers write it in scaled values.

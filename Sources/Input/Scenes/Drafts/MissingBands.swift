@@ -31,6 +31,7 @@ struct MissingBands {
                 + (lost.count == 1 ? "file is missing" : "files are missing")
                 + "; download it again, or remove the scene"
         }
+        let isResult = draft.whole.map(SourceAddress.name) == "mosaic.json"
         let defaultRemedy = "remove the scene or choose another index" + FormulaNames.inspectHint
         if Set(missing).isDisjoint(with: BandName.common), isElsewhere {
             guard let day = draft.about.acquired.map(Timestamp.day) else {
@@ -41,10 +42,12 @@ struct MissingBands {
             return
                 "no other scene of \(day) at the same location has the missing bands; add such a scene, or "
                 + "exclude the date with `datetime`"
+                + (isResult ? "; pass a result that holds for all dates to `layers`" : "")
         }
         if let firstBand = draft.sources.keys.sorted().first(where: { $0 != BandName.classification }),
-            !draft.about.profile.bandNames.contains(where: missing.contains),
-            draft.about.profile.isProfileDefined
+            isResult
+                || !draft.about.profile.bandNames.contains(where: missing.contains)
+                    && draft.about.profile.isProfileDefined
         {
             return "choose a band that it has, such as `indices=\(firstBand)`" + FormulaNames.inspectHint
         }

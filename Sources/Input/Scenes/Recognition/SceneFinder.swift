@@ -60,6 +60,12 @@ package struct SceneFinder {
     /// - Parameter address: the path as the user wrote it, for messages.
     /// - Throws: `NotAScene` if the path holds no scene; `SceneError` or `RasterError` if it cannot be read.
     package func drafts(_ path: String, called address: String) throws -> Found {
+        // With `bands`, the request itself says what a file holds.
+        if let named = ResultAddress(path), bands.isEmpty || !BandFileName.isRaster(named.member),
+            let result = try ResultScenes.at(path, files)
+        {
+            return (result.drafts(called: address, files), [])
+        }
         if SourceAddress.isLocal(path) {
             let location = Location(path)
             try files.refuseSpecial(location.isArchived ? location.name : path)
@@ -102,8 +108,9 @@ package struct SceneFinder {
             var stray = NotAScene(
                 address,
                 "cannot use \(address.onOneLine): it is the STAC item of a finished mosaic, not of a scene")
-            stray.results = try ResultScenes.drafts(
-                in: SourceAddress.folder(of: path), called: address, files)
+            stray.results =
+                try ResultScenes(in: SourceAddress.folder(of: path), files)?.drafts(called: address, files)
+                ?? []
             guard stray.results.isEmpty else { throw stray }
         }
         do {
@@ -129,7 +136,7 @@ package struct SceneFinder {
             return try series(in: inner, called: address) ?? { throw error }()
         } catch var stray as NotAScene {
             if let found = try series(in: inner, called: address) { return found }
-            stray.results = try ResultScenes.drafts(in: inner, called: address, files)
+            stray.results = try ResultScenes(in: inner, files)?.drafts(called: address, files) ?? []
             guard depth > 0, SourceAddress.isLocal(path) else { throw stray }
             let found = try scenes(in: inner, called: address, depth: depth - 1)
             guard

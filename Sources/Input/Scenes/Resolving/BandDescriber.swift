@@ -127,6 +127,7 @@ struct BandDescriber {
         completeNodata(of: &band)
         band.chunks = isCube ? info.chunks : nil
         band.isClasses = description.isClasses?.value == true ? true : nil
+        if band.isClasses == true { band.classes = sources[.item]?.classes ?? sources[.file]?.classes }
         band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
         return band
     }
@@ -304,7 +305,8 @@ struct BandDescriber {
         }
         if band.nodata.assumesFill { parts.append("nodata \(band.sample.usualFillText) (assumed)") }
         if let classes = description.isClasses, classes.value {
-            parts.append("classes, not interpolated (\(classes.origin.displayName))")
+            let kind = band.dateKind == nil ? "classes" : "dates"
+            parts.append("\(kind), not interpolated (\(classes.origin.displayName))")
         }
         if name == "nir", draft.about.profile == .plain, !draft.has(name) {
             parts.append("read from the band nir08")

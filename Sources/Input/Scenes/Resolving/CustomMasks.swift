@@ -23,10 +23,13 @@ struct CustomMasks {
     {
         guard let address = request.maskFile, request.mask != .none else { return nil }
         let location = try providers.location(of: address)
-        pattern = location.path
+
         kind = request.maskKind
         number = request.bands[BandName.classification]
         files = SceneFiles(on: location.disk, registry)
+        let isResult = Location(location.path).fileSystem == .job && !address.contains("{scene}")
+        let result = try isResult ? ResultScenes.at(location.path, files) : nil
+        pattern = try result?.single(as: "`mask_file`").bands[0].source.address ?? location.path
         maskedValues = if case .classes(let numbers) = request.mask { numbers } else { nil }
     }
 
@@ -151,7 +154,9 @@ struct CustomMasks {
         _ sampleValues: () throws -> [Double]
     ) throws -> (band: Band, title: String, evidence: SceneRecognition.Evidence) {
         // Tools declare 0 as nodata, although they use it for clear pixels.
-        let tagged = stored.nodata == 0 ? nil : stored.nodata
+        // NaN is nodata anyway, and a plan cannot store it.
+        let declared = stored.nodata == 0 ? nil : stored.nodata
+        let tagged = declared?.isFinite == true ? declared : nil
         var band = Band(
             file: info.file, number: stored.number, grid: info.grid, sample: stored.sample,
             nodata: tagged ?? (stored.sample == .uint8 && maskedValues?.contains(255) != true ? 255 : nil),
@@ -168,7 +173,7 @@ struct CustomMasks {
         let name = names.first { MaskTool.named($0) != nil } ?? names[2]
         let namedTool = MaskTool.of(kind) ?? MaskTool.named(name)
         // The fill value is often undeclared, so 255 is assumed if the file has no nodata tag.
-        let values = try sampleValues().filter { $0 > -1 && $0 != tagged ?? 255 }
+        let values = try sampleValues().filter { $0 > -1 && $0 != declared ?? 255 }
         let scaled = stored.scale.flatMap { $0 > 0 && $0 < 1 ? 1 / $0 : nil }
         let fullScale = namedTool?.fullScale.first { NameWords(name).range(of: $0.name) != nil }?.number
         let unit = stored.sample.isInteger ? scaled ?? fullScale : nil
@@ -196,7 +201,8 @@ struct CustomMasks {
     /// one.
     private func file(of draft: SceneDraft) throws -> (SceneFiles, String) {
         let last = SourceAddress.name(of: draft.address)
-        let isRelative = SourceAddress.isLocal(pattern) && !pattern.hasPrefix("/")
+        let isRelative =
+            SourceAddress.isLocal(pattern) && !pattern.hasPrefix("/") && !Location(pattern).isVirtual
         let names = [draft.about.id, (last as NSString).deletingPathExtension]
         var first: String?
         for name in names {

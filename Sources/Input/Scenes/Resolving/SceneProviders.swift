@@ -37,7 +37,9 @@ public struct SceneProviders: Codable, Equatable, Sendable {
                     guard part.isSentinel2 || part.isCube else { throw unshared(path) }
                     path = part.file
                 }
-                guard Location(fileOf: path).isOnDisk, Location(path).peer == nil else { return nil }
+                guard Location(fileOf: path).isOnDisk, Location(path).peer == nil,
+                    Location(path).fileSystem != .job
+                else { return nil }
                 guard let file = Location(fileOf: path).localFile else {
                     throw SceneError(
                         "cannot read \(address.quoted) in a cluster: each node would look for this "
@@ -99,7 +101,7 @@ extension MosaicPlan {
     public func providers(planningNode: String, _ locations: SourceLocations) throws -> [String: String] {
         var byAddress: [String: String] = [:]
         for address in scenes.flatMap({ $0.allBands.flatMap(\.files).map(\.address) }) + sideFiles
-        where Location(fileOf: address).isOnDisk {
+        where Location(fileOf: address).isOnDisk && Location(address).fileSystem != .job {
             guard SubdatasetName(address)?.isCube != false else { throw SceneProviders.unshared(address) }
             byAddress[address] = locations.disks[address]?.node ?? planningNode
         }

@@ -76,6 +76,12 @@ extension SceneResolver {
                 ? hasReflectance && isResult(draft) || requiresNameMatch && draft.isUnnamed
                 : draft.whole != nil || draft.sources.isEmpty && draft.about.properties == nil
         }
+        if let job = drafts.first(where: { ResultAddress($0.address) != nil && isStray($0) }) {
+            throw SceneError(
+                "cannot use \(job.address) as a scene beside scenes from which its index is computed; "
+                    + "pass it "
+                    + "to `layers`, or compute the index of the others in a job first, and give both jobs")
+        }
         strays += drafts.filter(isStray).map {
             NotAScene(
                 $0.address,

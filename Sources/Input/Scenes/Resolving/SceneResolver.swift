@@ -158,7 +158,7 @@ public struct SceneResolver: Sendable {
     /// - Throws: `RequestError` for an unknown identifier or product.
     public func checkIdentifiers() throws {
         let readOptions = try ReadOptions(request)
-        guard request.search == nil, request.found == nil,
+        guard request.search == nil, request.found == nil, request.resultInputs.isEmpty,
             try !request.neededBands().isSubset(of: BandName.common),
             try request.scenes.allSatisfy({ SourceAddress.isLocal(try providers.location(of: $0).path) }),
             // Errors are ignored here, because planning reports them, and the scenes may be on other nodes.

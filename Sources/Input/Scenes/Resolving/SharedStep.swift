@@ -42,7 +42,9 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         for (index, item) in items.enumerated() {
             // Skip a node's disk that the request names directly, as that node has not confirmed that it
             // shares the path.
-            guard let files = location(item)?.files, files.disk == nil || files.disk?.source != nil else {
+            guard let (files, path) = location(item), files.disk == nil || files.disk?.source != nil,
+                Location(path).fileSystem != .job
+            else {
                 continue
             }
             itemsByProvider[files.disk?.node, default: []].append(index)

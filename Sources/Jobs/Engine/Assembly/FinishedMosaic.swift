@@ -1,4 +1,6 @@
 import Basics
+import Files
+import Formats
 import Foundation
 import Plans
 public import Requests
@@ -27,7 +29,12 @@ public struct FinishedMosaic {
     /// - Throws: `EngineError` if the folder holds no mosaic written by Arbutus.
     public init(in folder: String) throws {
         self.folder = folder
-        guard let bytes = FileManager.default.contents(atPath: "\(folder)/mosaic.json") else {
+        let itemPath = "\(folder)/mosaic.json"
+        guard
+            let bytes = try Location(folder).fileSystem == .job
+                ? Data(VirtualFile.read(SourceAccess(itemPath), limit: 256 << 20))
+                : FileManager.default.contents(atPath: itemPath)
+        else {
             throw EngineError(
                 "there is no mosaic.json in \(folder.onOneLine); give the output folder of a finished mosaic")
         }

@@ -1,6 +1,7 @@
 import Basics
 public import Blobs
 import Formats
+import Foundation
 import Plans
 public import Platform
 import Render
@@ -79,6 +80,7 @@ public final class JobAssembler {
     /// - Throws: `MissingBlobs` when blobs are not in the store; an error when the disk is full or fails.
     public func assemble(givenUp: [Int: String] = [:], _ run: RunFacts = RunFacts()) throws -> Outputs {
         let results = try results(of: Array(job.keys.indices), givenUp: givenUp, remote: nil)
+        guard !job.plan.isStage else { return try publishStage(results, run) }
         try add(job, results: job.keys.indices.compactMap { results[$0] })
         return try finish(run)
     }
@@ -128,6 +130,22 @@ public final class JobAssembler {
             mosaics.append(SidecarWriter.MosaicTasks(job: mosaic, numbers: tasks, facts: facts))
         }
         return try publish(outputs, whole.overlays + whole.provenance, mosaics, run)
+    }
+
+    private func publishStage(_ results: [Int: StoredTask], _ run: RunFacts) throws -> Outputs {
+        let periods = (0..<job.plan.mosaicCount).map {
+            RenderedPart(mosaic: $0, of: job, in: store) { results[$0] }
+        }
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        let file = try folder.write(
+            StageResult.fileName, Array(encoder.encode(StageResult.numbers(of: job.plan, from: periods))))
+        try folder.publish()
+        return (
+            [file],
+            JobSummary(
+                of: job, run, tasks: periods.flatMap { $0.results.map(\.facts) }, outputs: [], files: [file])
+        )
     }
 
     private func writeOutputs() throws -> [WrittenOutput] {

@@ -51,7 +51,9 @@ extension JobSummary {
             assumedNodata: nodata > 0 ? nodata : nil, emptyOutputs: empty.isEmpty ? nil : empty, usage: usage,
             bottleneck: Bottleneck(
                 usage, slots: run.slots,
-                files: plan.makesTables ? .table : sheets.isEmpty && plan.outputs.count == 1 ? .one : .many)
+                files: plan.makesTables ? .table : sheets.isEmpty && plan.outputs.count == 1 ? .one : .many,
+                preparations: (job.request.resultInputs.isEmpty ? [] : ["waiting for the input jobs"])
+                    + (plan.rules.areaValues == nil ? [] : ["measuring the area"]))
         )
         let ofSheets = Self.shortened(sheets.flatMap { $0.sheetWarnings ?? [] })
         sheetWarnings = job.request.sheet?.searched == nil ? ofSheets : Self.shortened(plan.warnings)

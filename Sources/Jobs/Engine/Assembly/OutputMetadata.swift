@@ -181,6 +181,12 @@ struct StacItemWriter {
         }
         if let condition = plan.rules.condition { properties["arbutus:where"] = .text(condition.text) }
         if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = .text(time) }
+        if case let numbers = AreaReport.all(of: plan), !numbers.isEmpty {
+            properties[ResultItem.areaStatisticsKey] = .list(numbers.map(Self.members))
+        }
+        if outputs.contains(where: { $0.counts[.readFailed] > 0 }) {
+            properties[ResultItem.gapsKey] = .flag(true)
+        }
         if let title = job.request.title { properties["title"] = .text(title) }
         if let search = job.request.search {
             properties["arbutus:search"] = .text(search.sentence.withoutSecrets)
@@ -211,6 +217,15 @@ struct StacItemWriter {
             properties["eo:cloud_cover"] = .number((mean * 100).rounded() / 100)
         }
         return properties
+    }
+
+    private static func members(of number: AreaReport) -> JSONValue {
+        var members: [String: JSONValue] = [
+            "text": .text(number.text), "value": number.value.map(JSONValue.number) ?? JSONValue.none,
+        ]
+        members["period"] = number.period.map(JSONValue.text)
+        members["error"] = number.error.map(JSONValue.number)
+        return .object(members)
     }
 
     private static func members(of count: RecognitionCount) -> JSONValue {
@@ -288,6 +303,7 @@ struct StacItemWriter {
             ]
             band["unit"] = output.layer.unit.map(JSONValue.text)
             band["arbutus:classes"] = Self.classes(of: output.layer)
+            if output.layer.isClasses == true { band[ResultItem.categoricalKey] = .flag(true) }
             if output.statistics.count > 0 {
                 let statistics: [String: Double] = [
                     "minimum": Double(output.statistics.minimum),
@@ -369,17 +385,19 @@ struct StacItemWriter {
     }
 
     private func links(_ plan: MosaicPlan) -> [JSONValue] {
-        plan.scenes.filter { !$0.isPlaceholder }.map { scene in
+        let scenes: [JSONValue] = plan.scenes.filter { !$0.isPlaceholder }.map { scene in
             let address = plan.usedBands.compactMap { scene.bands[$0]?.file.address }.first ?? scene.id
             return ["rel": "derived_from", "href": .text(Self.link(address)), "title": .text(scene.id)]
         }
+        let results = Set(job.request.resultInputs.map(\.job)).sorted()
+        return scenes + results.map { ["rel": .text(ResultItem.inputRelation), "href": "job:\($0)"] }
     }
 
     /// Converts an address to a URL or an absolute path, because the item is not stored in the job's working
     /// directory.
     private static func link(_ address: String) -> String {
         let location = Location(address)
-        if location.fileSystem == .web || [.s3, .google].contains(location.store) {
+        if [.web, .job].contains(location.fileSystem) || [.s3, .google].contains(location.store) {
             return location.spelling.withoutSecrets
         }
         let address = SubdatasetName(address)?.file ?? address

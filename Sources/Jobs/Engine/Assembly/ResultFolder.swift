@@ -74,7 +74,11 @@ public struct ResultFolder {
     public func replanned(signer: (any FileSigner)?, fingerprint: String) throws -> JobContent {
         guard request.function == nil else { return try withoutScenes(fingerprint: fingerprint) }
         let request = withAbsolutePaths()
-        let plan = try JobPlanner(request, signer: signer).plan()
+        var plan = try JobPlanner(request, signer: signer).plan()
+        plan.record(
+            item.areaStatistics.reduce(into: [:]) { numbers, entry in
+                numbers[entry.text, default: [:]][entry.period] = entry.value.map { AreaValues.Number($0) }
+            })
         guard plan.hasZones || plan.grid == item.grid,
             plan.scenes.map(\.id) == item.links.map(\.title)
         else {

@@ -22,6 +22,7 @@ public struct FunctionChunks {
     /// - Parameter input: the plan of the job without its function.
     /// - Throws: `PlanError` if the job would have too many chunks.
     public init(_ input: MosaicPlan, of request: MosaicRequest, from sources: any SourceOpener) throws {
+        let input = try input.estimatingAreaStatistics(from: sources)
         plan = try input.applying(PlannedFunction(input: input, of: request), giving: [])
         self.sources = sources
     }

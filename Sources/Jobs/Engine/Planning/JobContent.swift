@@ -82,8 +82,12 @@ public struct JobContent: Codable, Sendable {
 
     /// Returns the node on whose disk a file is stored, or nil if its address means the same everywhere.
     public func provider(of address: String) -> UInt64? {
-        owners[address] ?? (Location(fileOf: address).isOnDisk ? usualOwner : nil)
+        let location = Location(fileOf: address)
+        return owners[address] ?? (location.isOnDisk && location.fileSystem != .job ? usualOwner : nil)
     }
+
+    /// Names a node for each output of another job. That only guides scheduling, since any replica serves.
+    public mutating func addProviders(_ providers: [String: UInt64]) { owners.merge(providers) { $1 } }
 
     /// The nodes on whose disks any of the files are stored.
     public var allProviders: Set<UInt64> { Set(owners.values).union(usualOwner.map { [$0] } ?? []) }
@@ -103,7 +107,7 @@ public struct JobContent: Codable, Sendable {
         for provider in owners.values { counts[provider, default: 0] += 1 }
         let usual = usualOwner ?? counts.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
         content.usualOwner = usual
-        content.owners = owners.filter { $0.value != usual }
+        content.owners = owners.filter { $0.value != usual || Location($0.key).fileSystem == .job }
         return content
     }
 

@@ -139,7 +139,7 @@ final class FieldDigests: Sendable {
         kind =
             switch tableKind {
             case .pixels: "pixels 1"
-            case .statistics: fields.isCropped ? "fields 4" : "fields 3"
+            case .statistics, .areaSums: fields.isCropped ? "fields 4" : "fields 3"
             }
         self.fields = fields
         digests = (0..<fields.count).map {

@@ -171,10 +171,27 @@ public struct JobPlanner {
             } else {
                 plan = try onOneGrid(inputs, fields, like: like, crs: requestedCRS)
             }
+            if fields != nil, plan.rules.areaValues != nil {
+                plan.rules.areaValues?.mosaic = try onOneGrid(inputs, nil, like: like, crs: requestedCRS)
+                    .areaMosaic
+            }
         }
-        let request = placed
+        try complete(&plan, for: placed, from: resolver.sources, warnings, checkRadiometry: checkRadiometry)
+        return (plan, resolver.sources)
+    }
+
+    /// Checks a plan against samples of its pixels, and adds its colour ranges and warnings.
+    private func complete(
+        _ plan: inout MosaicPlan, for request: MosaicRequest, from sources: PlanSources,
+        _ warnings: [JobWarning], checkRadiometry: Bool
+    ) throws {
         try plan.checkTime()
-        let sources = resolver.sources
+        let warnings = try warnings + plan.assignLayerMonths()
+        if plan.rules.areaValues != nil, !plan.makesTables,
+            try OutputLayer.unranged(request).contains(where: { !$0.areaStatistics.isEmpty })
+        {
+            plan = try plan.estimatingAreaStatistics(from: sources)
+        }
         // The plan fixes the colour ranges that the request leaves unspecified.
         let uses = try BandUses(request)
         let (ranges, samples) = try Self.readSamples(
@@ -196,7 +213,6 @@ public struct JobPlanner {
             request.changeWarning(for: plan.scenes),
         ].compactMap(\.self)
         plan.jobWarnings = jobWarnings.isEmpty ? nil : jobWarnings
-        return (plan, sources)
     }
 
     /// Reads the pixels for the colour ranges and for the check together, because all nodes wait meanwhile.
@@ -381,6 +397,7 @@ public struct JobPlanner {
             rules.season = SeasonStart(of: request, scenes: inputs.scenes)
         }
         rules.time = request.timeRules(for: layers)
+        if layers.contains(where: { !$0.areaStatistics.isEmpty }) { rules.areaValues = AreaValues() }
         rules.keepsOrder = !ordersPasses(layers) && layers.contains(where: \.isOverTime) ? true : nil
         return rules
     }

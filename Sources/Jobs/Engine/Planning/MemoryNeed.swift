@@ -53,7 +53,8 @@ public struct MemoryNeed: Sendable {
         let stepPixels = deepestTask.map(plan.readsBySweep) == false ? block : 0
         let graphBytes = memory.map { $0.reservedBytes + $0.workBytes + stepPixels * $0.stepBytes } ?? 0
         let perBlock =
-            block * (4 * plan.usedBands.count + 32 + results + 20 * plan.auxiliaryBands.count) + graphBytes
+            block * (4 * plan.usedBands.count + 32 + results + 20 * (plan.rules.auxiliaryLayers?.count ?? 0))
+            + graphBytes
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = layerCount * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
         let pngStrip = png && !job.makesTables ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0

@@ -56,7 +56,7 @@ extension PixelCheck {
                 Set($0.map { Double($0.value) })
             }
         }
-        guard firstBand(name)?.isClasses == true else { return nil }
+        guard let first = firstBand(name), first.isClasses == true, first.dateKind == nil else { return nil }
         let bands = plan.scenes.compactMap { $0.bands[name] }
         let values = Set(Set([0, bands.count / 2, bands.count - 1]).flatMap { numbers(of: bands[$0]) })
         return values.allSatisfy { $0 == $0.rounded() } ? values : nil

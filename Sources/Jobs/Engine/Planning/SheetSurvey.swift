@@ -32,6 +32,12 @@ public struct SheetSurvey: Sendable {
         _ submitted: MosaicRequest, _ excess: TooManyScenes, providers: SceneProviders, now: Double,
         find: SceneSearching
     ) throws {
+        guard try OutputLayer.resolve(submitted).allSatisfy(\.areaStatistics.isEmpty) else {
+            throw RequestError(
+                "the search finds \(excess.count) scenes, which is too many for an area statistic; "
+                    + "submit the "
+                    + "composite first, then take the statistic in a second job that has job:ID as its scene")
+        }
         var request = submitted
         let area = try request.searchedArea(providers).parts[0]
         let dates =

@@ -19,7 +19,8 @@ public struct Bottleneck: Codable, Equatable, Sendable {
     /// The conclusion as a sentence without a full stop.
     public let text: String
 
-    init(_ usage: JobUsage, slots: Int, files: Files) {
+    /// - Parameter preparations: what else the job did before its tasks, such as "measuring the area".
+    init(_ usage: JobUsage, slots: Int, files: Files, preparations: [String] = []) {
         let whole = usage.planningSeconds + usage.renderingSeconds + usage.assemblySeconds
         let rendering = usage.tasks > 0 ? usage.renderingSeconds : 0
         func part(_ seconds: Double) -> String {
@@ -29,8 +30,10 @@ public struct Bottleneck: Codable, Equatable, Sendable {
         if usage.planningSeconds > max(rendering, usage.assemblySeconds) {
             kind = .planning
             cause =
-                "finding and opening the scenes (\(part(usage.planningSeconds))); "
-                + "more nodes help only with many scenes that they can all read"
+                preparations.isEmpty
+                ? "finding and opening the scenes (\(part(usage.planningSeconds))); "
+                    + "more nodes help only with many scenes that they can all read"
+                : "\(preparations.joined(separator: ", ")) and planning (\(part(usage.planningSeconds)))"
         } else if usage.assemblySeconds >= rendering {
             kind = .assembly
             cause = "writing the output files (\(part(usage.assemblySeconds))); \(Self.advice(on: files))"

@@ -51,7 +51,9 @@ public struct JobEstimate: Codable, Equatable, Sendable {
         }
         bytesToRead = Int(min(read, 0x1p60))
         bytesDecoded = Int(min(decoded, 0x1p60))
-        let remainingCosts = job.parts.flatMap { part in
+        // A stage that cannot be planned fails the job when it starts.
+        let stages = plan.pendingStages.compactMap { try? job.with(plan.stage($0)) }
+        let remainingCosts = (stages + job.parts).flatMap { part in
             zip(TaskEstimate.all(of: part), part.keys).filter { !finished.contains($0.1) }.map(\.0.cost)
         }
         // A task with many dates can use all cores, so the number of tasks is no limit then.

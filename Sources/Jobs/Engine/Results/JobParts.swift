@@ -1,6 +1,6 @@
 import Basics
 import Blobs
-import Plans
+public import Plans
 import Requests
 
 // Splits a job into parts, groups of outputs that can be rendered and cached independently.
@@ -10,7 +10,25 @@ extension RenderPlan {
     /// reuse an output that an earlier job cached. A job is not split if its outputs share bands, a scene
     /// selection, a function or a provenance raster.
     public var parts: [RenderPlan] {
-        guard !plan.rules.provenance, plan.rules.areas?.by == nil, !plan.hasFunction else { return [self] }
+        let groups = layerGroups
+        guard groups.count > 1 else { return [self] }
+        return groups.map { layers in
+            var part = plan
+            part.layers = layers
+            return with(part)
+        }
+    }
+
+    /// Returns the job with another plan for the same request and sources.
+    public func with(_ plan: MosaicPlan) -> RenderPlan {
+        RenderPlan(request: request, plan: plan, fingerprint: fingerprint, sources: sources)
+    }
+
+    /// The outputs of each of the `parts`.
+    var layerGroups: [[OutputLayer]] {
+        guard !plan.rules.provenance, plan.rules.areas?.by == nil, !plan.hasFunction else {
+            return [plan.layers]
+        }
         var groups: [(layers: [OutputLayer], files: Set<String>)] = []
         let choices = plan.choices
         for (layer, sources) in zip(plan.layers, choices.outputs) {
@@ -21,12 +39,7 @@ extension RenderPlan {
             }
             groups = groups.filter { $0.files.isDisjoint(with: group.files) } + [group]
         }
-        guard groups.count > 1 else { return [self] }
-        return groups.map { group in
-            var part = plan
-            part.layers = group.layers
-            return RenderPlan(request: request, plan: part, fingerprint: fingerprint, sources: sources)
-        }
+        return groups.map(\.layers)
     }
 
     /// Groups the parts into rendering passes. Each part normally has its own pass, so that its files are

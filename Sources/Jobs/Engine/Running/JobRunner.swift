@@ -74,6 +74,8 @@ public final class JobRunner: Sendable {
         var facts = before ?? RunFacts()
         facts.tag = .random(in: 1...TaskCounters.maxRunTag)
         facts.isShared = isUnsplit
+        if !job.plan.pendingStages.isEmpty { try job.check(output: output, keeping: inputs, within: limits) }
+        let job = try measured(stop: stop)
         let assembler = try JobAssembler(
             job: job, store: store, limits: limits, into: output, bypassingCache: true, stop: stop)
         facts.slots = assembler.threads
@@ -92,10 +94,7 @@ public final class JobRunner: Sendable {
             if isDone { store.collect() }
         }
         try assembler.checkFolder(keeping: inputs)
-        var start = State()
-        start.progress.tasksTotal = keys.count
-        start.progress.pixelsTotal = passes.joined().flatMap(\.plan.tasks).reduce(0) { $0 + $1.window.count }
-        state.withLock { [start] in $0 = start }
+
         do {
             facts.blocksDecoded = try render(passes, cacheBytes: cacheBytes, for: assembler, tag: facts.tag) {
                 stop() || assembly.hasFailed
@@ -111,12 +110,64 @@ public final class JobRunner: Sendable {
         return summary
     }
 
+    /// Runs the stages of the job, if it has any, and returns the job with its area statistics. The progress
+    /// covers the stages and the job.
+    ///
+    /// - Throws: the error of any task that fails; `JobCancelled`.
+    public func measured(stop: @escaping @Sendable () -> Bool = { false }) throws -> RenderPlan {
+        let numbers = job.plan.pendingStages
+        let tasks =
+            try numbers.flatMap { try job.plan.stage($0).tasks }
+            + repeatElement(job.plan.tasks, count: isUnsplit ? 1 : job.layerGroups.count).joined()
+        var start = State()
+        start.progress.tasksTotal = tasks.count
+        start.progress.pixelsTotal = tasks.reduce(0) { $0 + $1.window.count }
+        state.withLock { [start] in $0 = start }
+        guard !numbers.isEmpty else { return job }
+        var plan = job.plan
+        for number in numbers { plan.record(try measure(job.with(plan.stage(number)), stop: stop)) }
+        return job.with(plan)
+    }
+
+    private func measure(_ stage: RenderPlan, stop: @escaping @Sendable () -> Bool) throws
+        -> AreaValues.Numbers
+    {
+        for key in stage.keys { store.pin(key) }
+        defer {
+            for key in state.withLock({ exchange(&$0.partialBlobs, with: []) }) { store.forget(key) }
+            for key in stage.keys { store.unpin(key) }
+        }
+        let need = stage.memoryNeed
+        let cacheBytes = need.maxCacheBytes(within: limits, threads: try need.threads(within: limits))
+        var periods: [RenderedPart] = []
+        _ = try render([[stage]], need: need, cacheBytes: cacheBytes, tag: 0, stop: stop) { _, results in
+            periods = (0..<stage.plan.mosaicCount).map { mosaic in
+                RenderedPart(mosaic: mosaic, of: stage, in: store) { results[stage.keys[$0]] }
+            }
+        }
+        return try StageResult.numbers(of: stage.plan, from: periods)
+    }
+
     /// Renders pass after pass; meanwhile the COGs of the parts that are done are written.
     ///
     /// - Returns: the number of source blocks that were decoded.
     func render(
         _ passes: [[RenderPlan]], cacheBytes: Int, for assembler: JobAssembler, tag: UInt32,
         stop: @escaping @Sendable () -> Bool
+    ) throws -> Int {
+        try render(passes, need: assembler.need, cacheBytes: cacheBytes, tag: tag, stop: stop) {
+            number, results in
+            for part in passes[number] {
+                try assembler.add(part, results: part.keys.compactMap { results[$0] })
+            }
+            if number < passes.count - 1 { assembler.phase.beginCogs() }
+        }
+    }
+
+    /// - Parameter take: gets the number and the results of each pass.
+    private func render(
+        _ passes: [[RenderPlan]], need: MemoryNeed, cacheBytes: Int, tag: UInt32,
+        stop: @escaping @Sendable () -> Bool, take: (Int, [ContentHash: StoredTask]) throws -> Void
     ) throws -> Int {
         let readers = passes.map { parts in
             parts.map {
@@ -132,11 +183,11 @@ public final class JobRunner: Sendable {
         ) { file, window in
             readers.joined().contains { $0.files.contains(file) && $0.tasks.mayRead(file, in: window) }
         }
-        let threads = assembler.threads
+        let threads = try need.threads(within: limits)
         for (number, parts) in passes.enumerated() {
             let pool = TaskPool(threads: threads, store: store, givesWay: false)
             let resources = pool.resources(
-                seriesBytes: assembler.need.seriesBytes(within: limits, threads: threads))
+                seriesBytes: need.seriesBytes(within: limits, threads: threads))
             let opened = zip(parts, readers[number]).map { part, reader in
                 let local = OpenJob.LocalRun(
                     cache: cache, openTasks: reader.tasks,
@@ -145,14 +196,14 @@ public final class JobRunner: Sendable {
                         let pixels = Int(fraction * Double(part.plan.tasks[task].window.count))
                         state.withLock { $0.pixelsInProgress[task] = pixels }
                     })
-                return OpenJob(part, local, resources: resources, runTag: tag, functions: functions)
+                return OpenJob(
+                    part, local, resources: resources, runTag: tag,
+                    functions: part.plan.isStage ? nil : functions)
             }
             try render(opened, on: pool, queueing: 4 * threads + 8, stop: stop)
             let files = opened.reduce(0) { $0 + $1.filesOpened.load(ordering: .relaxed) }
             state.withLock { $0.progress.filesOpened += files }
-            let results = state.withLock { exchange(&$0.results, with: [:]) }
-            for part in parts { try assembler.add(part, results: part.keys.compactMap { results[$0] }) }
-            if number < passes.count - 1 { assembler.phase.beginCogs() }
+            try take(number, state.withLock { exchange(&$0.results, with: [:]) })
         }
         return cache.decoded
     }
@@ -164,7 +215,7 @@ public final class JobRunner: Sendable {
             // A worker that takes longer is waiting for a silent server.
             _ = state.wait(atMost: .seconds(1)) { $0.pendingTasks == 0 ? true : nil }
         }
-        for number in job.plan.tasks.indices {
+        for number in parts[0].job.plan.tasks.indices {
             for part in parts {
                 try wait(forFewerThan: limit, stop: stop)
                 state.withLock { $0.pendingTasks += 1 }
@@ -216,7 +267,7 @@ public final class JobRunner: Sendable {
             result?.facts.seconds = seconds
         case .unreadable(let errors, let partial):
             if let partial { state.withLock { $0.partialBlobs.append(partial.key) } }
-            guard let partial, job.request.allowsGaps else { throw errors[0] }
+            guard let partial, job.request.allowsGaps, !part.plan.isStage else { throw errors[0] }
             result = try StoredTask(partial, ofTask: number, of: part, in: store)
             result?.facts.failures = errors.map(\.description)
         case .failed(let reason): throw RasterError(reason)

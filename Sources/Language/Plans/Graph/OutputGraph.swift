@@ -69,6 +69,15 @@ public struct OutputGraph: Sendable {
         selectLonePercentiles()
     }
 
+    /// Replaces the area statistics by their values in a period. The nodes keep their numbers, so that
+    /// periods can share time steps.
+    mutating func bind(_ values: AreaValues?, in period: String?) {
+        for (number, node) in nodes.enumerated() {
+            guard case .apply(.area(let text)) = node.operation else { continue }
+            nodes[number].operation = .apply(.constant(values?.constant(text, in: period) ?? .nan))
+        }
+    }
+
     /// The names of the static raster layers that the graph reads.
     public var auxiliaryLayers: [String] {
         nodes.compactMap { if case .apply(.layer(let name)) = $0.operation { name } else { nil } }

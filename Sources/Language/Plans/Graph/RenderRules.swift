@@ -38,11 +38,16 @@ public struct RenderRules: Codable, Hashable, Sendable {
     public var season: SeasonStart?
     /// The optional columns and grouping of a zonal statistics table.
     public var areas: AreaRules?
+    /// Is nil unless a formula has an area statistic.
+    public var areaValues: AreaValues?
+    /// The month of each period, if a layer has a raster for each month. A job without periods has the period
+    /// "".
+    var layerMonths: [String: Int]?
 
     enum CodingKeys: String, CodingKey, CaseIterable {
         case select, mask, maskBuffer, clamp, resampling, averaging, clip, provenance, guide, condition, time
         case auxiliaryLayers = "layers"
-        case ownBands, keepsOrder, loneBands, maskBands, models, season, areas
+        case ownBands, keepsOrder, loneBands, maskBands, models, season, areas, areaValues, layerMonths
     }
 
     public init(

@@ -101,18 +101,21 @@ private struct StoredFields {
 }
 
 extension StoredFields: Codable {
-    private enum CodingKeys: String, CodingKey { case listsPixels }
+    private enum CodingKeys: String, CodingKey { case listsPixels, sumsArea }
 
     init(from decoder: any Decoder) throws {
         let keys = try decoder.container(keyedBy: CodingKeys.self)
         outlines = try FieldOutlines(from: decoder)
-        kind = try keys.decodeIfPresent(Bool.self, forKey: .listsPixels) == true ? .pixels : .statistics
+        kind =
+            try keys.decodeIfPresent(Bool.self, forKey: .listsPixels) == true
+            ? .pixels : keys.contains(.sumsArea) ? .areaSums : .statistics
     }
 
     func encode(to encoder: any Encoder) throws {
         try outlines.encode(to: encoder)
         var keys = encoder.container(keyedBy: CodingKeys.self)
         if kind == .pixels { try keys.encode(true, forKey: .listsPixels) }
+        if kind == .areaSums { try keys.encode(true, forKey: .sumsArea) }
     }
 }
 

@@ -21,8 +21,12 @@ extension MosaicPlan {
                 ?? scenes.compactMap { $0.bands[source.name] }
             let units = Set(bands.compactMap(\.unit))
             layers[index].bandUnit = units.count == 1 ? units.first : nil
-            if source.isExact, bands.contains(where: { $0.isClasses == true }) {
+            guard source.isExact, let coded = bands.first(where: { $0.isClasses == true }) else { continue }
+            if let kind = coded.dateKind {
+                layers[index].kind = kind
+            } else {
                 layers[index].isClasses = true
+                if bands.allSatisfy({ $0.classes == coded.classes }) { layers[index].classes = coded.classes }
             }
         }
     }

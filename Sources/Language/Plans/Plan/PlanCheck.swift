@@ -51,7 +51,7 @@ extension MosaicPlan {
         let models = rules.models ?? [:]
         guard models.values.allSatisfy(\.signature.isValid),
             Set(models.keys) == Set((request.models ?? [:]).keys),
-            rules.areas == AreaRules(of: request)
+            rules.areas == (isStage ? nil : AreaRules(of: request))
         else { throw PlanError("the plan's models or columns differ from those of its request") }
         // Plans of 0.4.0 do not list stored bands that are named like a date variable, such as `month`.
         let request = request.resolved(
@@ -61,10 +61,14 @@ extension MosaicPlan {
         // The planner chooses the colour ranges that the request does not set.
         let ranges = Dictionary(layers.map { ($0.name, $0.range) }) { first, _ in first }
         var outputs = try RequestedOutputs(request)
-        outputs.areAllOverTime = layers.allSatisfy(\.isOverTime)
+        outputs.areAllOverTime = !isStage && layers.allSatisfy(\.isOverTime)
+        var expected = try outputs.layers(ranges: ranges).map(\.layer)
+        if isStage, let stage = layers.first?.measuredStatistics.first?.stage {
+            expected = OutputLayer.operands(of: expected, inStage: stage)
+        }
         // Older plans lack index-specific colour maps, so compare the `basic` outputs, which have no display
         // metadata.
-        guard try outputs.layers(ranges: ranges).map(\.layer.basic) == layers.map(\.basic) else {
+        guard expected.map(\.basic) == layers.map(\.basic) else {
             throw PlanError("the plan's indices differ from those of its request")
         }
         guard try GuideIndex(of: request) == rules.guide else {
@@ -98,7 +102,7 @@ extension MosaicPlan {
         for (name, band) in rules.auxiliaryLayers ?? [:] { try Self.check(band, of: "layer \(name)") }
         let periods = try MosaicPeriod.all(
             of: scenes, request.timeRules, layers: layers, isTable: makesTables)
-        guard request.makesTables == makesTables,
+        guard request.makesTables == makesTables || isStage,
             fields(inZone: nil).map({ $0.columns == grid.columns && $0.rows == grid.rows }) ?? true
         else { throw PlanError("the plan's fields do not match its request and grid") }
         guard hasTasksFor(periods) else {
@@ -140,7 +144,7 @@ extension MosaicPlan {
             band.nodata.gaps?.values.count ?? 0 <= 4 * BandFacts.maxNodata,
             (band.parts ?? []).allSatisfy({ $0.parts == nil && $0.grid.crs == band.grid.crs })
         else { throw PlanError("\(subject()) has an invalid band") }
-        for part in band.parts ?? [] { try check(part, of: subject()) }
+        for part in (band.parts ?? []) + (band.months ?? [:]).values { try check(part, of: subject()) }
     }
 
     private static func check(_ grid: Grid, _ what: @autoclosure () -> String) throws {

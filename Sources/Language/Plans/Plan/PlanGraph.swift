@@ -69,7 +69,8 @@ public struct PlanGraph: Sendable {
             let count = isWarped ? scenes.count { $0.row.scopes.contains(scope) } : task.scenes.count
             return (scope, TaskDepth.stripRows(scenes: plan.hasStrips(layer) && !hasStepStrips ? count : 0))
         }
-        let graph = OutputGraph(plan.layers, plan.rules, choices, views: views)
+        var graph = OutputGraph(plan.layers, plan.rules, choices, views: views)
+        graph.bind(plan.rules.areaValues, in: task.period)
         guard plan.rules.time?.steps != nil else {
             return TaskGraph(graph, scenes: scenes.filter { isRead($0.number) }, shortcuts)
         }

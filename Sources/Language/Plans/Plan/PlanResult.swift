@@ -1,8 +1,7 @@
 /// What a plan produces, and how the values in it are computed (Plans.md).
 ///
-/// A job of several stages has one plan for each. A stage that reads the rasters of an earlier one gets a
-/// case of `Computation` that names them, so that it can produce rasters and tables alike. The numbers of an
-/// earlier table need no case, because they become constants in the formulas of the next plan.
+/// A job with area statistics has one plan for each stage. The numbers of a stage become constants in the
+/// formulas of the next plan.
 public enum PlanResult: Hashable, Sendable {
     /// One raster for each output of each mosaic.
     case rasters(Computation)

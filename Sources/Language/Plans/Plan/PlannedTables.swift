@@ -7,6 +7,8 @@ public struct PlannedTables: Hashable, Sendable {
         case statistics
         /// There is one table, with a row for each pixel of each field.
         case pixels
+        /// The only field is the whole area, and the result is the area statistics of another plan.
+        case areaSums
     }
 
     public let kind: Kind

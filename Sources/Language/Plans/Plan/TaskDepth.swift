@@ -32,7 +32,8 @@ extension MosaicPlan {
     /// Returns the blocks that a task reads, row by row. Zonal statistics read only the parts under their
     /// polygons.
     public func blocks(of task: MosaicTask) -> [PixelWindow] {
-        fields(of: task).map { task.window.blocks.flatMap($0.windows(in:)) } ?? task.window.blocks
+        (isStage ? nil : fields(of: task)).map { task.window.blocks.flatMap($0.windows(in:)) }
+            ?? task.window.blocks
     }
 
     /// Returns the fields on the grid of a task, or nil for a mosaic.

@@ -31,11 +31,13 @@ extension MosaicPlan {
         describeRules(&bytes)
         bytes.append(layers.count)
         for layer in layers { describe(layer, &bytes) }
+        describeAreaStatistics(in: task.period, &bytes)
         bytes.append(task.scenes.count)
         let bands = usedBands
         let isDated = isOverTime || usesDates || task.period != nil || readsSheets
         if case .overview(_, let sheets) = result { bytes.append("overview of \(sheets.digest)") }
         if let period = task.period { bytes.append("period \(period)") }
+        if let month = layerMonth(of: task) { bytes.append("layers of month \(month)") }
         for number in numbers {
             describe(scenes[number], bands, &bytes)
             if isDated || scenes[number].bands.values.contains(where: { $0.tiling != nil }) {
@@ -51,6 +53,14 @@ extension MosaicPlan {
         if graph.isSelective(task) { bytes.append("outputs of their own dates") }
         if TaskDepth.isDeep(task.scenes), graph.hasStepStrips(task) { bytes.append("strips of steps") }
         return bytes
+    }
+
+    private func describeAreaStatistics(in period: String?, _ bytes: inout CanonicalBytes) {
+        guard let values = rules.areaValues else { return }
+        for statistic in layers.flatMap(\.areaStatistics) {
+            bytes.append("\(statistic.text) = \(values.constant(statistic.text, in: period))")
+        }
+        if isStage { bytes.append("sums of the area") }
     }
 
     /// Appends which of a task's scenes share a satellite pass, and so count once where they overlap.
@@ -170,7 +180,8 @@ extension MosaicPlan {
     }
 
     private func describe(_ band: Band, _ bytes: inout CanonicalBytes) {
-        bytes.append(band.file.address)
+        // The version of a job's output is its checksum, so equal results of two jobs give equal keys.
+        bytes.append(Location(band.file.address).fileSystem == .job ? "a result" : band.file.address)
         bytes.append(band.file.size)
         bytes.append(band.file.version)
         bytes.append(band.number)
@@ -198,6 +209,10 @@ extension MosaicPlan {
         if band.nodata.assumesFill { bytes.append("without the usual fill") }
         if let isClasses = band.isClasses { bytes.append(isClasses ? "classes" : "measurements") }
         if let tiling = band.tiling { bytes.append(tiling) }
+        for (month, raster) in (band.months ?? [:]).sorted(by: { $0.key < $1.key }) {
+            bytes.append("in month \(month)")
+            describe(raster, &bytes)
+        }
         for part in band.parts ?? [] {
             bytes.append("and the mask")
             describe(part, &bytes)
@@ -222,9 +237,11 @@ extension MosaicPlan {
             + (rules.models?.values.map(\.source).filter(PlannedModel.isAddress).sorted() ?? [])
     }
 
-    /// The band of each auxiliary layer, sorted by the layers' names.
+    /// The bands of the auxiliary layers, sorted by the layers' names and by month.
     public var auxiliaryBands: [Band] {
-        (rules.auxiliaryLayers ?? [:]).sorted { $0.key < $1.key }.map(\.value)
+        (rules.auxiliaryLayers ?? [:]).sorted { $0.key < $1.key }.flatMap { _, band in
+            band.months?.sorted { $0.key < $1.key }.map(\.value) ?? [band]
+        }
     }
 
     /// The bands that the layers use, the condition, and the index that chooses between scenes, sorted.

@@ -4,7 +4,7 @@ import Basics
 
 extension Band: Codable {
     private enum CodingKeys: String, CodingKey {
-        case file, number, grid, sample, radiometry, isClasses, unit, parts, chunks, tiling
+        case file, number, grid, sample, radiometry, isClasses, unit, parts, chunks, tiling, classes, months
         case halvings, coarser, nodata, gaps, assumesFill, zero, companions, flags, coding, maskNumbers
         case isRawQualityBand = "isMask"
     }
@@ -27,6 +27,8 @@ extension Band: Codable {
         isClasses = try optional(.isClasses)
         isRawQualityBand = try optional(.isRawQualityBand)
         unit = try optional(.unit)
+        classes = try optional(.classes)
+        months = try optional(.months)
         parts = try optional(.parts)
         chunks = try optional(.chunks)
         tiling = try optional(.tiling)
@@ -50,6 +52,8 @@ extension Band: Codable {
         try fields.encodeIfPresent(isClasses, forKey: .isClasses)
         try fields.encodeIfPresent(isRawQualityBand, forKey: .isRawQualityBand)
         try fields.encodeIfPresent(unit, forKey: .unit)
+        try fields.encodeIfPresent(classes, forKey: .classes)
+        try fields.encodeIfPresent(months, forKey: .months)
         try fields.encodeIfPresent(parts, forKey: .parts)
         try fields.encodeIfPresent(chunks, forKey: .chunks)
         try fields.encodeIfPresent(tiling, forKey: .tiling)

@@ -75,6 +75,10 @@ public struct Band: Hashable, Sendable {
     /// Is true for class codes, which are never interpolated, and false for an integer layer of known
     /// measurements.
     public var isClasses: Bool?
+    /// The names of the classes, if an earlier job has recorded them.
+    public var classes: [OutputClass]?
+    /// For a layer that is a `month-of-year` series, the raster of each month from 1 to 12.
+    public var months: [Int: Band]?
     /// Is true for a quality band whose raw values a formula reads.
     public var isRawQualityBand: Bool?
     public var unit: String?

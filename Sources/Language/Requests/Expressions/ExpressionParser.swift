@@ -1,42 +1,5 @@
 import Basics
 
-/// A parsed formula in postfix order, with the named expressions that it refers to inlined.
-struct ParsedExpression {
-    var terms: [ExpressionTerm] = []
-    /// Whether it uses NDSI, so that snow must not be masked.
-    var showsSnow = false
-    /// The definitions that it refers to, directly or indirectly: `x = nir - red`.
-    var definitions: [String] = []
-    /// The band codes, index names and unknown identifiers in it, which scenes may store as bands.
-    var bandIdentifiers: Set<String> = []
-    /// The earlier expressions that are shadowed by a band of the same name.
-    var shadowed: Set<String> = []
-    /// Whether it calls a model whose argument list has yet to be read from its file.
-    var hasUnresolvedArguments = false
-    /// Warnings about its calls of models.
-    var warnings: Set<String> = []
-    /// The models whose arguments are recomputed as the columns of their training table were.
-    var columnModels: Set<String> = []
-    /// The model features that it computes, although the request does not define them.
-    var derivedFeatures: Set<String> = []
-}
-
-/// What an expression may name besides bands, built-in indices and dates.
-struct ExpressionScope {
-    var layers: [String] = []
-    var models: [String] = []
-    /// The known bands and models. If it is nil, only common band names are accepted.
-    var formulaNames: FormulaNames?
-    var expressions: [String: (text: String, parsed: ParsedExpression)] = [:]
-    /// The request's custom indices. Each is computed per scene, and is a single operand in other formulas.
-    var indices: [String: (text: String, parsed: ParsedExpression)] = [:]
-    var months: MonthSet?
-    /// The model whose formulas take precedence if several define a name.
-    var model: String?
-    /// The model formulas that are being expanded, to detect recursion.
-    var expanding: [String] = []
-}
-
 /// Turns the text of a formula into terms, by recursive descent:
 ///
 ///     expression  = disjunction { "where" disjunction }
@@ -89,12 +52,16 @@ struct ExpressionParser {
     /// The operations of custom indices, beyond the one term that each counts as.
     private var inlinedOperations = 0
     /// The number of statistic calls that enclose the current position.
-    private(set) var statisticDepth = 0
+    var statisticDepth = 0
+    /// Whether a name outside a statistic over time means its composite, as it does in a formula with an area
+    /// statistic.
+    let namesAreComposites: Bool
     var parsed = ParsedExpression()
     private var defined: Set<String> = []
     private var operandTypes: [OperandType] = []
 
-    private init(_ text: String, in scope: ExpressionScope) throws {
+    private init(_ text: String, in scope: ExpressionScope, namesAreComposites: Bool = false) throws {
+        self.namesAreComposites = namesAreComposites
         scanner = try ExpressionScanner(text)
         self.scope = scope
     }
@@ -106,6 +73,10 @@ struct ExpressionParser {
     {
         var parser = try ExpressionParser(text, in: scope)
         try parser.expression()
+        if !parser.parsed.terms.areaStatistics.isEmpty {
+            parser = try ExpressionParser(text, in: scope, namesAreComposites: true)
+            try parser.expression()
+        }
         guard parser.scanner.peek() == nil else {
             throw parser.scanner.unexpected("an operator (+ - * / ^) or the end")
         }
@@ -113,28 +84,30 @@ struct ExpressionParser {
         return parser.parsed
     }
 
-    private func checkOutput() throws {
-        if let position = operandTypes[0].bracketPosition {
+    /// Checks that the last operand could be an output.
+    func checkIsOneValuePerPixel() throws {
+        if let position = operandTypes.last?.bracketPosition {
             throw scanner.failure(
                 "a period in brackets is only valid inside a statistic, such as median(ndvi[2024])",
                 at: position)
         }
-        if let position = operandTypes[0].windowPosition {
+        if let position = operandTypes.last?.windowPosition {
             throw scanner.failure(
                 "lag() and moving() return a time series; wrap the call in a statistic, such as "
                     + "max(moving(ndvi, 3))",
                 at: position)
         }
-        if let position = operandTypes[0].seriesPosition, parsed.terms.hasStatistic {
+        if let position = operandTypes.last?.seriesPosition, parsed.terms.hasStatistic {
             throw scanner.failure(
                 "this term has one value per date, but is combined with a statistic over all dates; wrap it "
                     + "in a statistic too, such as latest(ndvi) - mean(ndvi)",
                 at: position)
         }
-        let hasInput = parsed.terms.contains { term in
-            if case .operation(.constant) = term { false } else { term.operands == 0 }
-        }
-        guard hasInput else {
+    }
+
+    private func checkOutput() throws {
+        try checkIsOneValuePerPixel()
+        guard parsed.terms.hasInput else {
             throw RequestError(
                 "expression \(RequestError.quoted(scanner.text)) uses no band; name at least one")
         }
@@ -244,7 +217,11 @@ struct ExpressionParser {
             return try scanner.expect(")")
         }
         let start = scanner.position
-        if let written = try scanner.quotedName() { return try quoted(written, at: start) }
+        let firstTerm = parsed.terms.count
+        if let written = try scanner.quotedName() {
+            try quoted(written, at: start)
+            return try composite(from: firstTerm, at: start)
+        }
         if let number = try scanner.number() {
             var ahead = scanner
             if let word = ahead.word(), word.contains("_"), ahead.position == scanner.position + word.count {
@@ -256,18 +233,36 @@ struct ExpressionParser {
         }
         guard let word = scanner.word() else { throw scanner.unexpected("a band, a number or (") }
         if scanner.peek() == UInt8(ascii: ".") { throw scanner.unexpected("an operator") }
-        try scanner.take("(") ? call(word, at: start) : name(word, at: start)
+        guard !scanner.take("(") else { return try call(word, at: start) }
+        try name(word, at: start)
+        try composite(from: firstTerm, at: start)
+    }
+
+    /// Replaces the time series that a name has given by its composite, if the formula asks for that.
+    private mutating func composite(from firstTerm: Int, at start: Int) throws {
+        guard namesAreComposites, statisticDepth == 0, let type = operandTypes.last,
+            type.seriesPosition != nil,
+            type.bracketPosition ?? type.windowPosition == nil,
+            !Array(parsed.terms[firstTerm...]).hasStatistic,
+            scanner.peek() != UInt8(ascii: "[")
+        else { return }
+        try emit(.output(takeOperand(from: firstTerm)), at: start)
     }
 
     private mutating func call(_ word: String, at start: Int) throws {
         let name = word.lowercased()
         if scope.models.contains(name) { return try model(name, at: start) }
+        if let kind = AreaStatistic.Kind.allCases.first(where: { $0.functionName == name }) {
+            return try area(kind, at: start)
+        }
         if name == "probability" { return try probability(at: start) }
         if name == "lag" || name == "moving" { return try window(name, at: start) }
         let function = Self.functions[name]
         let statistic = Statistic.named(name).flatMap { $0.isFunction ? SelectionRule($0) : nil }
         guard function != nil || statistic != nil else {
-            let known = Self.functionNames.union(scope.models).sorted()
+            let known = Self.functionNames.union(
+                scope.models + AreaStatistic.Kind.allCases.map(\.functionName)
+            ).sorted()
             throw scanner.failure(
                 "unknown function \(RequestError.quoted(word)); "
                     + (SyntaxHints.remedy(forFunction: name) ?? Self.suggestion(
@@ -375,6 +370,7 @@ struct ExpressionParser {
 
     /// Inlines a named expression or index.
     mutating func emit(_ earlier: ParsedExpression, defined definition: String, at start: Int) throws {
+        try refuseInStatistic(earlier.terms, at: start)
         for term in earlier.terms { try emit(term, at: start) }
         parsed.showsSnow = parsed.showsSnow || earlier.showsSnow
         parsed.bandIdentifiers.formUnion(earlier.bandIdentifiers)
@@ -428,10 +424,12 @@ struct ExpressionParser {
 
     private mutating func emit(_ step: IndexOperation) throws { try emit(.operation(step), at: 0) }
 
-    /// Removes the last number, which selected a model's result and is not an argument.
-    mutating func dropNumber() {
-        parsed.terms.removeLast()
+    /// Removes the last operand, which begins at this index, and returns its terms.
+    @discardableResult
+    mutating func takeOperand(from firstTerm: Int) -> [ExpressionTerm] {
+        defer { parsed.terms.removeSubrange(firstTerm...) }
         operandTypes.removeLast()
+        return Array(parsed.terms[firstTerm...])
     }
 
     mutating func emit(_ term: ExpressionTerm, at position: Int) throws {
@@ -444,7 +442,7 @@ struct ExpressionParser {
         case .input: resultType.seriesPosition = position
         case .along: resultType.windowPosition = position
         case .during: resultType.bracketPosition = position
-        case .statistic, .output: resultType = OperandType()
+        case .statistic, .output, .area: resultType = OperandType()
         case .operation(let step):
             resultType.seriesPosition = step.isDate ? position : resultType.seriesPosition
         }
@@ -454,6 +452,7 @@ struct ExpressionParser {
         // The arguments of a model are all on the stack at once.
         let argumentSlots = scope.models.isEmpty ? 0 : ModelSignature.maxArguments
         if case .output(let terms, _) = term { inlinedOperations += terms.count }
+        if case .area = term { inlinedOperations += term.size }
         guard operandTypes.count <= ExpressionScanner.maxDepth + argumentSlots else { throw scanner.tooDeep }
         if case .input(.program(let program)) = term,
             scope.indices.values.contains(where: { $0.parsed.terms == [term] })

@@ -16,12 +16,26 @@ enum ExpressionTerm: Hashable, Sendable {
     /// it.
     case output([ExpressionTerm], TrainingColumn = TrainingColumn())
 
+    /// A statistic of the whole area, with the terms of its argument.
+    case area(AreaStatistic, [ExpressionTerm], canMaskSnow: Bool)
+
+    /// The terms that this one encloses.
+    var innerTerms: [ExpressionTerm] {
+        switch self {
+        case .output(let terms, _), .area(_, let terms, _): terms
+        case .operation, .input, .statistic, .during, .along: []
+        }
+    }
+
+    /// The number of terms, with all enclosed ones.
+    var size: Int { innerTerms.reduce(1) { $0 + $1.size } }
+
     static func band(_ name: String) -> ExpressionTerm { .input(.reflectance([name])) }
 
     var operands: Int {
         switch self {
         case .operation(let operation): operation.operands
-        case .input, .output: 0
+        case .input, .output, .area: 0
         case .statistic(let rule, _): rule.statistic.arguments
         case .during, .along: 1
         }
@@ -29,9 +43,31 @@ enum ExpressionTerm: Hashable, Sendable {
 }
 
 extension [ExpressionTerm] {
-    var hasStatistic: Bool { hasOutput || contains { if case .statistic = $0 { true } else { false } } }
+    var hasStatistic: Bool { contains { if case .statistic = $0 { true } else { !$0.innerTerms.isEmpty } } }
 
-    var hasOutput: Bool { contains { if case .output = $0 { true } else { false } } }
+    /// Whether the `select` method composites a part of the terms.
+    var hasOutput: Bool {
+        contains { term in
+            guard case .area(_, let terms, _) = term else { return !term.innerTerms.isEmpty }
+            return terms.hasOutput || !terms.hasStatistic && !terms.isOfLayers
+        }
+    }
+
+    /// Whether the terms read nothing but layers and numbers.
+    var isOfLayers: Bool { allSatisfy { if case .operation(let step) = $0 { !step.isDate } else { false } } }
+
+    /// The terms and all that they enclose.
+    var withInnerTerms: [ExpressionTerm] { flatMap { [$0] + $0.innerTerms.withInnerTerms } }
+
+    /// Whether the terms read anything but numbers.
+    var hasInput: Bool { contains { if case .operation(.constant) = $0 { false } else { $0.operands == 0 } } }
+
+    /// The area statistics that no other one encloses.
+    var areaStatistics: [AreaStatistic] {
+        flatMap {
+            if case .area(let statistic, _, _) = $0 { [statistic] } else { $0.innerTerms.areaStatistics }
+        }
+    }
 
     var brackets: [DateRange] { compactMap { if case .during(let dates) = $0 { dates } else { nil } } }
 
@@ -44,7 +80,7 @@ extension [ExpressionTerm] {
             switch term {
             case .output: return true
             case .statistic where isUnbracketed: return true
-            case .statistic, .during: stack.append(false)
+            case .statistic, .during, .area: stack.append(false)
             case .input: stack.append(true)
             case .operation, .along: stack.append(isUnbracketed)
             }
@@ -56,9 +92,7 @@ extension [ExpressionTerm] {
     var inputs: [IndexFormula] {
         var seen: Set<IndexFormula> = []
         return flatMap { term -> [IndexFormula] in
-            if case .output(let terms, _) = term { return terms.inputs }
-            if case .input(let formula) = term { return [formula] }
-            return []
+            if case .input(let formula) = term { [formula] } else { term.innerTerms.inputs }
         }.filter { seen.insert($0).inserted }
     }
 
@@ -120,7 +154,7 @@ extension [ExpressionTerm] {
                     guard case .difference(let a, let b) = step else { return step }
                     return .difference(bandIndex(program.bands[a]), bandIndex(program.bands[b]))
                 }
-            case .input(.overTime), .statistic, .during, .along, .output:
+            case .input(.overTime), .statistic, .during, .along, .output, .area:
                 preconditionFailure("\(term) in one scene")
             }
         }

@@ -124,7 +124,20 @@ public struct TimeFormula: Codable, Hashable, Sendable {
         package let node: Int
     }
 
+    /// An area statistic, and the node of its argument. No result depends on that node.
+    package struct AreaPart: Codable, Hashable, Sendable {
+        package let statistic: AreaStatistic
+        package let operand: Int
+
+        package init(_ statistic: AreaStatistic, operand: Int) {
+            self.statistic = statistic
+            self.operand = operand
+        }
+    }
+
     package var nodes: [GraphNode] = []
+    /// Is nil without area statistics.
+    package var areas: [AreaPart]?
     /// The nodes that give the output: one, or red, green and blue.
     public package(set) var results: [Int] = []
     public internal(set) var statistics: [Part] = []

@@ -18,6 +18,8 @@ public enum IndexOperation: Codable, Hashable, Sendable {
     /// Calls a trained model. A classifier's result 0 is the class, and the others are class probabilities.
     case model(String, arguments: Int, result: Int)
     case constant(Float)
+    /// Pushes the value of the area statistic with this text. The graph of a task has a constant instead.
+    case area(String)
     case add, subtract, multiply
     /// NaN where the divisor is 0.
     case divide
@@ -39,7 +41,7 @@ public enum IndexOperation: Codable, Hashable, Sendable {
     /// The number of values that the operation pops from the stack. It always pushes one.
     public var operands: Int {
         switch self {
-        case .band, .difference, .layer, .day, .year, .month, .seasonDay, .cover, .constant: 0
+        case .band, .difference, .layer, .day, .year, .month, .seasonDay, .cover, .constant, .area: 0
         case .model(_, let arguments, _): arguments
         case .negate, .absolute, .squareRoot, .log, .log10, .exp, .not: 1
         case .choose: 3

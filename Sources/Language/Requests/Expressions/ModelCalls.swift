@@ -26,7 +26,7 @@ extension ExpressionParser {
                         + (signature == nil ? "" : " from 1 to \(count)") + ", such as \(name)(…, 1)",
                     at: start)
             }
-            dropNumber()
+            takeOperand(from: parsed.terms.count - 1)
             result = number - 1
         }
         if written.isEmpty { written = try listedArguments(of: name, at: start) }

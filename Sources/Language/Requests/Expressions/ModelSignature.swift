@@ -1,25 +1,5 @@
 import Basics
 
-/// A class that a classifier can assign to a pixel, with its integer code and optional label.
-public struct OutputClass: Codable, Hashable, Sendable {
-    /// The number of classes is limited by the 8-bit palette.
-    public static let maxCount = 255
-    /// The integers that float32 represents exactly.
-    public static let values = -(1 << 24)...1 << 24
-
-    public let value: Int
-    /// The label, if the model has one.
-    public let name: String?
-
-    public init(value: Int, name: String?) {
-        self.value = value
-        self.name = name.map { String($0.prefix(200).filter(\.isPrintable)) }
-    }
-
-    /// The text for legends: `2 maize`.
-    public var title: String { "\(value)" + (name.map { " " + $0 } ?? "") }
-}
-
 /// The inputs, outputs and cost of a trained model (Models.md).
 public struct ModelSignature: Codable, Hashable, Sendable {
     /// The maximum number of input features.

@@ -41,7 +41,15 @@ public enum OutputKind: String, Codable, Sendable {
     }
 
     /// Whether the values are dates, which must not be averaged.
-    package var isDate: Bool { [.day, .year, .month, .seasonDay].contains(self) }
+    package var isDate: Bool { Self.dates.contains(self) }
+
+    private static let dates: [OutputKind] = [.day, .year, .month, .seasonDay]
+
+    /// Returns nil unless the unit is one that Arbutus gives to dates.
+    public init?(datesIn unit: String?) {
+        guard let kind = Self.dates.first(where: { $0.unit == unit }) else { return nil }
+        self = kind
+    }
 
     /// Whether its values lie around 0, and their sign matters.
     public var isSigned: Bool { [.difference, .days, .years, .score, .slope].contains(self) }
@@ -68,7 +76,7 @@ extension ValueMeaning {
 
     /// - Parameter input: what a band or an index means.
     init(
-        of terms: [ExpressionTerm], models: [String: ModelSignature] = [:],
+        of terms: [ExpressionTerm], models: [String: ModelSignature] = [:], select: SelectionRule = .first,
         input: (IndexFormula) -> ValueMeaning
     ) {
         var stack: [ValueMeaning] = []
@@ -80,7 +88,13 @@ extension ValueMeaning {
             case .during: stack.append(operands[0])
             case .along(let window):
                 stack.append(window.length == 1 ? operands[0] : operands[0].reduced(by: .mean))
-            case .output: stack.append(ValueMeaning())
+            case .output(let inner, _):
+                let meaning = ValueMeaning(of: inner, models: models, select: select, input: input)
+                stack.append(inner.hasStatistic ? meaning : meaning.reduced(by: select))
+            case .area(let statistic, let inner, _):
+                stack.append(
+                    ValueMeaning(of: inner, models: models, select: select, input: input).reduced(
+                        over: statistic.kind))
             case .operation(.model(let name, _, let result)):
                 stack.append(ValueMeaning(models[name]?.classes, result: result))
             case .statistic(let rule, _): stack.append(operands[0].reduced(by: rule))
@@ -104,6 +118,15 @@ extension ValueMeaning {
     /// Returns a range around 0 that extends by this range's width over the divisor on each side.
     private func centred(_ kind: OutputKind, _ divisor: Double) -> ValueMeaning {
         width.map { ValueMeaning(kind, -$0 / divisor, $0 / divisor) } ?? ValueMeaning(kind: kind)
+    }
+
+    private func reduced(over area: AreaStatistic.Kind) -> ValueMeaning {
+        switch area {
+        case .min, .max: self
+        case .mean, .percentile, .otsu: reduced(by: .mean)
+        case .std: ValueMeaning(kind: .spread)
+        case .sum, .count: ValueMeaning()
+        }
     }
 
     /// Returns the meaning after a statistic is applied.
@@ -146,8 +169,14 @@ extension ValueMeaning {
                 return operands[0].centred(.difference, 4)
             }
         case .band, .difference, .layer, .constant, .add, .subtract, .multiply, .divide, .negate, .minimum,
-            .maximum, .absolute, .squareRoot, .power, .log, .log10, .exp, .choose, .cover, .model:
+            .maximum, .absolute, .squareRoot, .power, .log, .log10, .exp, .choose, .cover, .model, .area:
             return ValueMeaning()
         }
     }
+}
+
+extension Band {
+    /// The kind of the dates that an earlier job has written into the band. They are not interpolated in
+    /// space, but have a mean and a trend.
+    public var dateKind: OutputKind? { isClasses == true ? OutputKind(datesIn: unit) : nil }
 }

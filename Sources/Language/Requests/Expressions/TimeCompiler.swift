@@ -36,7 +36,8 @@ struct TimeCompiler {
     let spectrum: [String]
     /// The bands that the job uses directly, which a medoid takes from one scene.
     let reflectances: [String]
-    let canMaskSnow: Bool
+    private var canMaskSnow: Bool
+    private var areas: [TimeFormula.AreaPart] = []
     private var nodes = GraphNodes()
     private var statistics: [TimeFormula.Part] = []
     /// The inputs whose valid pixels define where an observation exists.
@@ -68,6 +69,7 @@ struct TimeCompiler {
         formula.results = try planes.map { try output(of: $0) }
         formula.nodes = nodes.all
         formula.statistics = statistics
+        formula.areas = areas.isEmpty ? nil : areas
         formula.recurringBrackets = allRecurring.isEmpty ? nil : allRecurring
         let hasRule = time.steps != nil || planes.contains { !$0.hasStatistic || $0.hasOutput }
         let bands = rule == .geomedian ? spectrum : rule == .medoid ? reflectances : []
@@ -188,6 +190,14 @@ struct TimeCompiler {
                 stack.append(operands[0])
             case .output(let outputTerms, let column):
                 stack.append(Value(node: try output(of: outputTerms, as: column)))
+            case .area(let statistic, let operandTerms, let masksSnow):
+                let outer = exchange(&canMaskSnow, with: masksSnow)
+                var operand = try output(of: operandTerms)
+                // The statistic of a layer has the periods of that output, but not its clouds.
+                if operandTerms.isOfLayers { operand = try value(of: operandTerms, from: .series).node }
+                canMaskSnow = outer
+                _ = areas.index(adding: TimeFormula.AreaPart(statistic, operand: operand))
+                stack.append(Value(node: nodes.add(.apply(.area(statistic.text)))))
             case .along(let window):
                 stack.append(
                     try along(operands[0], window, within: Self.brackets(ahead: terms[(index + 1)...])))

@@ -8,6 +8,7 @@ extension MosaicRequest {
     public func validate() throws {
         if let title { try checkTitle(title) }
         try checkScenes()
+        try checkResultInputs()
         try checkSearch()
         try checkBands()
         try area?.validate()

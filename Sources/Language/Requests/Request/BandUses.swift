@@ -110,7 +110,13 @@ public struct BandUses: Sendable {
                 if !outputTerms.hasStatistic {
                     noteBlend(of: value, by: column.rule ?? select, isOption: true)
                 }
-                stack.append(value)
+                stack.append(
+                    outputTerms.hasStatistic ? value : Self.reduced(value, by: column.rule ?? select))
+            case .area(let statistic, let operandTerms, _):
+                var source = analyse(operandTerms, steps: steps).source
+                source?.isExact = false
+                source?.isWithin = false
+                stack.append(statistic.kind == .count ? .other : source.map(Operand.values) ?? .other)
             case .statistic(let rule, _):
                 noteBlend(of: operands[0], by: rule, isOption: false)
                 stack.append(Self.reduced(operands[0], by: rule))

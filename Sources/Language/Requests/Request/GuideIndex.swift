@@ -35,6 +35,12 @@ public struct SceneCondition: Codable, Hashable, Sendable {
         let scope = try RequestedOutputs(request).scope
         do {
             let parsed = try ExpressionParser.parse(written, in: scope)
+            guard parsed.terms.areaStatistics.isEmpty else {
+                throw RequestError(
+                    "it cannot contain an area statistic, because it masks individual observations; "
+                        + "write the "
+                        + "condition into the expression, such as ndvi where ndvi > area_mean(ndvi)")
+            }
             guard !parsed.terms.hasStatistic else {
                 throw RequestError(
                     "it cannot contain a statistic, because it masks individual observations before any "

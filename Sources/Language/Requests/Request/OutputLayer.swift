@@ -17,7 +17,7 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     /// Whether SCL class 11 (snow) may be masked; false for NDSI, which looks for snow.
     public let canMaskSnow: Bool
     /// The kind of quantity, or nil for index values and unknown quantities.
-    public internal(set) var kind: OutputKind?
+    public package(set) var kind: OutputKind?
     /// Is true for a custom index, which is computed before temporal resampling. An expression with the same
     /// text is computed from the resampled bands.
     package var isOwnIndex: Bool?
@@ -70,6 +70,7 @@ public struct OutputLayer: Codable, Hashable, Sendable {
         layer.kind = nil
         layer.bandUnit = nil
         layer.isClasses = nil
+        if isClasses == true { layer.classes = nil }
         return layer
     }
 

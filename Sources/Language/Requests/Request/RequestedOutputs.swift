@@ -149,6 +149,10 @@ package struct RequestedOutputs {
             throw RequestError("index name \(name) is taken; choose another, such as my_\(name)")
         }
         var parsed = try ExpressionParser.parse(index.formula, in: scope)
+        guard parsed.terms.areaStatistics.isEmpty else {
+            throw RequestError(
+                "index \(name) cannot have an area statistic; define it with `expressions` instead")
+        }
         guard !parsed.terms.hasStatistic, !parsed.terms.inputs.isEmpty else {
             throw RequestError(
                 "index \(name) must be computed from the bands of a single scene; use `expressions` for "
@@ -206,6 +210,10 @@ package struct RequestedOutputs {
     /// - Returns: each output, and whether it needs such a fallback.
     package func layers(ranges: [String: ValueRange]) throws -> [(layer: OutputLayer, needsRange: Bool)] {
         let rules = request.select.rules
+        if let statistic = all.flatMap(\.planes).flatMap(\.terms.areaStatistics).first {
+            try check(statistic)
+            try checkAreaStatisticsAreUnambiguous()
+        }
         if rules.count > 1,
             let other = all.first(where: { $0.hasStatistic && !$0.planes[0].hasUnresolvedArguments })
         {
@@ -222,6 +230,42 @@ package struct RequestedOutputs {
             throw RequestError("index \(layer.name) is given twice; remove one")
         }
         return found
+    }
+
+    /// An area statistic is identified by its text, which the features of a model may give another meaning.
+    private func checkAreaStatisticsAreUnambiguous() throws {
+        var operands: [String: [ExpressionTerm]] = [:]
+        for term in all.flatMap(\.planes).flatMap(\.terms.withInnerTerms) {
+            if case .output(let terms, let column) = term, column.period != nil,
+                let statistic = terms.areaStatistics.first
+            {
+                throw RequestError(
+                    "a model's feature for one period cannot use \(RequestError.quoted(statistic.text)); "
+                        + "write that series in a job of its own, then take the samples from its result and "
+                        + "apply the model to it")
+            }
+            guard case .area(let statistic, let terms, _) = term else { continue }
+            guard operands.updateValue(terms, forKey: statistic.operandText) ?? terms == terms else {
+                throw RequestError(
+                    "a name in \(RequestError.quoted(statistic.text)) has two definitions in this request "
+                        + "and its models; rename one, or use separate jobs")
+            }
+        }
+    }
+
+    private func check(_ statistic: AreaStatistic) throws {
+        let text = RequestError.quoted(statistic.text)
+        guard request.select.rules.count == 1 else {
+            throw RequestError(
+                "\(text) needs one compositing method, but `select=\(request.select.rawValue)` lists "
+                    + "several; "
+                    + "run one job for each")
+        }
+        guard request.fields == nil || request.area != nil || request.clip ?? request.like != nil else {
+            throw RequestError(
+                "\(text) is taken over the whole area, not over the fields; give that area with `bbox`, "
+                    + "`clip` or `like`")
+        }
     }
 
     private func layer(
@@ -308,7 +352,7 @@ package struct RequestedOutputs {
         let hasSteps = request.timeRules.steps != nil
         var meaning = ValueMeaning(
             of: named.isExpression && !isOverTime(named) ? terms : terms.withDifferences,
-            models: request.formulaNames.models
+            models: request.formulaNames.models, select: rule
         ) {
             input in
             // Arithmetic on the bands of one scene can give anything.

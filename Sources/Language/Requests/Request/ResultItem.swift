@@ -40,6 +40,11 @@ public struct ResultItem {
 
         /// The unit of the pixel values.
         public var unit: String? { json["unit"]?.string }
+        /// Whether the values are classes or dates, which must not be interpolated.
+        public var isDiscrete: Bool {
+            classes != nil || json[categoricalKey] != nil || OutputKind(datesIn: unit) != nil
+        }
+
         /// The minimum and the maximum, if the band has valid pixels.
         public var extremes: [Double] {
             ["minimum", "maximum"].compactMap { json["statistics"]?[$0]?.number }
@@ -54,6 +59,16 @@ public struct ResultItem {
 
     /// The property that lists the files that are not assets, each with its checksum.
     public static let sideFilesKey = "arbutus:side_files"
+
+    /// The property that lists the values of the area statistics.
+    public static let areaStatisticsKey = "arbutus:area_statistics"
+
+    /// The property that is present if some pixels are nodata because their scenes could not be read.
+    public static let gapsKey = "arbutus:has_gaps"
+    /// The member of a band whose values are class codes of an input.
+    public static let categoricalKey = "arbutus:categorical"
+    /// The relation of the links to the jobs whose results were inputs.
+    public static let inputRelation = "arbutus:input"
 
     public private(set) var assets: [String: Asset] = [:]
     private let json: Json
@@ -83,6 +98,8 @@ public struct ResultItem {
 
     /// Whether Arbutus wrote the item. Other programs may use the same file name.
     public var isFromArbutus: Bool { properties?["processing:software"]?["arbutus"] != nil }
+    /// Whether the job was partial.
+    public var hasGaps: Bool { properties?[Self.gapsKey] != nil }
     /// The title of the job.
     public var title: String? { properties?["title"]?.string }
     /// The time of the first scene.
@@ -98,7 +115,9 @@ public struct ResultItem {
 
     /// The location and the ID of each input scene.
     public var links: [(href: String, title: String?)] {
-        (json["links"]?.array ?? []).map { ($0["href"]?.string ?? "", $0["title"]?.string) }
+        (json["links"]?.array ?? []).filter { $0["rel"]?.string != Self.inputRelation }.map {
+            ($0["href"]?.string ?? "", $0["title"]?.string)
+        }
     }
 
     /// The checksums of the files that are not assets, by file name.
@@ -114,6 +133,13 @@ public struct ResultItem {
                 name: text("name") ?? "", index: text("index") ?? "", period: text("period") ?? "",
                 href: text("href"), start: text("datetime") ?? text("start_datetime"),
                 end: text("end_datetime"))
+        }
+    }
+
+    /// The values of the area statistics. The period is empty in a job without periods.
+    public var areaStatistics: [(text: String, period: String, value: Double?)] {
+        (properties?[Self.areaStatisticsKey]?.array ?? []).map {
+            ($0["text"]?.string ?? "", $0["period"]?.string ?? "", $0["value"]?.number)
         }
     }
 

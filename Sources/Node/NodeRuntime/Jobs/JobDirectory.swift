@@ -36,7 +36,13 @@ struct JobDirectory: Sendable {
         await jobIncludingDeleted(id).flatMap { $0.header.isDeleted ? nil : $0 }
     }
 
-    private func jobIncludingDeleted(_ id: JobID) async -> JobView? {
+    /// Returns the ids that begin with these digits. A sheet is found only by its whole id.
+    func ids(beginning digits: String) async -> [JobID] {
+        if let id = JobID(digits) { return await job(id) == nil ? [] : [id] }
+        return await jobs(matching: JobQuery()).jobs.map(\.id).filter { $0.description.hasPrefix(digits) }
+    }
+
+    func jobIncludingDeleted(_ id: JobID) async -> JobView? {
         await loop.readState { node in
             node.jobs.flatMap { jobs in jobs.jobTable[id].map { JobView($0.seen(in: jobs.view)) } }
         }

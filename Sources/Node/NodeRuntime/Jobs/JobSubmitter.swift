@@ -24,6 +24,7 @@ struct JobSubmitter: Sendable {
     let records: JobRecordWriter
     let histories: JobHistories
     let peerQueries: PeerQuestions
+    let results: JobResults
 
     /// Submits a job, and uses `town` in the default title if the request has no title.
     func submit(
@@ -38,9 +39,16 @@ struct JobSubmitter: Sendable {
             }
             if scenes == .shared { try await checkShared(request) }
             try await checkProductAndBandNames(request)
+            var request = request
+            // The results that a command's embedded node reads are those of another cluster.
+            let inputs = resources.delegate == nil ? try await results.completeIDs(in: &request) : []
             let job = id ?? .new()
             let client = CurrentClient.client ?? (scenes == .shared ? "the data share" : nil)
-            return (job, try await register(request, as: job, called: request.jobTitle(near: town), client))
+            return (
+                job,
+                try await register(
+                    request, as: job, called: request.jobTitle(near: town), reading: inputs, client)
+            )
         } catch { throw SubmitError(error) }
     }
 
@@ -84,7 +92,10 @@ struct JobSubmitter: Sendable {
 
     /// - Returns: the number of replicas of the job's record.
     /// - Throws: `JobRefusal`, also when the disk is full: another node may have free space.
-    private func register(_ request: MosaicRequest, as job: JobID, called title: String, _ client: String?)
+    private func register(
+        _ request: MosaicRequest, as job: JobID, called title: String, reading inputs: [JobID],
+        _ client: String?
+    )
         async throws -> Int
     {
         let time = resources.clock.timestamp
@@ -97,7 +108,7 @@ struct JobSubmitter: Sendable {
         let result = await waiters.copies(
             of: Waiters.Submission(job: job, request: digest), within: .seconds(30)
         ) {
-            loop.post(.job(.submit(job, title: title, request: digest, owner: owner)))
+            loop.post(.job(.submit(job, title: title, request: digest, owner: owner, inputs: inputs)))
         }
         if case .failure(.unconfirmed) = result,
             let failure = resources.journal.failure(since: start)

@@ -83,6 +83,9 @@ extension ClusterNode {
             peerQueries: peerQueries)
     }
 
+    /// Finished jobs as the inputs of others.
+    public var results: JobResults { JobResults(directory: directory, outputs: files, sheets: sheets) }
+
     /// Times and sizes of jobs.
     public var facts: JobFacts {
         JobFacts(
@@ -120,7 +123,7 @@ extension ClusterNode {
     private var submitter: JobSubmitter {
         JobSubmitter(
             resources: resources, loop: loop, waiters: waiters, records: shell.records,
-            histories: shell.histories, peerQueries: peerQueries)
+            histories: shell.histories, peerQueries: peerQueries, results: results)
     }
 
     private var commands: JobCommands {

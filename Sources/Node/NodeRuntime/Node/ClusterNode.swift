@@ -110,10 +110,18 @@ public final class ClusterNode: Sendable {
             directory: directory, queryHandler: queryHandler, startTimes: startTimes,
             computedTasks: computedTasks, scrubber: scrubber, logger: setup.logger)
         node.set(self)
+        resources.scenes.files.serve(Self.resultFiles(node))
+    }
+
+    private static func resultFiles(_ node: LateReference<ClusterNode>) -> ResultFiles {
+        ResultFiles { address in
+            guard let results = node.target?.results else { throw CancellationError() }
+            return try BlockingFuture.run { try await results.listing(of: address) }
+        }
     }
 
     private static func clusterCalls(_ node: LateReference<ClusterNode>) -> ClusterCalls {
-        ClusterCalls(
+        var calls = ClusterCalls(
             maxFreeBytes: { enough in
                 guard let node = node.target else { return .max }
                 // Peers are asked only if this node has too little.
@@ -133,6 +141,14 @@ public final class ClusterNode: Sendable {
                     $0.jobs?.sheets(withKeys: keys) ?? [:]
                 } ?? [:]
             })
+        calls.stage = { origin, request in
+            node.target?.loop.readStateBlocking { $0.jobs?.stage(origin, request: request) } ?? nil
+        }
+        calls.replicaNodes = { address in
+            guard let results = node.target?.results else { throw CancellationError() }
+            return try BlockingFuture.run { try await results.replicaNodes(of: address) }
+        }
+        return calls
     }
 
     /// Listens and joins the cluster.

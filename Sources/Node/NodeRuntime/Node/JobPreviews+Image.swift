@@ -32,7 +32,11 @@ extension JobPreviews {
                             .planned()
                         return try MemoryAccount.holding(
                             MemoryNeed(planned.plan, png: true).worker, for: "drawing the preview"
-                        ) { try Backdrop.png(planned.plan, of: request, from: planned.sources) }
+                        ) {
+                            try Backdrop.png(
+                                planned.plan.estimatingAreaStatistics(from: planned.sources), of: request,
+                                from: planned.sources)
+                        }
                     })
             }
         }

@@ -122,7 +122,7 @@ final class OutputUploader: Sendable {
 
     /// Starts the copies that are due, and returns the number of jobs.
     private func poll(_ cluster: ClusterAccess) async -> Int {
-        let jobs = await cluster.jobs()
+        let jobs = await cluster.jobs().filter { $0.origin?.kind != .stage }
         let byID = Dictionary(uniqueKeysWithValues: jobs.map { ($0.id, $0) })
         let partitions = Dictionary(grouping: jobs.filter { $0.origin?.kind == .partition }) {
             $0.origin?.parent

@@ -28,7 +28,7 @@ extension StorageReport {
             return isOnlyPart ? "all files" : job.termState.sheets == nil ? "the metadata" : "the overview"
         }
         switch origin.kind {
-        case .partition: return "partition \(origin.number)"
+        case .partition, .stage: return "\(origin.kind) \(origin.number)"
         case .sheet:
             return part.sheetPosition.map { "sheet \($0.column)-\($0.row)" } ?? "sheet \(origin.number)"
         }

@@ -1,3 +1,4 @@
+package import Basics
 package import Blobs
 package import Cluster
 import Foundation
@@ -75,6 +76,13 @@ package struct ClusterCalls: Sendable {
     let allowCredentialHosts: @Sendable (_ addresses: [String], JobID) -> Void
     /// Looks up sheets by their keys. It may block, and finds none on a timeout.
     let sheets: @Sendable (Set<Digest>) -> [Digest: SheetVariants]
+
+    /// Looks up a stage with its request. It may block, and returns nil on a timeout.
+    package var stage: @Sendable (ChildOrigin, Digest) -> StageState? = { _, _ in nil }
+
+    /// Returns the nodes that store each file of a job's result, by address. It blocks, and throws
+    /// `AwaitedJob` while the result is unavailable.
+    package var replicaNodes: @Sendable (ResultAddress) throws -> [String: [NodeID]] = { _ in [:] }
 
     package init(
         maxFreeBytes: @escaping @Sendable (_ enough: Int) -> Int,

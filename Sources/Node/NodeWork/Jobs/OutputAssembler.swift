@@ -6,6 +6,7 @@ import Foundation
 import Logging
 import NodeDisk
 import NodeState
+import Plans
 import Platform
 import Threads
 import Transfers
@@ -64,7 +65,7 @@ final class OutputAssembler: Sendable {
         do {
             try resources.outputs.checkIsThere()
             let loaded = try contents.plan(assembly.plan, of: job)
-            if let delegate = resources.delegate {
+            if let delegate = resources.delegate, !loaded.content.plan.isStage {
                 return delegate.finish(
                     loaded.content.job(reading: try resources.scenes.opener(of: loaded)))
             }

@@ -44,7 +44,10 @@ package final class PlanMaker: Sendable {
     /// Starts to plan a job, and abandons any earlier attempt.
     func start(_ job: JobID, _ run: RunID, _ fingerprint: Digest, isolated: Bool) {
         let number = registry.beginPlanning(job)
-        threads.start(job) { self.plan(job, run, fingerprint, number: number, isolated: isolated) }
+        let planning = Planning(
+            job: job, run: run, fingerprint: fingerprint, number: number, isIsolated: isolated,
+            began: resources.clock.now)
+        threads.start(job) { self.plan(planning) }
     }
 
     func shutDown() {
@@ -52,50 +55,52 @@ package final class PlanMaker: Sendable {
         threads.shutDown()
     }
 
-    /// Makes planning attempt `number`. `waits` carries the retry deadlines from one attempt to the next.
-    private func plan(
-        _ job: JobID, _ run: RunID, _ fingerprint: Digest, number: Int, isolated: Bool,
-        waits: PlanningWaits = PlanningWaits()
-    ) {
+    /// The state of a job's planning, which one attempt hands to the next.
+    private struct Planning: Sendable {
+        let job: JobID
+        let run: RunID
+        let fingerprint: Digest
+        /// Differs from the registry's number once the plan is no longer needed.
+        let number: Int
+        let isIsolated: Bool
+        let began: NodeClock.Instant
+        var waits = PlanningWaits()
+        /// Is set once only the area statistics are missing.
+        var stages: StageRunner?
+        var lastReport: NodeClock.Instant?
+    }
+
+    /// Makes one attempt, and schedules the next if the job has to wait.
+    private func plan(_ state: Planning) {
+        var planning = state
+        let (job, run) = (state.job, state.run)
         // During planning, another request with the same id may replace the job.
         let isWanted = { @Sendable in
-            !self.registry.isClosing.isSet && self.registry[job]?.planning == number
+            !self.registry.isClosing.isSet && self.registry[job]?.planning == state.number
         }
         guard isWanted() else { return }
         let began = resources.clock.now
         var providers = SceneProviders()
         let reports = PlanningReports(clock: resources.clock)
+        let attempt = Attempt(
+            job: job, run: run, work: planningWork(on: job, run, reports, isWanted),
+            isIsolated: state.isIsolated
+        ) { !isWanted() }
         do {
-            guard fingerprint == Digest(of: Array(resources.fingerprint.utf8)) else {
-                throw RuntimeError("this node has a different engine version than the job requires")
-            }
-            guard let digest = registry[job]?.request else {
-                throw RuntimeError("this node does not have the request of job \(job); submit it again")
-            }
-            // A node that took over the job may not have its request yet.
-            let bytes =
-                try contents.bytes(digest)
-                ?? contents.bytes(digest, of: job, from: resources.scenes.members())
-            let work = planningWork(on: job, run, reports, isWanted)
             let loaded = try reporter.observed(job, run) {
                 try MemoryAccount.run(.preparation, isStopped: { !isWanted() }) {
-                    let request = try MemoryAccount.holding(
-                        JobContent.decodingMemory(bytes: bytes.count), for: "reading the request"
-                    ) {
-                        try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
-                    }
-                    let content =
-                        try resources.delegate?.plan(
-                            fingerprint: resources.fingerprint, isWanted: isWanted)
-                        ?? self.content(
-                            of: request,
-                            Attempt(job: job, run: run, work: work, isIsolated: isolated) { !isWanted() },
-                            asking: &providers)
-                    if !isolated { TaskHold.wait(in: "planning") }
-                    return try contents.keep(content, of: job, compacts: true)
+                    try finishedPlan(&planning, attempt, isWanted, asking: &providers)
                 }
             }
             if isWanted() { post(.planned(job, run, loaded.plan)) }
+        } catch let wait as AwaitedJob {
+            guard isWanted() else { return }
+            if planning.lastReport.map({ began - $0 >= .seconds(1) }) != false {
+                post(.planWaits(job, run, reason: wait.reason))
+                planning.lastReport = began
+            }
+            planning.waits = PlanningWaits()
+            retry(planning, after: min(.seconds(1), .milliseconds(20) + (began - state.began) / 20))
         } catch let death as ChildDeath where death.isCrash {
             if isWanted() { reporter.report(death, while: "planning") { .childDied(job, run, reason: $0) } }
         } catch let shortage as MemoryShortage where shortage.kind == .tooLarge || !hasPlans(besides: job) {
@@ -103,20 +108,65 @@ package final class PlanMaker: Sendable {
             if isWanted() { post(.planNeedsMemory(job, run, bytes: bytes, reason: "\(shortage)")) }
         } catch {
             guard isWanted() else { return }
-            var waits = waits
             guard
                 noteDiskFault(error) || error is MemoryShortage || error is ChildDeath
                     || resources.scenes.isTransient(error, asking: providers, since: began),
-                let reason = waits.wait(
+                let reason = planning.waits.wait(
                     after: error, reached: reports.count, now: resources.clock.now, date: resources.clock.date
                 )
             else { return post(.planFailed(job, run, reason: "\(error)")) }
             post(.planWaits(job, run, reason: reason))
-            resources.clock.after(.seconds(2)) { [waits] in
-                self.threads.start(job) {
-                    self.plan(job, run, fingerprint, number: number, isolated: isolated, waits: waits)
-                }
+            retry(planning, after: .seconds(2))
+        }
+    }
+
+    private func retry(_ planning: Planning, after pause: Duration) {
+        resources.clock.after(pause) { self.threads.start(planning.job) { self.plan(planning) } }
+    }
+
+    /// - Throws: `AwaitedJob` while the plan needs the result of another job.
+    private func finishedPlan(
+        _ planning: inout Planning, _ attempt: Attempt, _ isWanted: @escaping @Sendable () -> Bool,
+        asking providers: inout SceneProviders
+    ) throws -> JobContents.LoadedPlan {
+        let job = planning.job
+        guard planning.fingerprint == Digest(of: Array(resources.fingerprint.utf8)) else {
+            throw RuntimeError("this node has a different engine version than the job requires")
+        }
+        var content: JobContent
+        if let stages = planning.stages {
+            content = stages.content
+        } else {
+            let request = try request(of: job)
+            let delegate = request.sheet == nil ? resources.delegate : nil
+            content =
+                try delegate?.plan(fingerprint: resources.fingerprint, isWanted: isWanted)
+                ?? self.content(of: request, attempt, asking: &providers)
+            if !content.plan.pendingStages.isEmpty {
+                planning.stages = StageRunner(
+                    content, resources: resources, contents: contents, cluster: cluster, post: post)
             }
+        }
+        if let reason = try planning.stages?.advance(job, attempt.run) { throw AwaitedJob(reason) }
+        content = planning.stages?.content ?? content
+        if resources.delegate == nil, content.cut == nil {
+            content = try sheets.cutIfNeeded(content) { formerContent(of: job)?.request }
+        }
+        if !planning.isIsolated { TaskHold.wait(in: "planning") }
+        return try contents.keep(content, of: job, compacts: true)
+    }
+
+    private func request(of job: JobID) throws -> MosaicRequest {
+        guard let digest = registry[job]?.request else {
+            throw RuntimeError("this node does not have the request of job \(job); submit it again")
+        }
+        // A node that took over the job may not have its request yet.
+        let bytes =
+            try contents.bytes(digest) ?? contents.bytes(digest, of: job, from: resources.scenes.members())
+        return try MemoryAccount.holding(
+            JobContent.decodingMemory(bytes: bytes.count), for: "reading the request"
+        ) {
+            try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
         }
     }
 
@@ -158,14 +208,17 @@ package final class PlanMaker: Sendable {
     ) throws -> JobContent {
         let job = attempt.job
         if let part = request.sheet {
-            return try sheet(
-                part, of: sheets.mosaic(of: request, part, job: job), attempt, asking: &providers)
+            let named = try sheets.mosaic(of: request, part, job: job)
+            return try named.plan.isStage ? named : sheet(part, of: named, attempt, asking: &providers)
         }
         if request.hasPendingSearch, let former = formerContent(of: job), former.cut?.search != nil,
             former.fingerprint == resources.fingerprint
         {
             return try former.withNewOverview(named: "\(attempt.run)")
         }
+        var replicaNodes: [String: [NodeID]] = [:]
+        for input in request.resultInputs { replicaNodes.merge(try cluster.replicaNodes(input)) { $1 } }
+        if !replicaNodes.isEmpty { post(.planWaits(job, attempt.run, reason: .none)) }
         let python = try request.function.flatMap { _ in
             try resources.functions?.environment(
                 for: request, names: resources.scenes.cluster()?.names ?? [:])
@@ -207,10 +260,16 @@ package final class PlanMaker: Sendable {
         var content = try applyFunction(plan(order(settled, providers), attempt))
         resources.scenes.downloads.adopt(&content, samples: helpers.downloads)
         if content.plan.tasks.count > 1 {
-            content.inputs = InputLocality(of: content, readers: helpers.readers)
+            content.addProviders(
+                replicaNodes.filter { $0.key.hasSuffix(".tif") }.compactMapValues(\.first?.short))
+            content.inputs = InputLocality(of: content) { files in
+                zip(files, helpers.readers(of: files)).map {
+                    $1.union(replicaNodes[$0.address, default: []].map(\.short))
+                }
+            }
             resources.scenes.warnOfUnshared(content.inputLocality, logger: resources.logger)
         }
-        return try sheets.cutIfNeeded(content) { formerContent(of: job)?.request }
+        return content
     }
 
     /// Plans a sheet. No other node helps with that, because each has a sheet of its own.

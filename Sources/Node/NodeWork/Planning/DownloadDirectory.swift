@@ -48,9 +48,11 @@ final class DownloadDirectory: Sendable {
         else { return }
         var samples = others.mapValues { $0.filter(\.isValid) }
         samples[localID] = PlanningDownload.all(of: content.plan.addresses)
+        // The stages of a job read the same bytes, perhaps on other nodes.
         guard
-            samples.values.joined().reduce(0, { $0 + min($1.bytes, SharedBlocks.minBytes) })
-                >= SharedBlocks.minBytes
+            !content.plan.pendingStages.isEmpty
+                || samples.values.joined().reduce(0, { $0 + min($1.bytes, SharedBlocks.minBytes) })
+                    >= SharedBlocks.minBytes
                 || content.downloads.reduce(0, { $0 + $1.bytes }) >= SharedBlocks.minBytes
         else { return }
         let tag = UInt64.random(in: 0 ... .max)

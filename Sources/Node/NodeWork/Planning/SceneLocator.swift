@@ -29,7 +29,7 @@ package struct SceneLocator: Sendable {
     /// Returns the offline members that may come back, or nil if they are unknown.
     let missing: @Sendable () -> OfflineProviders?
     /// Reads files from other nodes.
-    let files: PeerScenes
+    package let files: PeerScenes
     /// The handle under which `files` is registered with GDAL.
     package let source: UInt64
     /// Looks for scenes in catalogues, and signs their files.

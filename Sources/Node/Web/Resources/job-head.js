@@ -19,6 +19,7 @@ function times({ created, started, finished }) {
 export class JobHead {
   #title = h('h1', {}, '…');
   #owner = h('p', { class: 'soft small' });
+  #inputs = h('p', { class: 'soft small' });
   #chip = h('span', {});
   #about = h('p', { class: 'soft small', role: 'status' });
   #error = h('p', { class: 'error', role: 'alert' });
@@ -34,7 +35,8 @@ export class JobHead {
    */
   constructor(job, changed) {
     Object.assign(this, { job, changed });
-    const text = h('div', { class: 'grow' }, this.#title, this.#about, this.#owner, this.#error);
+    const lines = [this.#title, this.#about, this.#owner, this.#inputs, this.#error];
+    const text = h('div', { class: 'grow' }, ...lines);
     this.element = h('div', { class: 'head' }, text, this.#chip, this.#actions, this.#deletion);
   }
 
@@ -44,6 +46,9 @@ export class JobHead {
     say(this.#title, title);
     say(this.#owner, answer.owner ? `Owner: ${answer.owner}` : '');
     this.#owner.hidden = !answer.owner;
+    const links = (answer.inputs ?? []).map((id) => h('a', { href: `#/job/${id}` }, `job:${id.slice(0, 8)}`));
+    fill(this.#inputs, 'Inputs:', ...links.flatMap((link) => [' ', link]));
+    this.#inputs.hidden = links.length === 0;
     this.#actions.classList.toggle('read-only', !mayChange(answer));
     // The reader may be on another page by now.
     if (this.element.isConnected) document.title = `${title} · Arbutus`;

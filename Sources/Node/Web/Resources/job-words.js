@@ -44,7 +44,8 @@ export function doing({ phase, count, done, running }) {
  */
 export function standing(now, reason = '') {
   const why = sentence(reason);
-  return /^(waiting|noMemory$)/.test(now.cause?.code ?? '') ? why : `${doing(now)}. ${why}`.trim();
+  const isEnough = /^(waiting|noMemory$|measuringArea$)/.test(now.cause?.code ?? '');
+  return isEnough ? why : `${doing(now)}. ${why}`.trim();
 }
 
 /** Whether a job has made a mosaic. */

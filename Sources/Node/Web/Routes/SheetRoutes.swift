@@ -41,25 +41,10 @@ extension WebServer {
 
     /// Serves a VRT or STAC item that combines a mosaic's sheets, or returns nil if none has that name.
     func combinedSheetsFile(_ name: String, of job: JobView) async throws -> Response? {
-        guard name == SheetFiles.itemName || name.hasSuffix(".vrt") else { return nil }
-        let sheets = try await node.sheets.all(of: job)
-        guard !sheets.isEmpty, let grid = try await node.plans.grid(of: job), let side = grid.sheetSide,
-            let bytes = try await node.smallOutput("mosaic.json", of: job)
-        else { return nil }
-        let files = SheetFiles(
-            overview: try JSONValue(parsing: bytes), grid: grid.mosaicGrid)
-        guard name != SheetFiles.itemName else { return try Self.json(files.item(keepsOverview: false)) }
-        let raster = String(name.dropLast(3)) + "tif"
-        guard let bands = files.bands(of: raster) else { return nil }
-        var sources: [SheetView] = []
-        // A sheet can lack a raster only in a job with periods, so only then are its files listed.
-        for sheet in sheets where sheet.job.outputs != nil {
-            let names = grid.periods.isEmpty ? [raster] : try await node.outputs(of: sheet.job).map(\.name)
-            if names.contains(raster) { sources.append(sheet) }
-        }
-        let text = files.vrt(of: raster, bands: bands, in: sources, side: side)
+        guard let text = try await node.results.joinedFile(name, of: job) else { return nil }
+        let type = name == SheetFiles.itemName ? "application/json" : SheetFiles.vrtType
         return Response(
-            status: .ok, headers: [.contentType: SheetFiles.vrtType],
+            status: .ok, headers: [.contentType: type],
             body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
     }
 }

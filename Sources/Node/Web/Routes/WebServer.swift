@@ -214,6 +214,7 @@ public struct WebServer: Sendable {
                 job, copy: copy, size: bytes[job.id], times: timesByJob[job.id],
                 share: job.sheetFraction ?? fractions[job.id])
             report.owner = job.owner ?? admin
+            report.inputs = job.header.inputs.isEmpty ? nil : job.header.inputs.map(\.description)
             report.storage = storage[job.id]
             return report
         }

@@ -53,7 +53,9 @@ extension ChildAssigner {
                         && suitable.contains($0)
                 }
                 guard let home = position.map({ free.remove(at: $0) }) else { continue }
-                let order = Order.sheet(Self.id(of: sheet, parent, jobTable), sheet)
+                let origin = ChildOrigin(
+                    parent: parent.id, number: sheet.number, key: .sheet(sheet.key), run: parent.state.run)
+                let order = Order.sheet(origin.unusedID(in: jobTable), sheet)
                 starts -= 1
                 children[index].failures = failures
                 children[index].assignments = [Assignment(order, to: home, view, now: now)]
@@ -99,14 +101,14 @@ extension ChildAssigner {
         return job.term.counter > 1
     }
 
-    /// Returns the first unused job id for a sheet. Every coordinator of the run computes the same one.
-    private static func id(
-        of sheet: PlannedSheet, _ parent: JobHeader, _ jobTable: JobTable
-    ) -> JobID {
-        let origin = ChildOrigin(
-            parent: parent.id, number: sheet.number, key: .sheet(sheet.key), run: parent.state.run)
+}
+
+extension ChildOrigin {
+    /// Returns the first id for the child that no job has. Every coordinator of the run computes the same
+    /// one.
+    func unusedID(in jobTable: JobTable) -> JobID {
         var attempt = 0
-        while jobTable[origin.id(attempt: attempt)] != nil { attempt += 1 }
-        return origin.id(attempt: attempt)
+        while jobTable[id(attempt: attempt)] != nil { attempt += 1 }
+        return id(attempt: attempt)
     }
 }

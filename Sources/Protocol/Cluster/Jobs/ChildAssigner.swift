@@ -52,7 +52,14 @@ struct ChildAssigner: Sendable {
         var retryAt = Instant(nanoseconds: .min)
     }
 
-    let kind: ChildKind
+    /// The kinds of children that a plan lists. Stages precede the plan.
+    enum Kind {
+        case sheet, partition
+
+        var childKind: ChildKind { self == .sheet ? .sheet : .partition }
+    }
+
+    let kind: Kind
     let plan: JobPlan
     /// The children in the order of the plan.
     var children: [Child]
@@ -73,7 +80,7 @@ struct ChildAssigner: Sendable {
         }
     }
 
-    init(_ kind: ChildKind, of plan: JobPlan, fault: DeliberateFault? = nil) {
+    init(_ kind: Kind, of plan: JobPlan, fault: DeliberateFault? = nil) {
         self.kind = kind
         self.plan = plan
         self.fault = fault
@@ -133,7 +140,8 @@ struct ChildAssigner: Sendable {
         let current = Dictionary(children.indices.map { (number(of: $0), $0) }) { first, _ in first }
         return jobTable.children(of: parent.id).filter { job in
             guard let origin = job.origin, origin.run < parent.state.run else { return false }
-            let replacement = origin.kind == kind ? current[origin.number].flatMap { children[$0].job } : nil
+            let replacement =
+                origin.kind == kind.childKind ? current[origin.number].flatMap { children[$0].job } : nil
             guard job.id != replacement?.id else { return false }
             guard job.state.outcome.outputs != nil else { return true }
             guard hasPublished else { return false }
@@ -147,7 +155,9 @@ struct ChildAssigner: Sendable {
 
     /// Looks up the children in the job table.
     mutating func update(from jobTable: JobTable, of parent: JobHeader, givenUp: TaskSet, _ view: PeerView) {
-        let jobs = Dictionary(grouping: jobTable.children(kind, of: parent.id)) { $0.origin?.number ?? 0 }
+        let jobs = Dictionary(grouping: jobTable.children(kind.childKind, of: parent.id)) {
+            $0.origin?.number ?? 0
+        }
         for index in children.indices {
             let variants = jobs[number(of: index)] ?? []
             let found =

@@ -8,6 +8,8 @@ public enum ChildKind: String, Sendable {
     case sheet
     /// It is a group of files that one node assembles from the parent's task results, and has no coordinator.
     case partition
+    /// It measures the area statistics that the parent's plan needs, under a coordinator of its own.
+    case stage
 }
 
 /// Identifies the files of a child job. Children with equal keys can replace each other.
@@ -15,12 +17,15 @@ public enum ChildKey: Hashable, Sendable {
     /// A hash of everything that determines the sheet's files; nil for a sheet that release 0.3.0 stored.
     case sheet(Digest?)
     case partition(PartitionKey)
+    /// Two words of a hash of the stage's task keys.
+    case stage(UInt64, UInt64)
 
     /// The kind of the child that has this key.
     public var kind: ChildKind {
         switch self {
         case .sheet: .sheet
         case .partition: .partition
+        case .stage: .stage
         }
     }
 
@@ -29,6 +34,7 @@ public enum ChildKey: Hashable, Sendable {
         switch self {
         case .sheet(let digest): (digest?.words.0 ?? 0, digest?.words.1 ?? 0)
         case .partition(let key): (key.planHash, key.gapsHash)
+        case .stage(let first, let second): (first, second)
         }
     }
 }

@@ -38,6 +38,7 @@ extension JobHeader {
         new.dates = nil
         new.termState.reason = .none
         new.owner = ""
+        new.inputs = []
         return new
     }
 }
@@ -52,6 +53,10 @@ extension NodeJobs {
         }
         if let refusal = refusal(toTouch: header, verb: "delete"), !header.isDeleted {
             return [.answered(id, number: number, refusal)]
+        }
+        if let reader = runningJobs.first(where: { $0.inputs.contains(id) }), !header.isDeleted {
+            let reason = "job \(id) is an input of job \(reader.id); wait for that job to end, or cancel it"
+            return [.answered(id, number: number, .refused(reason: reason))]
         }
         guard forced || !header.isLive else {
             let reason = "job \(id) is running; cancel it first"

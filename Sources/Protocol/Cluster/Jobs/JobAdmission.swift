@@ -61,7 +61,8 @@ extension Coordinator {
         switch phase {
         case .storing, .ended: return false
         case .accepted: return hasTurn
-        case .planning: return !header.termState.reason.blocksWork
+        case .planning:
+            return !header.termState.reason.blocksWork && header.termState.reason.code != .measuringArea
         case .working(let work): return work.stage != .children
         }
     }

@@ -73,6 +73,10 @@ public struct JobHeader: Hashable, Sendable {
     public var dates: JobDates?
     /// The name of the API token that submitted the job. Jobs without one are scheduled as one user's.
     public var owner = ""
+    /// The jobs whose results this one reads, sorted. They cannot be deleted while it runs.
+    public var inputs: [JobID] = []
+    /// The maximum number of `inputs`.
+    public static let maxInputs = 64
 
     /// A new job, accepted by `term`'s coordinator.
     public init(id: JobID, title: String, request: Digest, term: Term) {
@@ -136,7 +140,8 @@ public struct JobHeader: Hashable, Sendable {
         let sheets = (origin == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
             + (termState.deaths.isEmpty ? 0 : 5) + (dates == nil ? 0 : JobDates.encodedSize)
-            + (owner.isEmpty ? 0 : 2 + owner.utf8.count) + (termState.requirements?.encodedSize ?? 0)
+            + inputsSize + (owner.isEmpty ? 0 : 2 + owner.utf8.count)
+            + (termState.requirements?.encodedSize ?? 0)
     }
 
     /// The reason, if any, why a peer's header is refused (S11).
@@ -148,6 +153,7 @@ public struct JobHeader: Hashable, Sendable {
         }
         if note.file != nil || termState.reason.file != nil { return "a file in the reason of a job" }
         if !owner.isEmpty, !NamedToken.isName(owner) { return "an invalid owner" }
+        if inputs.count > Self.maxInputs { return "more than \(Self.maxInputs) input jobs" }
         if termState.recordReplicas.count > 2 { return "more than two keepers" }
         if outputReplicas.count > Self.maxOutputReplicas { return "more than four output holders" }
         if !termState.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
@@ -179,6 +185,7 @@ public struct JobHeader: Hashable, Sendable {
             result.request = other.request
             result.origin = other.origin
             result.owner = other.owner
+            result.inputs = other.inputs
         } else if !termState.isNewer(than: other.termState) {
             result.termState.sheets = termState.sheets ?? other.termState.sheets
             result.termState.requirements = termState.requirements ?? other.termState.requirements
@@ -188,6 +195,8 @@ public struct JobHeader: Hashable, Sendable {
         if request == other.request {
             result.origin = ChildOrigin.moreComplete(origin, other.origin)
             result.owner = max(owner, other.owner)
+            // Release 0.6.0 drops the list.
+            result.inputs = inputs.lexicographicallyPrecedes(other.inputs) ? other.inputs : inputs
         }
         if state < other.state {
             result.state = other.state
@@ -215,7 +224,9 @@ public struct JobHeader: Hashable, Sendable {
     /// the next comparison repairs them, and the replica nodes, since two lists may have the same length.
     var comparisonHash: UInt64 {
         let dropped: UInt64 = (note.code == .republished ? 1 : 0) + (termState.requirements == nil ? 0 : 2)
-        return outputReplicas.reduce(formerComparisonHash &+ dropped) { $0 &+ scrambled($1.short) }
+        return outputReplicas.reduce(formerComparisonHash &+ dropped &+ UInt64(4 * inputs.count)) {
+            $0 &+ scrambled($1.short)
+        }
     }
 
     /// The hash as release 0.6.0 computes it.
@@ -225,6 +236,8 @@ public struct JobHeader: Hashable, Sendable {
         return rumour.comparisonHash &+ extra &+ UInt64(termState.sheets?.count ?? 0)
             &+ UInt64(owner.utf8.count)
     }
+
+    private var inputsSize: Int { inputs.isEmpty ? 0 : 3 + 16 * inputs.count }
 
     /// The rumour that announces this header.
     public var rumour: JobRumour {

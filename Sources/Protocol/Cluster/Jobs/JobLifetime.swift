@@ -51,9 +51,12 @@ struct JobLifetime: Sendable {
     /// Decides from their end times which jobs have expired.
     ///
     /// - Parameters:
+    ///   - inputs: the jobs that running jobs read.
     ///   - most: the maximum number of jobs that peers are asked about at a time.
     ///   - isAlone: whether no peer could answer, now or later.
-    mutating func judge(_ ends: [JobID: Instant], most: Int, isAlone: Bool, now: Instant) -> Verdict {
+    mutating func judge(
+        _ ends: [JobID: Instant], sparing inputs: Set<JobID> = [], most: Int, isAlone: Bool, now: Instant
+    ) -> Verdict {
         due = nil
         // A job that was resumed meanwhile is no longer expired.
         ageQueries = ageQueries.filter { query in ends[query.key].map { $0 + span <= now } ?? false }
@@ -63,7 +66,9 @@ struct JobLifetime: Sendable {
             if end + span > now { wake(at: max(end + span, earliestExpiry)) } else { old.append((job, end)) }
         }
         for (job, end) in old.sorted(by: { $0.job < $1.job }) {
-            if let query = ageQueries[job], query.asked + Self.answersWithin > now {
+            if inputs.contains(job) {
+                wake(at: now + Self.answersWithin)
+            } else if let query = ageQueries[job], query.asked + Self.answersWithin > now {
                 wake(at: query.asked + Self.answersWithin)
             } else if let query = ageQueries[job], query.isAnswered || isAlone {
                 ageQueries[job] = nil

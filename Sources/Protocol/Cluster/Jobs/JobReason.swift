@@ -38,15 +38,20 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         case waitingForConnection
         /// The only nodes that have the scenes or can do the work have no connection to the coordinator.
         case waitingForLink
+        /// Reports how many tasks of a stage have ended, which measures the job's area statistics.
+        case measuringArea
+        /// Planning waits for the result of another job, which is running or offline.
+        case waitingForJob
 
         /// Whether the code reports progress and not a problem.
         public var isProgress: Bool {
-            [.findingScenes, .openingFiles, .checkingScenes, .makingSheets].contains(self)
+            [.findingScenes, .openingFiles, .checkingScenes, .makingSheets, .measuringArea].contains(self)
         }
 
         /// Whether the reason's text already says that the job is waiting, and for what.
         public var isWait: Bool {
-            [.waitingForNodes, .waitingToRetry, .waitingForLink].contains(self) || isWaitOfNode
+            [.waitingForNodes, .waitingToRetry, .waitingForLink, .waitingForJob].contains(self)
+                || isWaitOfNode
         }
 
         /// Whether the work waits for a resource of a node: memory, a read, a connection or a slot.

@@ -246,9 +246,10 @@ public struct JobTable: Sendable {
             indexByID[id].map { !headers[$0].isDeleted && parent(of: headers[$0]) == nil } ?? false
         }
         let isAlone = (view?.peers.count ?? 1) == 1
-        guard let verdict = lifetime?.judge(ends, most: Self.chunk, isAlone: isAlone, now: now) else {
-            return []
-        }
+        let inputs = Set(headers.filter(\.isLive).flatMap(\.inputs))
+        guard
+            let verdict = lifetime?.judge(ends, sparing: inputs, most: Self.chunk, isAlone: isAlone, now: now)
+        else { return [] }
         finishedAt.merge(verdict.younger) { $1 }
         var ageRequests: [Action] = []
         if let first = verdict.toConfirm.first, let others = view?.others, !others.isEmpty {

@@ -4,8 +4,8 @@ extension NodeJobs {
     /// Handles an event and returns the resulting actions.
     mutating func handle(_ event: JobEvent, now: Instant) -> [JobAction] {
         switch event {
-        case .submit(let id, let title, let request, let owner):
-            return submit(id, title: title, request: request, owner: owner, now: now)
+        case .submit(let id, let title, let request, let owner, let inputs):
+            return submit(id, title: title, request: request, owner: owner, inputs: inputs, now: now)
         case .request(let kind, let id, let run, let number):
             return request(kind, id, run: run, number: number, now: now)
         case .delete(let id, let forced, let number):

@@ -3,7 +3,7 @@
 // Sheets).
 
 extension NodeJobs {
-    /// Starts coordinating an assigned sheet, once the runtime has prepared its request.
+    /// Starts coordinating an assigned sheet or a stage, once the runtime has prepared its request.
     public mutating func sheetPrepared(
         _ id: JobID, _ sheet: ChildOrigin, title: String, request: Digest, now: Instant
     ) -> [JobAction] {
@@ -48,7 +48,7 @@ extension NodeJobs {
         }
         let changedParents = Set(
             changed.compactMap { jobTable[$0].flatMap { $0.isRendering ? nil : $0.origin?.parent } })
-        var actions: [JobAction] = []
+        var actions = changed.sorted().flatMap { deleteStages(of: $0, now) }
         for id in coordinators.keys.sorted() {
             if let reviewTime = coordinators[id]?.nextReview, reviewTime <= now || changedParents.contains(id)
             {

@@ -240,7 +240,7 @@ public struct NodeJobs: Sendable {
     /// header arrives, the other node tells its client that the job is stored, or that the id belongs to
     /// another request. A client that was answered earlier finds the other request's job.
     public mutating func submit(
-        _ id: JobID, title: String, request: Digest, owner: String = "", now: Instant
+        _ id: JobID, title: String, request: Digest, owner: String = "", inputs: [JobID] = [], now: Instant
     ) -> [JobAction] {
         if jobTable[id] != nil || coordinators[id] != nil { return answer(request, under: id) }
         if jobTable.isFull {
@@ -252,6 +252,7 @@ public struct NodeJobs: Sendable {
         let term = Term(counter: 1, node: me, start: start)
         var header = JobHeader(id: id, title: title, request: request, term: term)
         header.owner = owner
+        header.inputs = inputs
         return accept(header, now)
     }
 

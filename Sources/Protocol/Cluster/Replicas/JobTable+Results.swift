@@ -26,11 +26,11 @@ extension JobTable {
         return results
     }
 
-    /// The partitions of a job without outputs are no results: nobody can fetch them.
+    /// The partitions and stages of a job without outputs are no results: nobody can fetch them.
     private func isResult(_ header: JobHeader, _ view: PeerView) -> Bool {
         guard header.files?.outputs != nil else { return false }
         guard let parent = parent(of: header) else { return true }
-        if header.origin?.kind == .partition, parent.files?.outputs == nil { return false }
+        if header.origin?.kind != .sheet, parent.files?.outputs == nil { return false }
         return !isOfAnotherPlan(header, parent) && !hasBetterVariant(header, view)
     }
 
@@ -41,6 +41,7 @@ extension JobTable {
         }
         switch origin.key {
         case .partition(let key): return child.termState.plan != plan || parent.isComplete && key.hasGaps
+        case .stage: return true
         case .sheet:
             // The sheet is of a run that failed, after which the outputs of an earlier run were published
             // again.

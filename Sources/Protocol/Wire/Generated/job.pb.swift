@@ -364,6 +364,12 @@ nonisolated struct ProtoJobHeader: @unchecked Sendable {
     set {_uniqueStorage()._owner = newValue}
   }
 
+  /// The ids of the jobs whose results it reads, 16 bytes each; at most 64. Releases up to 0.6.0 drop them.
+  var inputs: Data {
+    get {_storage._inputs}
+    set {_uniqueStorage()._inputs = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1924,7 +1930,7 @@ nonisolated extension ProtoTerm: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobHeader"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0\u{1}sheet\0\u{3}is_no_sheet\0\u{1}cause\0\u{1}dates\0\u{1}owner\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0\u{1}sheet\0\u{3}is_no_sheet\0\u{1}cause\0\u{1}dates\0\u{1}owner\0\u{1}inputs\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -1941,6 +1947,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _cause: ProtoCause? = nil
     var _dates: ProtoJobDates? = nil
     var _owner: String = String()
+    var _inputs: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1965,6 +1972,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _cause = source._cause
       _dates = source._dates
       _owner = source._owner
+      _inputs = source._inputs
     }
   }
 
@@ -1997,6 +2005,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._dates) }()
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._owner) }()
+        case 15: try { try decoder.decodeSingularBytesField(value: &_storage._inputs) }()
         default: break
         }
       }
@@ -2051,6 +2060,9 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._owner.isEmpty {
         try visitor.visitSingularStringField(value: _storage._owner, fieldNumber: 14)
       }
+      if !_storage._inputs.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._inputs, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2074,6 +2086,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._cause != rhs_storage._cause {return false}
         if _storage._dates != rhs_storage._dates {return false}
         if _storage._owner != rhs_storage._owner {return false}
+        if _storage._inputs != rhs_storage._inputs {return false}
         return true
       }
       if !storagesAreEqual {return false}

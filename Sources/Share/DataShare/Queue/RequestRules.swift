@@ -65,12 +65,12 @@ public struct RequestRules: Sendable {
                     + "allowed; use `search` to let the nodes find scenes")
         }
         // GDAL's virtual paths (/vsi…) are refused, because they can lead to any file or server.
-        for scene in request.scenes where !Location(scene).isAbsoluteLocal {
+        for scene in request.scenes where !Location(scene).isAbsoluteLocal && ResultAddress(scene) == nil {
             throw RequestError(
                 "scene \(RequestError.quoted(scene)) is not allowed; use the path of a file or "
                     + "folder below work.scene_roots")
         }
-        for path in request.rasterPaths where !Location(path).isAbsoluteLocal {
+        for path in request.rasterPaths where !Location(path).isAbsoluteLocal && ResultAddress(path) == nil {
             throw RequestError(
                 "raster \(RequestError.quoted(path)) is not allowed; use a path below work.scene_roots")
         }
@@ -80,7 +80,7 @@ public struct RequestRules: Sendable {
                     + "scenes")
         }
         if let mask = request.maskFile {
-            let isPath = Location(mask).isAbsoluteLocal
+            let isPath = Location(mask).isAbsoluteLocal || ResultAddress(mask) != nil
             guard isPath || !mask.contains(where: "/:~".contains), !mask.contains("..") else {
                 throw RequestError(
                     "mask \(RequestError.quoted(mask)) is not allowed; use a path below work.scene_roots, "

@@ -5,6 +5,9 @@ import Foundation
 // `/vsizip//vsipeer/5f1c…/data/x.zip/B04.jp2`.
 
 extension Location {
+    /// GDAL reads the outputs of jobs as the files of a node with this name.
+    package static let resultNode = "job"
+
     /// Whether this is a member of an archive, or an archive that is opened as a folder.
     package var isArchived: Bool { fileSystem == .zip || fileSystem == .tar }
 
@@ -35,7 +38,7 @@ extension Location {
     /// Whether the file or its archive is on a disk of this machine or of another node.
     package var isOnDisk: Bool {
         let storage = unwrapped.storage
-        return !storage.isVirtual || storage.fileSystem == .peer
+        return !storage.isVirtual || storage.fileSystem == .peer || storage.fileSystem == .job
     }
 
     /// The path of the file or its archive on this machine's disk. It is nil for relative paths.
@@ -48,6 +51,7 @@ extension Location {
     ///
     /// - Parameter node: the node's ID, optionally followed by `@` and the number of a file source.
     package func onPeer(_ node: String) -> Location? {
+        if fileSystem == .job { return Location(.peer, "\(node)/\(name)") }
         let (wrapper, storage) = unwrapped
         return storage.isAbsoluteLocal ? Location(wrapper + Location(.peer, node + storage.path).path) : nil
     }
@@ -69,7 +73,8 @@ extension Location {
     /// Rewrites the peer paths or cache paths in a message from GDAL as the paths that the user gave.
     package static func restoringPaths(in message: String) -> String {
         guard message.contains(FileSystem.peer.prefix) else { return removingCache(from: message) }
-        return message.replacing(/\/vsipeer\/[^\/\s]+\//, with: "/")
+        return message.replacing(Location(.peer, resultNode + "/").path, with: FileSystem.job.prefix)
+            .replacing(/\/vsipeer\/[^\/\s]+\//, with: "/")
     }
 
     /// Rewrites every cache path in a text as the path of the original file.

@@ -31,6 +31,8 @@ package struct Location: Sendable {
         case bucket(Store)
         /// The file is on another node's disk, as in `/vsipeer/5f1c…/data/B04.jp2`.
         case peer
+        /// The file is an output of a job on the cluster, as in `job:5f1c…/ndvi.tif`.
+        case job
         /// The file is read through the download cache, where `/vsis3/a` is called `/vsikept/s3/a`.
         case cache
         /// Any other virtual file system. It may lead anywhere, including to a local disk.
@@ -50,6 +52,7 @@ package struct Location: Sendable {
             case .webWithOptions: "/vsicurl?"
             case .bucket(let store): "/vsi\(store.rawValue)/"
             case .peer: "/vsipeer/"
+            case .job: "job:"
             case .cache: "/vsikept/"
             case .unknown: "/vsi"
             }
@@ -73,7 +76,8 @@ package struct Location: Sendable {
         self.path = path
         fileSystem =
             path.hasPrefix("/vsi")
-            ? Self.prefixes.first { path.hasPrefix($0.text) }?.fileSystem ?? .unknown : .local
+            ? Self.prefixes.first { path.hasPrefix($0.text) }?.fileSystem ?? .unknown
+            : path.hasPrefix(FileSystem.job.prefix) ? .job : .local
     }
 
     package init(_ fileSystem: FileSystem, _ name: some StringProtocol) {

@@ -1,23 +1,27 @@
-import Basics
-import NodeRuntime
+public import Basics
 
 /// Generates the files that present a mosaic cut into sheets as one dataset: a GDAL VRT for each raster, and
 /// a STAC item that lists the VRTs. The parent job's rasters are only a low-resolution overview.
-struct SheetFiles {
+public struct SheetFiles {
     /// The file name of the STAC item that describes all sheets together.
-    static let itemName = "sheets.json"
+    public static let itemName = "sheets.json"
     /// STAC tools load only assets with an image type; GDAL detects the format from the content.
-    static let vrtType = "image/x-gdal-vrt"
+    public static let vrtType = "image/x-gdal-vrt"
 
     /// The item of the overview.
     let overview: JSONValue
     /// The pixel grid of the whole mosaic.
     let grid: Grid
 
+    public init(overview: JSONValue, grid: Grid) {
+        self.overview = overview
+        self.grid = grid
+    }
+
     /// Returns the STAC item of the whole mosaic, with the VRTs as its data assets.
     ///
     /// - Parameter keepsOverview: whether to also list the overview's rasters, with the role `overview`.
-    func item(keepsOverview: Bool) -> JSONValue {
+    public func item(keepsOverview: Bool) -> JSONValue {
         guard var fields = overview.fields, var properties = overview["properties"]?.fields else {
             return overview
         }

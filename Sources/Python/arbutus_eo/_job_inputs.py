@@ -1,0 +1,38 @@
+"""The results of cluster jobs as the inputs of other jobs."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Protocol
+
+
+class _Cluster(Protocol):
+    nodes: list[str]
+    token: str | None
+
+
+class JobInput:
+    """The result of a job, or one of its outputs. Use it as scenes, a layer, `like` or `mask_file`."""
+
+    def __init__(self, cluster: _Cluster, location: str) -> None:
+        self._cluster, self.location = cluster, location
+
+    def __repr__(self) -> str:
+        return f"<{self.location}>"
+
+
+def access(*values: Any) -> dict[str, str]:
+    """Returns the environment with which the program reaches the cluster of the jobs among some values."""
+    for value in values:
+        if isinstance(value, JobInput):
+            cluster = value._cluster
+            return {"ARBUTUS_NODES": ",".join(cluster.nodes), "ARBUTUS_TOKEN": cluster.token or ""}
+        parts = list(value.values()) if isinstance(value, dict) else value
+        if isinstance(parts, (list, tuple)) and (found := access(*parts)):
+            return found
+    return {}
+
+
+def located(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Replaces the jobs among some options by their locations."""
+    return {name: value.location if isinstance(value, JobInput) else value for name, value in options.items()}
