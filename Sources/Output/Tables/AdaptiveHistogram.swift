@@ -6,7 +6,7 @@
 public struct AdaptiveHistogram {
     private struct Bin {
         /// The bits of the smallest and the largest magnitude in the bin.
-        var first: UInt32 = 0
+        var first = UInt32.max
         var last: UInt32 = 0
         var count = 0
 
@@ -29,22 +29,64 @@ public struct AdaptiveHistogram {
 
     /// Adds the finite values.
     public mutating func add(_ values: UnsafeBufferPointer<Float>) {
-        for value in values where value.isFinite {
-            // Adding 0 turns −0 into 0.
-            let bits = (value + 0).bitPattern
-            add(Bin(first: bits, last: bits, count: 1))
+        if binCount == 0, values.count > Self.maxBins {
+            ignoredBits =
+                Self.bitsToIgnore(in: values, beyond: 7) ?? Self.bitsToIgnore(in: values, beyond: 0) ?? 0
         }
+        var next = 0
+        while next < values.count {
+            let shift = ignoredBits
+            binCount = slots.withUnsafeMutableBufferPointer { [binCount] slots in
+                var count = binCount
+                while next < values.count, count <= Self.maxBins {
+                    // Adding 0 turns −0 into 0.
+                    let value = values[next] + 0
+                    next += 1
+                    guard value.isFinite else { continue }
+                    let bin = Bin(first: value.bitPattern, last: value.bitPattern, count: 1)
+                    count &+= Self.insert(bin, into: slots, ignoring: shift)
+                }
+                return count
+            }
+            coarsenToFit()
+        }
+    }
+
+    /// Returns a lower bound for `ignoredBits` that is at most seven above `shift`, or nil if it finds none.
+    /// Finding that number by repeated coarsening would take longer than adding the values of a task.
+    private static func bitsToIgnore(in values: UnsafeBufferPointer<Float>, beyond shift: UInt32) -> UInt32? {
+        // Distant bins may share a bit of this set, which can only lower the bound.
+        var seen = [UInt64](repeating: 0, count: 1 << 14)
+        for value in values where value.isFinite {
+            let bits = (value + 0).bitPattern
+            let key = (bits &>> shift ^ (bits >> 31) << 19) & 0xF_FFFF
+            seen[Int(key >> 6)] |= 1 &<< UInt64(key & 63)
+        }
+        seen.removeAll { $0 == 0 }
+        var bound: UInt32?
+        for level in UInt32(0)...6 {
+            // The lowest bit of each group of `width` bits says whether the group has a value.
+            let width = UInt64(1) << level
+            let lowestBits = UInt64.max / (.max >> (64 - width))
+            guard seen.reduce(0, { $0 + ($1 & lowestBits).nonzeroBitCount }) > maxBins else { break }
+            bound = shift + level + 1
+            seen = seen.map { $0 | $0 >> width }
+        }
+        return bound
     }
 
     /// The encoded histogram of one task, whose counts fit into 32 bits.
     public var words: [UInt32] {
-        var words = [ignoredBits]
-        for bin in slots where bin.count > 0 {
-            words.append(bin.first)
-            words.append(bin.last)
-            words.append(UInt32(bin.count))
+        [UInt32](unsafeUninitializedCapacity: 3 * binCount + 4) { words, count in
+            words[0] = ignoredBits
+            var end = 1
+            // The next bin overwrites an empty slot, which is faster than a branch.
+            for bin in slots {
+                (words[end], words[end + 1], words[end + 2]) = (bin.first, bin.last, UInt32(bin.count))
+                end += 3 * bin.count.signum()
+            }
+            count = end
         }
-        return words
     }
 
     /// Adds the `words` of another histogram, and returns false if they are damaged.
@@ -56,32 +98,40 @@ public struct AdaptiveHistogram {
             guard bin.count > 0, bin.first >> words[0] == bin.last >> words[0], bin.low.isFinite else {
                 return false
             }
-            add(bin)
+            insert(bin)
+            coarsenToFit()
         }
         return true
     }
 
     @inline(__always)
-    private mutating func add(_ bin: Bin) {
-        insert(bin)
+    private mutating func coarsenToFit() {
         while binCount > Self.maxBins { coarsen(to: ignoredBits + 1) }
     }
 
     @inline(__always)
     private mutating func insert(_ bin: Bin) {
-        let key = bin.first &>> ignoredBits
+        let shift = ignoredBits
+        binCount += slots.withUnsafeMutableBufferPointer { Self.insert(bin, into: $0, ignoring: shift) }
+    }
+
+    /// Returns 1 if the bin takes a new slot, and otherwise 0.
+    @inline(__always)
+    private static func insert(
+        _ bin: Bin, into slots: UnsafeMutableBufferPointer<Bin>, ignoring shift: UInt32
+    ) -> Int {
+        let key = bin.first &>> shift
         // Multiplying by the golden ratio spreads consecutive keys evenly over the 2¹⁶ slots.
         var slot = Int((key &* 0x9E37_79B9) &>> 16)
-        while slots[slot].count > 0, slots[slot].first &>> ignoredBits != key { slot = (slot + 1) & 0xFFFF }
-        let known = slots[slot]
-        if known.count == 0 {
-            slots[slot] = bin
-            binCount += 1
-        } else {
-            slots[slot] = Bin(
-                first: min(known.first, bin.first), last: max(known.last, bin.last),
-                count: known.count + bin.count)
+        // The minimum is 0 for an empty slot and for the bin's own, and needs only one branch.
+        while min(slots[slot].count, Int(slots[slot].first &>> shift ^ key)) != 0 {
+            slot = (slot + 1) & 0xFFFF
         }
+        let known = slots[slot]
+        slots[slot] = Bin(
+            first: min(known.first, bin.first), last: max(known.last, bin.last),
+            count: known.count + bin.count)
+        return known.count == 0 ? 1 : 0
     }
 
     private mutating func coarsen(to bits: UInt32) {
