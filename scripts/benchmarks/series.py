@@ -142,26 +142,31 @@ class SeriesBench:
         self.verdicts.most("CPU / that with room", little.cpu / room.cpu, 1.5)
         self.compare(little, room)
 
+    def with_constants(self, formula: str, stack: Path) -> str:
+        """Replaces the area statistics by their values. Other values would change the cost of compression."""
+        job = self.ours("measuring", *scenes(stack), "--expression", formula, file="z")
+        job.measure(self.scratch / "numbers")
+        item = json.loads(job.outputs["tif"].with_name("mosaic.json").read_text())
+        for number in item["properties"]["arbutus:area_statistics"]:
+            formula = formula.replace(number["text"], f"({number['value']})")
+        return formula
+
     def area(self) -> None:
-        formulas = {
-            "z = (median(ndvi) - area_mean(median(ndvi))) / area_std(median(ndvi))": (
-                "z = (median(ndvi) - 0.5) / 0.2"
-            ),
-            "z = median(ndvi) > area_otsu(median(ndvi))": "z = median(ndvi) > 0.5",
-        }
+        score = "z = (median(ndvi) - area_mean(median(ndvi))) / area_std(median(ndvi))"
         for dates, size in (24, 2048), (1, 8192):
             stack = self.inputs.stack(dates, size)
-            for pair in formulas.items():
+            for written in score, "z = median(ndvi) > area_otsu(median(ndvi))":
+                pair = written, self.with_constants(written, stack)
                 measured, constant = (
                     self.ours(name, *scenes(stack), "--expression", formula, file="z")
                     for name, formula in zip(("area statistics", "constants"), pair)
                 )
-                self.measure(f"{pair[0]} on {dates} dates of {size} px", measured, constant)
+                self.measure(f"{written} on {dates} dates of {size} px", measured, constant)
                 self.verdicts.most("CPU / that with constants", measured.cpu / constant.cpu, 2.2)
         stack, items, downloads = self.inputs.stack(24), self.scratch / "served.json", []
         with FileServer(stack, 0) as server:
             items.write_text((stack / "items.json").read_text().replace(str(stack), server.address))
-            for number, formula in enumerate(next(iter(formulas.items()))):
+            for number, formula in enumerate((score, self.with_constants(score, stack))):
                 job = self.ours("from a server", items, "--expression", formula, file="z")
                 job.measure(self.scratch / f"served{number}")
                 downloads.append(server.counts()["bytes"])
