@@ -8,11 +8,10 @@ import arbutus_eo as ab
 import numpy as np
 import pandas
 import pytest
-import rasterio
 from cluster import until
 from function_jobs import HAS_SANDBOX, PYTHON, attempt, install_python
 from harness import PROGRAM, WORK
-from rain_jobs import Nodes, assert_same_files, call, read, write_raster
+from rain_jobs import Nodes, assert_same_files, call, read, write_damaged, write_raster
 from skimage.filters import threshold_otsu
 from sklearn.tree import DecisionTreeRegressor
 from tile_catalogue import degrees, ring
@@ -240,12 +239,7 @@ def test_sheets_share_the_numbers_of_the_whole_area(nodes, tmp_path):
 
 
 def test_a_failed_task_fails_the_job(cube, nodes):
-    scene = write_raster(WORK / "damaged/v.tif", np.tile(cube[0], 3).astype("float32"))
-    with rasterio.open(scene) as file:
-        offset = int(file.get_tag_item("BLOCK_OFFSET_20_0", "TIFF", 1))
-    with open(scene, "r+b") as file:
-        file.seek(offset)
-        file.write(bytes(200))
+    scene = write_damaged(WORK / "damaged/v.tif", np.tile(cube[0], 3).astype("float32"))
     assert attempt("run", scene, "--index", "v", "--out", "gaps").returncode == 3
     assert attempt("run", scene, "--expression", SCORE, "--out", "failed").returncode == 1
     job = nodes.submit(scene, "--expression", SCORE)

@@ -13,7 +13,7 @@ import rasterio
 from cluster import until
 from function_jobs import attempt
 from harness import PROGRAM, ROOT, WORK
-from rain_jobs import Nodes, assert_same_files, call, read, write_raster
+from rain_jobs import Nodes, assert_same_files, call, read, write_damaged, write_raster
 from skimage.filters import threshold_otsu
 from sklearn.tree import DecisionTreeClassifier
 
@@ -152,12 +152,7 @@ def test_wrong_addresses_get_advice(nodes, series):
 def test_a_failed_input_fails_the_job_and_gaps_need_consent(cube, nodes, tmp_path):
     failed = nodes.submit(WORK / "absent.tif")
     assert f"job:{failed} has failed" in refusal(nodes, "watch", nodes.submit(f"job:{failed}"))
-    scene = write_raster(WORK / "damaged/v.tif", np.tile(cube[0], 3).astype("float32"))
-    with rasterio.open(scene) as file:
-        offset = int(file.get_tag_item("BLOCK_OFFSET_20_0", "TIFF", 1))
-    with open(scene, "r+b") as file:
-        file.seek(offset)
-        file.write(bytes(200))
+    scene = write_damaged(WORK / "damaged/v.tif", np.tile(cube[0], 3).astype("float32"))
     partial = nodes.submit(scene, "--index", "v")
     assert f"job:{partial}+partial" in refusal(nodes, "watch", nodes.submit(f"job:{partial}", "--index", "v"))
     out = both(nodes, tmp_path, f"job:{partial}+partial", "--index", "v")

@@ -52,6 +52,16 @@ def write_raster(path, values, column=0):
     return path
 
 
+def write_damaged(path, values):
+    """Writes a raster whose block at column 2560 cannot be decoded."""
+    with rasterio.open(write_raster(path, values)) as file:
+        offset = int(file.get_tag_item("BLOCK_OFFSET_20_0", "TIFF", 1))
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        file.write(bytes(200))
+    return path
+
+
 def read(path):
     with rasterio.open(path) as file:
         return file.read(1).astype(float)
