@@ -1,5 +1,5 @@
 // When there are scenes of the area: found ones, and until then those on the nodes' own disks.
-import { OwnScenes } from './new-own.js';
+import { OwnScenes } from './map-data.js';
 import { usualDays } from './new-question.js';
 import { Timeline, daysOf } from './new-timeline.js';
 
