@@ -13,7 +13,7 @@ from playwright.sync_api import expect
 
 # The size of the window for tests that click at fixed places, or that need room beside the panels of a map.
 LARGE_WINDOW = {"width": 1360, "height": 860}
-FORM_BACKDROP = "/processes/mosaic/picture"
+FORM_BACKDROP = "/processes/mosaic/preview"
 JOB_BACKDROP = "/land.png"
 
 
@@ -120,9 +120,9 @@ def estimate(page):
 
 
 def skip_backdrop(page, path):
-    """Spares the node a true colour image that the test does not look at: FORM_BACKDROP or JOB_BACKDROP."""
+    """Spares the node an image that the test does not look at: FORM_BACKDROP or JOB_BACKDROP."""
     if "ARBUTUS_SCREENSHOTS" not in os.environ:
-        page.route(re.compile(re.escape(path)), lambda route: route.abort())
+        page.route(re.compile(re.escape(path)), lambda route: route.fulfill(status=404))
 
 
 def screenshot(page, shots, name):

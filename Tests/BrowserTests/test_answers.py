@@ -104,7 +104,7 @@ class Answer:
 
 
 def check_picture(answer, _):
-    assert (abs(answer.ndvi - answer.values("ndvi")) < 1e-5).any(axis=0).all()
+    answer.equals("ndvi", np.nanmedian(answer.ndvi, axis=0))
     return "ndvi.tif"
 
 
@@ -169,6 +169,14 @@ def drag_periods(page, shots):
     estimate(page)
     expect(page.locator(".estimate")).to_contain_text("season")
     shoot(page, shots, "dragged")
+    # A period that is dragged by about a year keeps its season.
+    period = page.locator(".strip .period").first.bounding_box()
+    x, y = period["x"] + period["width"] / 2, period["y"] + period["height"] / 2
+    page.mouse.move(x, y)
+    page.mouse.down()
+    page.mouse.move(x + 4 * period["width"], y, steps=2)
+    page.mouse.up()
+    expect(page.get_by_label("Before", exact=True)).to_have_value("2017-06/2017-08")
 
 
 def choose_another_index(page):
@@ -200,11 +208,11 @@ def ask(page, node, service, question, shots):
             expect(page.locator("img.backdrop")).to_have_css("opacity", "1")
         shoot(page, shots, f"{name}-map")
     skip_backdrop(page, JOB_BACKDROP)
-    page.get_by_role("link", name="Edit and run again").click()
+    page.get_by_role("link", name="Edit a copy").click()
     expect(page.get_by_role("radio", name=question)).to_be_checked()
     assert Answer(page, node).file(file) == answer.file(file), f"{name} differs when it runs again"
     if name == "nodes-change":
-        page.get_by_role("link", name="Edit and run again").click()
+        page.get_by_role("link", name="Edit a copy").click()
         estimate(page)
         drag_periods(page, shots)
         choose_another_index(page)

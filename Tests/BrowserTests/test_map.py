@@ -239,7 +239,7 @@ def edit_model(page, node, scenes, shots):
     expect(page.locator(".rule .error", has_text=re.compile("."))).to_have_count(0)
     page.get_by_role("button", name="Start").click()
     expect(page.locator(".head .chip")).to_have_text("Complete")
-    page.get_by_role("link", name="Edit and run again").click()
+    page.get_by_role("link", name="Edit a copy").click()
     expect(page.locator(".models")).to_contain_text("crop.onnx")
     expect(page.locator("[name=further]")).to_have_value("")
     page.get_by_text("Copy as a command, Python or JSON").click()

@@ -1,7 +1,7 @@
 """Where a reader is and what there is, in Chromium without a window, against one real node on loopback.
 
 The map has coasts, borders and names from the node alone, and OpenStreetMap's tiles when its button is
-pressed. A search finds places and coordinates. *New mosaic* shows the node's scenes and their dates
+pressed. A search finds places and coordinates. *New job* shows the node's scenes and their dates
 before any search.
 """
 

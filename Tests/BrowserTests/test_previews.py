@@ -1,8 +1,18 @@
-"""The images on the page *New mosaic*: the background of the map, and the thumbnails of the scenes."""
+"""The page *New job* as a workspace: the preview of the draft, finished results as layers, and thumbnails."""
+
+import csv
+import io
+import json
+import re
+import urllib.request
 
 import pytest
 from cluster import until
+from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, estimate, shoot, skip_backdrop
 from playwright.sync_api import expect
+
+# Both scenes cover this box.
+OVERLAP = "15.0305,46.942,15.0331,46.944"
 
 
 @pytest.fixture
@@ -12,32 +22,151 @@ def form(scene_node):
 
 
 def search_the_view(page, form):
+    skip_backdrop(page, FORM_BACKDROP)
     page.goto(form)
     expect(page.locator(".own-scenes")).to_have_count(2)
     page.get_by_role("button", name="Use this view").click()
     expect(page.locator(".found .scene:not(.day)")).to_have_count(2)
 
 
-def test_moving_the_map_requests_one_background_at_a_time(page, form):
-    held = []
-    page.route("**/processes/mosaic/picture", lambda route: held.append(route))
-    page.clock.install()
-    search_the_view(page, form)
-    # Playwright calls routes only while it is asked something, such as the title.
-    until("the page requests a background", lambda: page.title() and held)
-    for key in ("ArrowLeft", "ArrowRight", "ArrowLeft"):
-        page.locator(".leaflet-container").press(key)
-        # The page would send its request within this time.
-        page.clock.run_for(1000)
-    # Such a request would reach its route before this one is answered.
-    page.evaluate("fetch('healthz').then(Boolean)")
-    assert len(held) == 1
+def click_in(page, box, across, down):
+    page.mouse.click(box["x"] + across * box["width"], box["y"] + down * box["height"])
 
-    page.route("**/processes/mosaic/picture", lambda route: route.continue_())
-    with page.expect_request("**/processes/mosaic/picture") as second:
-        held[0].continue_()
-    assert second.value.post_data_json["inputs"]["found"]
-    expect(page.locator("img.backdrop")).to_be_visible()
+
+def draw_triangle(page, box, left):
+    for across, down in (left, 0.3), (left + 0.3, 0.3), (left, 0.7), (left, 0.7):
+        click_in(page, box, across, down)
+
+
+def finished_job(page, node):
+    expect(page).to_have_url(re.compile("#/job/."))
+    job = page.url.split("/")[-1]
+    until("the job is complete", lambda: node.get(f"/jobs/{job}")["state"] == "complete")
+    return job
+
+
+def copied_request(page):
+    page.locator("details:has(.copied)").evaluate("section => { section.open = true; }")
+    page.get_by_label("Request format").select_option("JSON")
+    expect(page.locator(".copied")).to_contain_text("indices")
+    return json.loads(page.locator(".copied").text_content())
+
+
+def test_the_preview_follows_edits_and_outlasts_a_mistake(page, form, shots):
+    paths = []
+    page.on("request", lambda request: paths.append(request.url.split("/")[-1]))
+    page.goto(f"{form}/{OVERLAP}")
+    state, image = page.locator(".preview-state"), page.locator("img.draft").last
+    estimate(page)
+    assert "preview" not in paths[paths.index("estimate") :]
+    expect(state).to_have_text("Exact")
+
+    page.get_by_text("Expressions", exact=True).click()
+    formula = page.locator("[name=expressions]")
+    formula.fill("twice = 2 * ndvi")
+    expect(page.get_by_label("Previewed output")).to_have_value("twice")
+    expect(state).to_have_text("Exact")
+    unstretched = image.get_attribute("src")
+    page.get_by_label("Value of the last colour").fill("9")
+    page.keyboard.press("Enter")
+    expect(image).not_to_have_attribute("src", unstretched)
+
+    good = image.get_attribute("src")
+    for text, mark in ("twice = 2 * ) ndvi", ")"), ("twice = 2 * ndvj", "ndvj"):
+        formula.fill(text)
+        expect(page.locator(".mistake mark")).to_have_text(mark)
+        expect(state).to_have_text("Out of date")
+        expect(image).to_have_attribute("src", good)
+    shoot(page, shots, "mistake")
+
+    formula.fill("twice = 2 * ndvi")
+    expect(state).to_have_text("Exact")
+    expect(page.locator(".mistake")).to_have_count(0)
+    with page.expect_request(f"**{FORM_BACKDROP}"):
+        page.get_by_role("button", name="Zoom out").click()
+    click_in(page, image.bounding_box(), 0.5, 0.5)
+    twice, ndvi = (
+        float(page.locator(f".popup [data-index={name}]").get_attribute("data-value"))
+        for name in ("twice", "ndvi")
+    )
+    assert twice == pytest.approx(2 * ndvi, abs=1e-5)
+    expect(page.locator(".dock section tbody tr")).to_have_count(2)
+
+
+def test_a_change_and_its_table_take_at_most_twelve_actions(new_page, scene_node, shots):
+    page = new_page(viewport=LARGE_WINDOW)
+    skip_backdrop(page, FORM_BACKDROP)
+    skip_backdrop(page, JOB_BACKDROP)
+    page.goto(f"{scene_node.address}/#/jobs")
+    actions = []
+
+    def press(role, name):
+        actions.append(name)
+        page.get_by_role(role, name=name).first.click()
+
+    press("link", "New job")
+    expect(page.get_by_role("button", name="Zoom to")).to_have_count(2)
+    press("button", "Draw a box")
+    actions.append("the box")
+    west, east = sorted(
+        (one.bounding_box() for one in page.locator(".own-scenes").all()), key=lambda b: b["x"]
+    )
+    page.mouse.click(east["x"] + 3, east["y"] + 0.4 * east["height"])
+    page.mouse.click(west["x"] + west["width"] - 3, east["y"] + 0.5 * east["height"])
+    press("radio", "Change")
+    press("button", "Start")
+    change = finished_job(page, scene_node)
+    press("link", "Statistics for polygons")
+    expect(page.locator(f".leaflet-job-{change}-pane img.leaflet-tile-loaded").first).to_be_visible()
+    # The map has moved to the result, which fills the space between the panels.
+    area = {"x": 300, "y": 310, "width": 300, "height": 200}
+    for left in 0.1, 0.6:
+        press("button", "Draw a zone")
+        actions.append("a zone")
+        draw_triangle(page, area, left)
+    shoot(page, shots, "zones")
+    press("button", "Start")
+    table = finished_job(page, scene_node)
+
+    assert len(actions) <= 12, actions
+    assert scene_node.get(f"/jobs/{table}/request")["inputs"]["scenes"] == [f"job:{change}"]
+    with urllib.request.urlopen(f"{scene_node.address}/artifacts/{table}/change.csv") as answer:
+        rows = list(csv.DictReader(io.TextIOWrapper(answer)))
+    assert [row["field"] for row in rows] == ["Zone 1", "Zone 2"]
+    assert all(abs(float(row["mean"])) < 2 for row in rows)
+
+
+def test_the_request_is_what_the_form_shows(page, form):
+    skip_backdrop(page, FORM_BACKDROP)
+    page.goto(f"{form}/{OVERLAP}")
+    for name in "NDWI", "True colour", "Change":
+        page.get_by_label(name, exact=True).check()
+    expect(page.get_by_label("NDWI", exact=True)).not_to_be_checked()
+    change = copied_request(page)
+    assert (change["indices"], change["select"]) == (["truecolor"], "median")
+
+    page.get_by_label("Zonal statistics", exact=True).check()
+    for left in 0.1, 0.6:
+        page.get_by_role("button", name="Draw a zone").click()
+        draw_triangle(page, page.locator("path.area").bounding_box(), left)
+    page.get_by_label("Name of zone 2").fill("Meadow")
+    page.get_by_label("Remove zone 1").click()
+    table = copied_request(page)
+    assert table["expressions"] == change["expressions"]
+    assert [zone["properties"]["name"] for zone in json.loads(table["fields"])["features"]] == ["Meadow"]
+    link = page.url
+
+    page.get_by_label("Mosaic", exact=True).check()
+    mosaic = copied_request(page)
+    assert not mosaic.keys() & {"fields", "expressions", "each"}
+    assert mosaic["bbox"] == change["bbox"]
+
+    page.get_by_role("button", name="Reset the form").click()
+    expect(page.locator("[name=north]")).to_have_value("")
+    page.goto(link)
+    expect(page.locator(".preview-message")).to_contain_text("Check the request of the link")
+    page.get_by_role("button", name="Show the preview").click()
+    assert copied_request(page) == table
 
 
 def test_the_next_search_requests_a_failed_thumbnail_again(page, form):

@@ -25,7 +25,7 @@ def ask(page, address, shots):
     for side, degrees in OVERLAP.items():
         page.locator(f"input[name={side}]").fill(str(degrees))
         page.locator(f"input[name={side}]").blur()
-    expect(page.locator("img.backdrop")).to_be_visible()
+    expect(page.locator("img.draft").last).to_be_visible()
     formula, each = page.locator("[name=expressions]"), page.locator("[name=each]")
     page.get_by_role("radio", name="Time series").check()
     expect(each).to_have_value("month")

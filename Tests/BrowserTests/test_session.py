@@ -51,7 +51,7 @@ def test_pages_offer_what_the_role_may_do(lab, tab):
     for name, role in {"ann": "submit", "bob": "submit", "screen": "read", "admin": "admin"}.items():
         sign_in(tab, tokens[name])
         expect(tab.locator("#account")).to_contain_text(f"{name}Role: {role}")
-        expect(tab.get_by_role("link", name="New mosaic")).to_have_count(int(role != "read"))
+        expect(tab.get_by_role("link", name="New job")).to_have_count(int(role != "read"))
         tab.goto(f"{node}/#/job/{job}")
         expect(tab.get_by_text("Owner: ann")).to_be_visible()
         expect(tab.get_by_role("button", name="Delete")).to_have_count(int(name in ("ann", "admin")))
@@ -99,7 +99,7 @@ def test_a_public_node_shows_its_pages_and_offers_to_sign_in(tab, tmp_path):
         tab.goto(f"{nodes.address(0)}/#/new")
         tab.locator("main").get_by_role("button", name="Sign in").click()
         sign_in(tab, ADMIN)
-        expect(tab.get_by_role("link", name="New mosaic")).to_be_visible()
+        expect(tab.get_by_role("link", name="New job")).to_be_visible()
         expect(tab.get_by_text("requires the submit role")).to_have_count(0)
 
 

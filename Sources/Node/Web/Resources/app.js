@@ -9,7 +9,7 @@ import { demandSignIn, showAccount, signInButton } from './sign-in.js';
 
 const pages = {
   map: { title: 'Map', icon: 'map', load: () => import('./page-map.js') },
-  new: { title: 'New mosaic', icon: 'add', load: () => import('./page-new.js') },
+  new: { title: 'New job', icon: 'add', load: () => import('./page-new.js') },
   jobs: { title: 'Jobs', icon: 'jobs', load: () => import('./page-jobs.js') },
   cluster: { title: 'Cluster', icon: 'cluster', load: () => import('./page-cluster.js') },
   ...parts.pages,
@@ -105,7 +105,7 @@ async function show() {
   document.title = `${page.title} · Arbutus`;
   if (key === 'new' && session.role === 'read') {
     const remedy = session.name ? 'Ask an administrator for a token with this role.' : h('p', {}, signInButton());
-    fill(main, h('div', { class: 'empty' }, h('b', {}, 'Creating a mosaic requires the submit role'), remedy));
+    fill(main, h('div', { class: 'empty' }, h('b', {}, 'Starting a job requires the submit role'), remedy));
     return;
   }
   try {

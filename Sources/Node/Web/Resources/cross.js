@@ -24,7 +24,7 @@ export class Cross {
       'Arrow keys move the crosshair, by one pixel if you hold Shift. Enter shows the pixel under it. The keys + and - zoom.',
     );
     element.addEventListener('focus', () => {
-      if (element.matches(':focus-visible:not(.touched)')) this.#show();
+      if (element.matches(':focus-visible:not(.touched, .drawing)')) this.#show();
     });
     for (const name of ['blur', 'pointerdown'])
       element.addEventListener(name, () => {
@@ -36,6 +36,7 @@ export class Cross {
 
   #press(event) {
     if (event.target !== this.map.getContainer() || event.ctrlKey || event.altKey || event.metaKey) return;
+    if (event.target.matches('.drawing')) return;
     const way = ways[event.key];
     if (!way && event.key !== 'Enter') return;
     event.preventDefault();

@@ -24,12 +24,21 @@ import { fill, h } from './dom.js';
 export const isTrueColour = (index) => !index.colours.length;
 
 /**
+ * The name of an index without its period.
+ * @param {Index} index
+ */
+export const outputOf = ({ name, period }) => (period ? name.slice(0, -period.length - 1) : name);
+
+/** @param {string} name of an output */
+export const outputTitle = (name) => (name === 'truecolor' ? 'True colour' : name.toUpperCase());
+
+/**
  * `NDVI`, or `NDVI 2024-07` of a job that makes a mosaic for each period.
  * @param {Index} index
  */
 export function nameOf(index) {
-  const { name, period } = index;
-  const own = period ? name.slice(0, -period.length - 1) : name;
+  const { period } = index;
+  const own = outputOf(index);
   const title = isTrueColour(index) && !own.startsWith('rgb') ? 'True colour' : own.toUpperCase();
   return period ? `${title} ${period.replace('_', ' to ')}` : title;
 }
@@ -87,6 +96,8 @@ const areas = new Map();
 export function classList({ name, classes, kind, low, high, colours }, job) {
   const row = (member, area) => h('li', {}, h('i', { style: { background: member.colour } }), classTitle(member), h('span', { class: 'num soft' }, area));
   const list = h('ul', { class: 'classes' }, classes?.map((member) => row(member)));
+  const answer = (colour, value) => row({ value, colour, name: className({ kind }, value) });
+  if (!job && kind === 'condition') fill(list, [colours[0], colours.at(-1)].map(answer));
   if (!job) return list;
   const path = `/jobs/${job}/classes?index=${name}`;
   if (!areas.has(path)) areas.set(path, ask(path));

@@ -31,8 +31,8 @@ export class ColourKey {
 
   /**
    * @param {L.Map} map
-   * @param {string} job
-   * @param {number[]} [bbox] where the mosaic lies
+   * @param {string | undefined} job undefined for a preview, which comes with its histogram
+   * @param {number[] | undefined} bbox where the mosaic lies
    * @param {() => void} changed
    */
   constructor(map, job, bbox, changed) {
@@ -58,7 +58,10 @@ export class ColourKey {
       this.problem,
       h('div', { class: 'row' }, this.fit, this.reset),
     );
-    this.element = h('div', {}, this.key, this.tools);
+    const brightness = { type: 'range', min: '0.5', max: '3', step: '0.1', value: '1' };
+    this.brightness = h('input', { ...brightness, oninput: changed });
+    this.light = h('label', { class: 'opacity' }, 'Brightness', this.brightness);
+    this.element = h('div', {}, this.key, this.tools, this.light);
     this.move = () => this.#count();
     map.on('moveend', this.move);
     this.offered = this.#offer();
@@ -81,13 +84,33 @@ export class ColourKey {
   /**
    * @param {import('./legend.js').Index} index
    * @param {string} kind what it shows, whatever its date
+   * @param {object | null} [bars] the histogram of the view, if it is known
    */
-  show(index, kind) {
+  show(index, kind, bars = null) {
+    // A preview that arrives must not overwrite a limit that is being typed.
+    const isTyping = kind === this.kind && [this.low, this.high].includes(document.activeElement);
     Object.assign(this, { index, kind });
-    this.#bars = null;
+    this.#bars = bars;
     this.tools.hidden = isTrueColour(index) || Boolean(index.classes);
-    this.#show();
+    this.light.hidden = !isTrueColour(index);
+    if (isTyping) this.#draw();
+    else this.#show();
     this.#count();
+  }
+
+  /** The CSS filter for the brightness of true colour, or an empty text. */
+  get filter() {
+    return this.light.hidden || this.brightness.value === '1' ? '' : `brightness(${this.brightness.value})`;
+  }
+
+  /** @param {string | undefined} kind */
+  choiceOf(kind) {
+    return this.#choices.get(kind);
+  }
+
+  /** Drops the colours that the user has chosen. */
+  forget() {
+    this.#choices.clear();
   }
 
   /** The index in the colours that it has on the map. */
@@ -127,7 +150,7 @@ export class ColourKey {
   #draw() {
     const shown = this.shown;
     fill(this.key, h('div', { class: shown.caption ? 'caption' : 'small' }, titleOf(shown)));
-    if (shown.hasAreas) this.key.append(classList(shown, this.job));
+    if (shown.hasAreas || shown.classes) this.key.append(classList(shown, this.job));
     if (isTrueColour(shown) || shown.classes) return;
     this.key.append(this.#histogram(shown), ramp(shown), h('div', { class: 'scale' }, sensesOf(shown).map((text) => h('span', {}, text))));
     this.fit.disabled = !this.#bars?.counts.length;
@@ -138,7 +161,7 @@ export class ColourKey {
   /** Counts the values in view, soon. */
   #count() {
     clearTimeout(this.timer);
-    if (!this.index || isTrueColour(this.index)) return;
+    if (!this.job || !this.index || isTrueColour(this.index)) return;
     this.timer = setTimeout(() => this.#ask(), pause);
   }
 

@@ -1,97 +1,117 @@
-/* global L */
-// The scenes on the nodes' own disks: where they lie and when they were taken, before anybody searches.
-import { h } from './dom.js';
+// @ts-check
+// The scenes on the nodes' disks: their outlines on the map, and a list of their locations.
+import { fill, h } from './dom.js';
 import { ask } from './api.js';
 import { count } from './new-choice.js';
 import { unwrapped } from './new-cover.js';
 
+/** Leaflet, which has no types here. @type {any} */
+const L = Reflect.get(window, 'L');
+
 /**
- * @typedef {object} OwnScene
+ * @typedef {object} NodeScene
  * @property {string} day
- * @property {number | undefined} cloud percent
- * @property {string} tile
- * @property {number[][][]} rings corners [longitude, latitude]
+ * @property {number | undefined} cloud in percent
+ * @property {string} location the tile, or else the coordinates of the centre
+ * @property {number[][][]} rings vertices as latitude and longitude
+ * @property {any} bounds of Leaflet
  */
 
-/** Longitude, latitude, … as corners. */
-function corners(flat) {
+/** @param {number[]} flat alternating longitudes and latitudes */
+function ringOf(flat) {
   const ring = [];
   for (let at = 0; at < flat.length; at += 2) ring.push([flat[at], flat[at + 1]]);
-  return unwrapped(ring);
+  return unwrapped(ring).map(([longitude, latitude]) => [latitude, longitude]);
 }
 
-/** @returns {OwnScene} */
-const sceneOf = ({ datetime, cloud_cover: cloud, tile, id, footprint }) => ({
-  day: (datetime ?? '').slice(0, 10),
-  cloud,
-  tile: tile ?? id,
-  rings: (footprint ?? []).map(corners),
-});
+/**
+ * @param {{ datetime?: string, cloud_cover?: number, tile?: string, footprint: number[][] }} scene
+ * @returns {NodeScene}
+ */
+function sceneOf({ datetime, cloud_cover: cloud, tile, footprint }) {
+  const rings = footprint.map(ringOf);
+  const bounds = L.latLngBounds(rings.flat());
+  const { lat, lng } = bounds.getCenter().wrap();
+  const [north, east] = [lat, lng].map((degrees) => Math.abs(degrees).toFixed(2));
+  const location = tile ?? `${north}° ${lat < 0 ? 'S' : 'N'} ${east}° ${lng < 0 ? 'W' : 'E'}`;
+  return { day: (datetime ?? '').slice(0, 10), cloud, location, rings, bounds };
+}
 
-const turned = ([longitude, latitude]) => [latitude, longitude];
-const boundsOf = (rings) => L.latLngBounds(rings.flat().map(turned));
+/** @param {any} bounds of Leaflet */
+export const squareDegrees = (bounds) =>
+  (bounds.getEast() - bounds.getWest()) * (bounds.getNorth() - bounds.getSouth());
 
-/** Outlines below those of a search, one for each place. */
-export class OwnScenes {
-  /** @type {OwnScene[]} */
+export class NodeData {
+  /** @type {NodeScene[]} */
   scenes = [];
+  /** @type {HTMLDetailsElement} */
+  element = h('details', { class: 'float data', hidden: true });
+  shapes = L.featureGroup();
 
-  /** @param {L.Map} map */
-  constructor(map) {
+  /**
+   * @param {any} map of Leaflet
+   * @param {(bounds: any) => void} zoomTo
+   */
+  constructor(map, zoomTo) {
     this.map = map;
-    this.shapes = L.featureGroup();
+    this.zoomTo = zoomTo;
   }
 
-  /** Asks the nodes for their scenes, and draws them. */
   async load() {
-    const { scenes } = await ask('/scenes');
-    this.scenes = scenes.map(sceneOf).filter(({ rings }) => rings.length);
-    const places = new Map();
-    for (const one of this.scenes) {
-      const { tile } = one;
-      places.set(tile, [...(places.get(tile) ?? []), one]);
+    try {
+      /** @type {{ scenes: Parameters<typeof sceneOf>[0][] }} */
+      const { scenes } = await ask('/scenes');
+      this.scenes = scenes.filter(({ footprint }) => footprint?.length).map(sceneOf);
+    } catch (error) {
+      console.warn(`cannot list the scenes on the nodes: ${error}`);
     }
-    for (const [tile, taken] of places) this.#draw(tile, taken);
+    /** @type {Map<string, NodeScene[]>} */
+    const groups = new Map(this.scenes.map(({ location }) => [location, []]));
+    for (const scene of this.scenes) groups.get(scene.location)?.push(scene);
+    const rows = [...groups.values()].sort((a, b) => b.length - a.length).map((group) => this.#add(group));
+    fill(this.element, h('summary', {}, 'Data on the nodes'), h('ul', {}, rows)).hidden = !rows.length;
   }
 
-  /** @param {OwnScene[]} taken at one place */
-  #draw(tile, taken) {
-    // Parts of a swath differ from day to day: the largest one stands for all.
-    const size = ({ rings }) => {
-      const bounds = boundsOf(rings);
-      return (bounds.getEast() - bounds.getWest()) * (bounds.getNorth() - bounds.getSouth());
-    };
-    const { rings } = taken.reduce((most, one) => (size(one) > size(most) ? one : most));
+  /**
+   * Draws the scenes of one location, and returns their row of the list.
+   * @param {NodeScene[]} scenes
+   */
+  #add(scenes) {
+    // The covered part of a tile differs from day to day, so the largest footprint stands for all.
+    const { rings, location, bounds } = scenes.reduce((largest, scene) =>
+      squareDegrees(scene.bounds) > squareDegrees(largest.bounds) ? scene : largest,
+    );
+    const days = scenes
+      .map(({ day }) => day)
+      .filter(Boolean)
+      .sort();
+    const period = [...new Set([days[0], days.at(-1)])].join(' to ');
+    const text = () =>
+      h(
+        'span',
+        { class: 'small' },
+        h('b', {}, location),
+        ` · ${count(scenes.length, 'scene')}`,
+        h('br'),
+        period,
+      );
     const shape = L.polygon(
-      rings.map((ring) => [ring.map(turned)]),
+      rings.map((ring) => [ring]),
       { className: 'own-scenes' },
     );
-    const days = taken.map(({ day }) => day).sort();
-    const period = days[0] === days.at(-1) ? days[0] : `${days[0]} to ${days.at(-1)}`;
-    const text = h('span', {}, h('b', {}, tile), h('br'), `${count(taken.length, 'scene')}, ${period}`);
-    this.shapes.addLayer(shape.bindTooltip(text, { sticky: true }));
+    this.shapes.addLayer(shape.bindTooltip(text(), { sticky: true }));
+    const button = { type: 'button', class: 'link', 'aria-label': `Zoom to ${location}` };
+    return h('li', {}, text(), h('button', { ...button, onclick: () => this.zoomTo(bounds) }, 'Zoom to'));
   }
 
-  /** Shows them, or leaves the map to what a search found. */
-  show(isShown) {
+  /** @param {boolean} isShown */
+  showOutlines(isShown) {
     if (isShown) this.shapes.addTo(this.map).bringToBack();
     else this.shapes.remove();
   }
 
-  /**
-   * Those that touch an area; all of them without one.
-   * @param {import('./new-area.js').Box | null} box
-   */
-  within(box) {
-    if (!box) return this.scenes;
-    const east = box.east < box.west ? box.east + 360 : box.east;
-    const area = L.latLngBounds([box.south, box.west], [box.north, east]);
-    return this.scenes.filter(({ rings }) => area.intersects(boundsOf(rings)));
-  }
-
-  /** Moves the map to them. */
-  look() {
-    if (this.scenes.length)
-      this.map.fitBounds(this.shapes.getBounds(), { padding: [40, 40], maxZoom: 9, animate: false });
+  /** @param {any} area bounds of Leaflet */
+  within(area) {
+    return this.scenes.filter(({ bounds }) => area.intersects(bounds));
   }
 }

@@ -116,7 +116,7 @@ export class MosaicList {
     return h(
       'a',
       { href: `#/map/${job.jobID}`, data: { job: job.jobID }, onclick: choose },
-      h('b', {}, job.title || 'Untitled'),
+      h('b', { title: job.title }, job.title || 'Untitled'),
       job.state !== 'complete' && h('span', { class: `chip ${job.state}` }, job.state),
       h('span', { class: 'small soft scenes' }),
       h('span', { class: 'small soft' }, made(job)),

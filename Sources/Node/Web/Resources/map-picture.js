@@ -24,10 +24,12 @@ function drawPane(pen, pane, frame) {
       const isOwn = tile instanceof HTMLImageElement && tile.naturalWidth > 0 && tile.src.startsWith(location.origin);
       if (!isOwn && !(tile instanceof HTMLCanvasElement && tile.width > 0)) continue;
       const { left, top, width, height: tall } = tile.getBoundingClientRect();
+      pen.filter = getComputedStyle(tile).filter;
       pen.drawImage(/** @type {CanvasImageSource} */ (tile), left - frame.left, top - frame.top, width, tall);
     }
   }
   pen.globalAlpha = 1;
+  pen.filter = 'none';
 }
 
 /**

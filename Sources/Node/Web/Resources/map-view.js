@@ -5,15 +5,13 @@ import { landLayer, needsLand } from './land-layer.js';
 import { Mosaic, boundsOf } from './mosaic-layer.js';
 import { creditOf, recipe } from './recipe.js';
 import { downloads, itemOf } from './downloads.js';
-import { isTrueColour, nameOf } from './legend.js';
+import { isTrueColour, nameOf, outputOf, titleOf } from './legend.js';
 import { ColourKey } from './map-colours.js';
+import { conditionFilter } from './map-condition.js';
 import { nodataKey, nodataLayer } from './nodata-layer.js';
 import { copies } from './map-copies.js';
 
-/** What an index of a series shows, whatever its date. */
-const kindOf = ({ name, period }) => name.replace(`_${period}`, '');
-
-/** The only mosaic on the map, or one side of a comparison. */
+/** A mosaic in the pane `left` or `right` of a comparison, or in a pane of its own among other layers. */
 export class MosaicView {
   /**
    * Puts the mosaic of a job on a map.
@@ -41,7 +39,9 @@ export class MosaicView {
     Object.assign(this, { title, job: grid.jobID, bbox: grid.bbox, indices: grid.indices, brackets: grid.brackets });
     // Of several periods the latest.
     const { period } = this.indices.at(-1);
-    const first = this.indices.find((index) => index.period === period);
+    const latest = this.indices.filter((index) => index.period === period);
+    const first = (isTrueColour(latest[0]) && latest.find(({ kind }) => kind)) || latest[0];
+    this.isStacked = !['left', 'right'].includes(pane);
     this.layer = new Mosaic(map, this.job, this.bbox, first.name, 1, pane);
     this.pick = h(
       'select',
@@ -72,11 +72,11 @@ export class MosaicView {
       this.#dates(),
       pane === 'left' && this.periods.length > 1 && this.#datesButton(),
       this.colours.element,
-      pane === 'left' && this.nodataKey,
-      pane === 'left' && recipe(this.job),
+      pane !== 'right' && this.nodataKey,
       this.#opacity(),
       this.landLabel,
       h('details', { open: innerWidth > 720 && pane === 'left' }, h('summary', {}, 'Files'), this.files),
+      pane !== 'right' && recipe(this.job),
     );
     this.first = first;
     this.show(first);
@@ -97,7 +97,7 @@ export class MosaicView {
   async #hatch(map) {
     const item = await itemOf(this.job).catch(() => undefined);
     if (!item?.geometry || this.isRemoved || !map.hasLayer(this.layer.layer)) return;
-    this.nodata = nodataLayer(map, item.geometry);
+    this.nodata = nodataLayer(map, item.geometry, this.isStacked ? this.layer.pane : undefined);
     this.#fade();
   }
 
@@ -107,6 +107,8 @@ export class MosaicView {
     this.layer.setOpacity(opacity);
     this.nodata?.setOpacity(Number(opacity === 1 || Boolean(this.hasScenery && this.land.checked)));
     this.nodataKey.hidden = !this.nodata || opacity < 1;
+    const showsLand = this.index.kind === 'condition' && !this.landLabel.hidden && this.land.checked;
+    this.layer.setFilter(showsLand ? conditionFilter(this.colours.shown.colours) : this.colours.filter);
   }
 
   /** A change has no true colour of its own, and gets that of its scenes. */
@@ -122,7 +124,7 @@ export class MosaicView {
   /** Shows the first date, or the chosen one, beside the last. */
   #datesButton() {
     const compare = () => {
-      const own = this.indices.filter((index) => kindOf(index) === kindOf(this.index));
+      const own = this.indices.filter((index) => outputOf(index) === outputOf(this.index));
       if (this.index === own.at(-1)) this.show(own[0]);
       this.#compare(own.at(-1));
     };
@@ -140,7 +142,8 @@ export class MosaicView {
     // A function's variable without time has no date, also beside a series.
     this.date.disabled = !index.period;
     say(this.day, index.period ?? '');
-    this.colours.show(index, kindOf(index));
+    this.element.classList.toggle('captioned', !this.isStacked && this.title.includes(titleOf(index)));
+    this.colours.show(index, outputOf(index));
     this.#paint();
     this.#back();
     fill(this.files, downloads(this.job, index.name), copies(this.job, index.name));
@@ -148,7 +151,13 @@ export class MosaicView {
 
   #paint() {
     this.layer.show(this.index.name, this.colours.query);
+    this.#fade();
     this.element.dispatchEvent(new CustomEvent('shown', { bubbles: true }));
+  }
+
+  /** @returns {import('./point.js').PixelSource} */
+  get pixels() {
+    return { job: this.job, index: this.index.name, indices: this.indices, brackets: this.brackets };
   }
 
   /** What the reader has chosen, for a link. */
@@ -177,7 +186,7 @@ export class MosaicView {
   #back() {
     const colour = this.#colour;
     this.landLabel.hidden = colour ? colour === this.index : !this.hasScenery;
-    this.beside.hidden = !colour;
+    this.beside.hidden = !colour || this.isStacked;
     if (this.hasScenery) this.scenery.setOpacity(Number(this.land.checked));
     this.#fade();
     const isShown = colour && !this.landLabel.hidden && this.land.checked;
@@ -193,8 +202,8 @@ export class MosaicView {
     this.periods = [...new Set(this.indices.map((index) => index.period))].filter(Boolean);
     const last = String(Math.max(0, this.periods.length - 1));
     const go = () => {
-      const [kind, period] = [kindOf(this.index), this.periods[Number(this.date.value)]];
-      const next = this.indices.find((index) => index.period === period && kindOf(index) === kind);
+      const [kind, period] = [outputOf(this.index), this.periods[Number(this.date.value)]];
+      const next = this.indices.find((index) => index.period === period && outputOf(index) === kind);
       if (next) this.show(next);
     };
     this.date = h('input', { type: 'range', min: '0', max: last, step: '1', oninput: go });

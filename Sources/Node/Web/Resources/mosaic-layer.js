@@ -38,6 +38,13 @@ export class Mosaic {
     });
     this.layer.once('load', () => this.#dropFormer());
     this.layer.addTo(this.map);
+    this.setFilter(this.filter ?? '');
+  }
+
+  /** @param {string} filter of CSS, for each tile */
+  setFilter(filter) {
+    this.filter = filter;
+    this.layer.getContainer()?.style.setProperty('--image-filter', filter);
   }
 
   /**

@@ -1,6 +1,8 @@
 // @ts-check
-// Converts the request of a job to a draft of the form, for the button *Edit and run again*.
+// Fills the form from a request: that of a link, a copy of a job's, or one that reads the result of a job.
 import { ask } from './api.js';
+import { isTrueColour, outputOf } from './legend.js';
+import { isQuestion } from './new-question.js';
 import { endsOf } from './period.js';
 import { formulaLines, functionNote } from './recipe.js';
 
@@ -16,10 +18,17 @@ const defaults = { mask: 'auto', mask_buffer: 0, clamp: 'zero', resampling: 'bil
  * @param {any} value
  */
 function fieldTexts(field, value) {
-  if (field instanceof HTMLSelectElement) return [...field.options].some((option) => option.value === value) ? [value] : undefined;
-  if (!(field instanceof HTMLInputElement)) return undefined;
+  if (field instanceof HTMLSelectElement)
+    return [...field.options].some((option) => option.value === value) ? [value] : undefined;
+  if (field instanceof HTMLTextAreaElement) return field.name === 'where' ? [value] : undefined;
+  if (!(field instanceof HTMLInputElement) || field.type === 'hidden') return undefined;
   if (field.type === 'checkbox') return value ? [field.value] : [];
-  if (field.name === 'bands') return [Object.entries(value).map((pair) => pair.join('=')).join(', ')];
+  if (field.name === 'bands')
+    return [
+      Object.entries(value)
+        .map((pair) => pair.join('='))
+        .join(', '),
+    ];
   const text = [value].flat().join(', ');
   return text.includes('\n') ? undefined : [text];
 }
@@ -29,9 +38,10 @@ function fieldTexts(field, value) {
  * @param {Record<string, any>} inputs
  * @returns {string}
  */
-function questionOf({ indices, expressions, fields, each }) {
-  if (fields) return 'table';
-  const name = !indices.length && expressions.length === 1 && expressions[0].name;
+function questionOf({ indices = [], expressions = [], fields, by, columns, each }) {
+  if (fields || by || columns) return 'table';
+  const hasIndex = indices.some((/** @type {string} */ index) => index !== 'truecolor');
+  const name = !hasIndex && expressions.length === 1 && expressions[0].name;
   if (['change', 'trend', 'often'].includes(name)) return name;
   return each ? 'series' : 'picture';
 }
@@ -48,26 +58,58 @@ function featuresOf(text) {
 }
 
 /**
- * Returns the form's values for the request of a job. Options for which the form has no field are written to
- * *Other options (JSON)*, so that no part of the request is lost.
+ * Returns a request that derives from a job, and the extent of the job's result.
  * @param {string} job
- * @param {HTMLFormElement} form
- * @returns {Promise<Record<string, string[]>>} the values, keyed by the names of the form's fields
+ * @param {string} action `again` copies the request, `input` reads the result, and `table` measures it
+ * @returns {Promise<{ inputs: Record<string, any>, bbox?: number[] }>}
  */
-export async function draftOf(job, form) {
+export async function requestFrom(job, action) {
   const [{ inputs }, grid] = await Promise.all([ask(`/jobs/${job}/request`), ask(`/jobs/${job}/tasks`)]);
+  /** @type {{ bbox?: number[], state: string, indices: import('./legend.js').Index[] }} */
+  const { bbox, state, indices } = grid;
+  if (action === 'again') return { inputs: { bbox: inputs.search && bbox, ...inputs }, bbox };
+  if (!indices.length) throw new Error('This job has no rasters yet. Try again when it has finished.');
+  const values = indices.filter((index) => !isTrueColour(index));
+  const names = values.length ? [...new Set(values.map(outputOf))] : ['red', 'green', 'blue'];
+  const hasClasses = action === 'table' && names.length === 1 && values[0].hasAreas;
+  const derived = {
+    scenes: [`job:${job}${state === 'partial' ? '+partial' : ''}`],
+    indices: names,
+    ...(indices.some(({ period }) => period) && { each: inputs.each ?? 'date' }),
+    ...(hasClasses && { by: names[0] }),
+  };
+  return { inputs: derived, bbox };
+}
+
+/**
+ * Returns the form's values for a request. Options for which the form has no field are written to
+ * *Other options (JSON)*, so that no part of the request is lost.
+ * @param {Record<string, any>} inputs
+ * @param {HTMLFormElement} form
+ * @param {string} type of result; if it names none, the type follows from the request
+ * @returns {Record<string, string[]>} the values, keyed by the names of the form's fields
+ */
+export function fieldsOf(inputs, form, type) {
   if (inputs.function) throw new Error(functionNote);
-  const { indices, expressions, lets, models, scenes, search, bbox = search && grid.bbox, ...options } = inputs;
-  const question = questionOf(inputs);
-  const isFormula = question === expressions[0]?.name;
-  const offeredIndices = [...form.querySelectorAll('input')].filter(({ name }) => name === 'index').map(({ value }) => value);
+  const { indices = [], expressions = [], lets, models, scenes = [], search, bbox, ...options } = inputs;
+  const question = isQuestion(type) ? type : questionOf(inputs);
+  const isFormula = ['change', 'trend', 'often'].includes(question);
+  const hasOutput = indices.length || expressions.length || options.rgb || lets;
+  const [, ranking, guide] = /^(max:|min:)([^,]+)$/.exec(options.select) ?? [];
+  options.select = ranking ?? options.select ?? 'first';
+  const [offeredIndices, classes] = ['index', 'class'].map((group) =>
+    [...form.querySelectorAll('input')].filter(({ name }) => name === group).map(({ value }) => value),
+  );
   // A formula such as a trend is about one index, which the form preselects.
-  const formulaIndex = offeredIndices.find((name) => expressions[0]?.formula.split(/\W/).includes(name)) ?? 'ndvi';
+  const formulaIndex =
+    offeredIndices.find((name) => expressions[0]?.formula.split(/\W/).includes(name)) ?? 'ndvi';
   /** @type {Record<string, string[]>} */
   const draft = {
     question: [question],
     filled: ['null'],
-    index: indices.length || (!isFormula && (expressions.length || options.rgb || lets)) ? indices : [formulaIndex],
+    proposed: [search ? '' : '/'],
+    index: hasOutput && !isFormula ? indices : [...indices, formulaIndex],
+    guide: [guide ?? 'ndvi'],
     expressions: [formulaLines(expressions).join('\n')],
     lets: [formulaLines(lets).join('\n')],
     models: [models ? JSON.stringify(models) : ''],
@@ -75,10 +117,10 @@ export async function draftOf(job, form) {
     way: [search ? 'search' : 'paths'],
     scenes: [scenes.join('\n')],
   };
-  for (const [index, side] of ['west', 'south', 'east', 'north'].entries()) draft[side] = [String(bbox?.[index] ?? '')];
+  for (const [index, side] of ['west', 'south', 'east', 'north'].entries())
+    draft[side] = [String(bbox?.[index] ?? '')];
   /** @type {Record<string, unknown>} */
   const otherOptions = {};
-  if (!draft.index.every((name) => offeredIndices.includes(name))) otherOptions.indices = indices;
   if (search) {
     const { datetime, max_cloud: cloud = 100, ...rest } = search;
     const [from, to] = endsOf(datetime);
@@ -94,6 +136,8 @@ export async function draftOf(job, form) {
     const texts = fieldTexts(form.elements.namedItem(name), value);
     const features = ['fields', 'clip'].includes(name) && featuresOf(value);
     if (features) draft[`${name}_drawn`] = [JSON.stringify(features)];
+    else if (name === 'mask' && Array.isArray(value) && value.every((code) => classes.includes(String(code))))
+      Object.assign(draft, { mask: ['own'], class: value.map(String) });
     else if (texts) draft[name] = texts;
     else otherOptions[name] = value;
   }

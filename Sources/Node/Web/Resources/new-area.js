@@ -63,9 +63,10 @@ export class AreaPicker {
    * @param {Record<string, HTMLInputElement>} fields by side
    * @param {HTMLElement} complaint where errors of the fields stand
    * @param {(box: Box | null) => void} changed
+   * @param {(bounds: L.LatLngBounds) => void} zoomTo
    */
-  constructor(map, fields, complaint, changed) {
-    Object.assign(this, { map, fields, complaint, changed });
+  constructor(map, fields, complaint, changed, zoomTo) {
+    Object.assign(this, { map, fields, complaint, changed, zoomTo });
     for (const field of Object.values(fields)) {
       field.addEventListener('change', () => this.#type());
       field.addEventListener('paste', (event) => this.#paste(event));
@@ -92,11 +93,16 @@ export class AreaPicker {
     this.restore();
   }
 
+  get isSketching() {
+    return Boolean(this.before);
+  }
+
   /** Forgets bounds that were being drawn. */
   drop() {
     for (const [side, value] of this.before ?? []) this.fields[side].value = value;
     this.before = null;
     this.restore();
+    this.changed(this.box);
   }
 
   /**
@@ -113,18 +119,14 @@ export class AreaPicker {
   /**
    * The box for a request.
    * @returns {Box | null} null when nothing is given
-   * @throws {Error} a sentence, which also stands beside the fields
+   * @throws {Error} if a side is missing or invalid
    */
   value() {
-    try {
-      const box = this.#typed();
-      const isEmpty = Object.values(this.fields).every((field) => !field.value.trim());
-      if (!box && !isEmpty) throw new Error('Enter all four sides of the bounding box, or leave all four empty.');
-      return box;
-    } catch (error) {
-      this.#complain(error.message);
-      throw error;
-    }
+    const box = this.#typed();
+    const isEmpty = Object.values(this.fields).every((field) => !field.value.trim());
+    if (!box && !isEmpty)
+      throw new Error('Enter all four sides of the bounding box, or leave all four empty.');
+    return box;
   }
 
   /** All four sides at once, in whichever field. */
@@ -145,18 +147,8 @@ export class AreaPicker {
       this.#complain(error.message);
     }
     this.#draw();
-    if (this.box) this.look();
+    if (this.box) this.zoomTo(boundsOf(this.box));
     this.changed(this.box);
-  }
-
-  /** Moves the map to the box, clear of what lies on its upper and lower edge. */
-  look() {
-    const isHigh = this.map.getSize().y > 500;
-    this.map.fitBounds(boundsOf(this.box), {
-      paddingTopLeft: [60, 120],
-      paddingBottomRight: [60, isHigh ? 140 : 40],
-      animate: false,
-    });
   }
 
   /** What the fields say; null while some are empty. */

@@ -1,4 +1,4 @@
-// A scene that a search found, as the page *New mosaic* shows it.
+// A scene that a search found, as the page *New job* shows it.
 import { unwrapped } from './new-cover.js';
 
 /**

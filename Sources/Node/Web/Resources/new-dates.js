@@ -1,74 +1,84 @@
-// When there are scenes of the area: found ones, and until then those on the nodes' own disks.
-import { OwnScenes } from './map-data.js';
-import { usualDays } from './new-question.js';
+// @ts-check
+// The dates on which the area has scenes, and the date range that the form proposes.
 import { Timeline, daysOf } from './new-timeline.js';
 
-/** The timeline of the form, and the nodes' scenes on the map. */
+/** @typedef {{ day: string, cloud: number | undefined }} Dated */
+
+/** The number of days that a mosaic covers until the user chooses dates. */
+const usualDays = 90;
+const dayOf = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 10);
+
+/**
+ * Returns the first and the last day to search.
+ * @param {string[]} days on which the area is known to have scenes, in order
+ * @param {number | undefined} years that the type of result needs
+ * @param {number} now in milliseconds
+ */
+export function proposedRange(days, years, now) {
+  const last = days.at(-1) ?? dayOf(now);
+  const first = dayOf(Date.parse(last) - (years ? years * 366 : usualDays) * 86400000);
+  return [years ? (days[0] ?? first) : first, last];
+}
+
 export class SceneDates {
-  /** Found scenes by id, also those of a longer period: it can be chosen again. */
-  found = new Map();
-  question = '';
+  /** The scenes found in this area so far, so that a longer range can be chosen again. */
+  #found = new Map();
+  #area = '';
 
   /**
-   * @param {L.Map} map
+   * @param {any} map of Leaflet
    * @param {HTMLFormElement} form
    * @param {import('./new-periods.js').ChangePeriods} periods
    */
   constructor(map, form, periods) {
+    /** @type {any} */
     this.fields = form.elements;
-    this.own = new OwnScenes(map);
-    this.timeline = new Timeline(form.elements, periods);
+    this.timeline = new Timeline(this.fields, periods);
+    const { element } = this.timeline;
     const isWide = matchMedia('(min-width: 721px)');
-    const place = () => this.#place(form, isWide.matches);
+    const place = () => {
+      element.classList.toggle('float', isWide.matches);
+      if (isWide.matches) map.getContainer().parentElement.append(element);
+      else form.querySelector('.search')?.before(element);
+    };
     isWide.addEventListener('change', place);
     map.on('unload', () => isWide.removeEventListener('change', place));
     place();
   }
 
-  /** The timeline lies on the map where that has room, else below the dates of the form. */
-  #place(form, isWide) {
-    const { element } = this.timeline;
-    element.classList.toggle('float', isWide);
-    if (isWide) this.own.map.getContainer().parentElement.append(element);
-    else form.querySelector('.search .fields').after(element);
-  }
-
   /**
-   * Reads which scenes the nodes have.
-   * @param {boolean} isFirst nobody has chosen a period yet: it becomes that of the newest scenes
+   * Fits the date range to the area and the type of result, unless the user has chosen dates.
+   * @param {Dated[]} scenes of the area, as far as they are known without a search
+   * @param {number | undefined} years that the type of result needs
    */
-  async load(isFirst) {
-    try {
-      await this.own.load();
-    } catch (error) {
-      console.warn(`the map lacks the scenes on the nodes' disks: ${error.message}`);
-      return;
-    }
-    const { service, from, to, cloud } = this.fields;
-    const newest = daysOf(this.own.scenes).at(-1)?.day;
-    if (!isFirst || !newest || service.value !== 'nodes') return;
-    // Any limit would leave out the scenes that declare no clouds.
-    if (this.own.scenes.some((scene) => scene.cloud === undefined)) {
-      cloud.value = '100';
-      cloud.dispatchEvent(new Event('input'));
-    }
-    to.value = newest;
-    from.value = new Date(Date.parse(newest) - usualDays * 86400000).toISOString().slice(0, 10);
+  propose(scenes, years) {
+    const { from, to, proposed, cloud: limit } = this.fields;
+    if (proposed.value !== `${from.value}/${to.value}`) return;
+    const clear = scenes.filter(({ cloud = 0 }) => cloud <= Number(limit.value));
+    const days = daysOf(clear.length && !years ? clear : scenes).map(({ day }) => day);
+    const range = proposedRange(days, years, Date.now());
+    if (proposed.value === range.join('/')) return;
+    [from.value, to.value] = range;
+    proposed.value = range.join('/');
   }
 
   /**
-   * Shows the days of an area.
-   * @param {import('./new-area.js').Box | null} box
+   * @param {string} area identifies the searched area
    * @param {import('./new-choice.js').Choice[]} choices what the last search found
+   * @param {Dated[]} own the scenes of the area on the nodes
    */
-  show(box, choices) {
-    const question = JSON.stringify([box, this.fields.service.value]);
-    if (question !== this.question) this.found.clear();
-    this.question = question;
-    for (const one of choices) this.found.set(one.id, one);
-    this.own.show(!choices.length);
-    const isFound = this.found.size > 0 && this.fields.service.value !== 'nodes';
-    const scenes = isFound ? [...this.found.values()] : this.own.within(box);
-    this.timeline.show(isFound ? 'Scenes found.' : 'Scenes on the nodes.', daysOf(scenes));
+  showSearched(area, choices, own) {
+    const service = this.fields.service.value;
+    if (this.#area !== area + service) this.#found.clear();
+    this.#area = area + service;
+    for (const choice of choices) this.#found.set(choice.id, choice);
+    if (service === 'nodes') this.timeline.show('Scenes on the nodes.', daysOf(own));
+    else this.timeline.show('Scenes found.', daysOf([...this.#found.values()]));
+  }
+
+  /** @param {Dated[]} scenes whose paths were entered, so that the date range does not apply */
+  showEntered(scenes) {
+    const days = daysOf(scenes);
+    this.timeline.show('Entered scenes.', days.length > 1 ? days : [], true);
   }
 }

@@ -1,49 +1,50 @@
-// What the fields of a form say, kept while their reader is on another page or reloads this one.
+// @ts-check
+// Keeps the texts of the form across reloads and visits to other pages, even if they are invalid.
 
-/** Fields that say something by being chosen. */
+const key = 'arbutus.new';
+
+/** @param {HTMLInputElement} field */
 const isChoice = (field) => field.type === 'checkbox' || field.type === 'radio';
 
-/** Thousands of fields are more than a browser stores. The form then works without a draft. */
-function store(key, draft) {
-  try {
-    sessionStorage.setItem(key, JSON.stringify(draft));
-  } catch {
-    sessionStorage.removeItem(key);
-  }
+/** @returns {Record<string, string[]>} the values by the names of the fields */
+export const storedDraft = () => JSON.parse(sessionStorage.getItem(key) ?? '{}');
+
+/** Opens the sections around a field, because a value that affects the job must be in sight. */
+export function disclose(/** @type {Element} */ field) {
+  const section = field.parentElement?.closest('details');
+  if (!section) return;
+  section.open = true;
+  disclose(section);
 }
 
 /**
+ * Fills a form, and stores its values after each input.
  * @param {HTMLFormElement} form
- * @param {string} key a name in the tab's storage
- * @param {Record<string, string[]>} [given] values in place of those that were kept
+ * @param {Record<string, string[]>} given
+ * @returns {() => void} stores the values, for changes that cause no event
  */
-export function keepDraft(form, key, given) {
-  const fields = () => [...form.elements].filter((field) => field.name);
-  const kept = given ?? JSON.parse(sessionStorage.getItem(key) ?? 'null');
-  for (const field of kept ? fields() : []) {
-    const values = kept[field.name];
-    if (!values) continue;
-    const before = isChoice(field) ? field.checked : field.value;
-    if (isChoice(field)) field.checked = values.includes(field.value);
-    else if (field.tagName !== 'SELECT' || [...field.options].some((one) => one.value === values[0])) {
-      [field.value] = values;
-    }
-    // What decides must not be out of sight.
-    const isOther = before !== (isChoice(field) ? field.checked : field.value);
-    for (let part = isOther && field.closest('details'); part; part = part.parentElement.closest('details')) {
-      part.open = true;
-    }
+export function keepDraft(form, given) {
+  const fields = () => /** @type {HTMLInputElement[]} */ ([...form.elements]).filter(({ name }) => name);
+  for (const field of fields().filter(({ name }) => given[name])) {
+    const [values, { checked, value }] = [given[field.name], field];
+    if (isChoice(field)) field.checked = values.includes(value);
+    else field.value = values[0] ?? '';
+    if (field instanceof HTMLSelectElement && field.selectedIndex < 0) field.value = value;
+    if (field.checked !== checked || field.value !== value) disclose(field);
   }
   const keep = () => {
-    const draft = {};
-    for (const field of fields()) {
-      draft[field.name] ??= [];
-      if (!isChoice(field) || field.checked) draft[field.name].push(field.value);
+    const data = new FormData(form);
+    const values = Object.fromEntries(fields().map(({ name }) => [name, data.getAll(name)]));
+    // The catalogues may not be listed yet.
+    if (!values.service.length) values.service = given.service ?? [];
+    try {
+      sessionStorage.setItem(key, JSON.stringify(values));
+    } catch {
+      // Thousands of zones exceed the browser's storage. The form then works without a stored draft.
+      sessionStorage.removeItem(key);
     }
-    store(key, draft);
   };
   form.addEventListener('input', keep);
-  form.addEventListener('change', keep);
-  if (given) store(key, given);
-  return { keep, isRestored: kept !== null, service: kept?.service?.[0] };
+  keep();
+  return keep;
 }

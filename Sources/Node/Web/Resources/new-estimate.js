@@ -1,88 +1,118 @@
-// Says what a job would be while its reader still chooses. One question at a time, the latest one last.
+// @ts-check
+// The estimate of the job's size and duration. It plans the whole job, so it waits for the preview.
 import { h, fill, say, amount, range } from './dom.js';
 import { send } from './api.js';
 import { sentence } from './job-words.js';
+import { count } from './new-choice.js';
 
-/** Milliseconds without a change before the node is asked. */
+/**
+ * The response of `/processes/mosaic/estimate`.
+ * @typedef {object} Answer
+ * @property {number[]} seconds
+ * @property {number} tasks
+ * @property {number} inputBytes
+ * @property {number} pixels
+ * @property {string} crs
+ * @property {number[]} [bbox]
+ * @property {string[]} warnings
+ * @property {{ id: string, date?: string, cloudCover?: number, outline: number[] }[]} scenes
+ */
+
+/** The milliseconds without a change or a preview before the request is sent. */
 const pause = 900;
-/** An answer that took longer than this, in milliseconds, is not asked for again by itself. */
+/** After an estimate that took more milliseconds, the next one waits for a click. */
 const patience = 10000;
 
-/** The estimate below the form. */
+const rounded = new Intl.NumberFormat('en', { notation: 'compact', compactDisplay: 'long' });
+
 export class Estimate {
+  /** The current request as JSON, or empty if there is none. */
+  #request = '';
+  #isDue = false;
+  #isHeld = false;
+  #isRunning = false;
+  #isSlow = false;
+  #timer = 0;
+
   /**
    * @param {HTMLElement} element
-   * @param {(answer: object) => void} answered
+   * @param {(answer: Answer) => void} answered
    */
   constructor(element, answered) {
-    Object.assign(this, { element, answered, isSlow: false, isAsking: false });
-  }
-
-  /** Shows a sentence in place of an estimate, and forgets what was to be asked. */
-  say(text) {
-    this.#forget();
-    fill(this.element, text);
+    this.element = element;
+    this.answered = answered;
   }
 
   /**
-   * Asks soon, if it was quick before.
-   * @param {object} inputs a request
+   * Shows a text in place of an estimate.
+   * @param {string} text
+   */
+  say(text) {
+    [this.#request, this.#isDue] = ['', false];
+    this.#schedule();
+    say(this.element, text);
+  }
+
+  /**
+   * Estimates a request soon, unless it is the current one.
+   * @param {object} inputs
    */
   follow(inputs) {
-    this.#forget();
-    this.inputs = inputs;
-    if (this.isSlow) {
-      const again = h('button', { type: 'button', class: 'quiet small' }, 'Estimate again');
-      again.addEventListener('click', () => this.ask(inputs));
-      fill(this.element, 'The selection has changed. ', again);
-      return;
-    }
-    this.timer = setTimeout(() => this.ask(inputs), pause);
+    const request = JSON.stringify({ ...inputs, title: undefined });
+    if (request === this.#request) return;
+    [this.#request, this.#isDue] = [request, !this.#isSlow];
+    const again = h('button', { type: 'button', class: 'link', onclick: () => this.ask() }, 'Estimate again');
+    fill(this.element, this.#isSlow ? ['The request has changed. ', again] : 'Estimating…');
+    this.#schedule();
   }
 
-  /**
-   * @param {object} inputs a request
-   */
-  async ask(inputs) {
-    this.#forget();
-    this.inputs = inputs;
-    if (this.isAsking) return;
-    this.isAsking = true;
-    const began = performance.now();
+  /** @param {boolean} isHeld whether a preview is being computed */
+  hold(isHeld) {
+    this.#isHeld = isHeld;
+    this.#schedule();
+  }
+
+  #schedule() {
+    clearTimeout(this.#timer);
+    if (this.#isDue && !this.#isHeld) this.#timer = setTimeout(() => this.ask(), pause);
+  }
+
+  /** Estimates the current request now, or after the estimate that is running. */
+  async ask() {
+    const request = this.#request;
+    if (!request) return;
+    clearTimeout(this.#timer);
     say(this.element, 'Estimating…');
-    let answer;
-    let problem;
-    try {
-      answer = await send('/processes/mosaic/estimate', { inputs });
-    } catch (error) {
-      problem = error;
+    this.#isDue = this.#isRunning;
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    const began = performance.now();
+    const answer = await send('/processes/mosaic/estimate', { inputs: JSON.parse(request) }).catch((e) => e);
+    this.#isRunning = false;
+    this.#isSlow = performance.now() - began > patience;
+    if (request === this.#request) {
+      this.#isDue = false;
+      if (answer instanceof Error)
+        fill(this.element, h('span', { class: 'error' }, sentence(answer.message)));
+      else this.#show(answer);
     }
-    this.isAsking = false;
-    this.isSlow = performance.now() - began > patience;
-    if (this.inputs === inputs) this.#show(answer, problem);
-    else if (this.inputs) this.follow(this.inputs);
+    this.#schedule();
   }
 
-  #forget() {
-    clearTimeout(this.timer);
-    this.inputs = null;
-  }
-
-  #show(answer, problem) {
-    if (problem) {
-      fill(this.element, h('span', { class: 'error' }, problem.message));
-      return;
-    }
-    // The search has named its holes, above the scenes.
+  /** @param {Answer} answer */
+  #show(answer) {
+    // The notes of the search already name the gaps.
     const warnings = answer.warnings.filter((text) => !text.includes('expected passes'));
-    const lines = warnings.map((text) => h('div', { class: 'warning small' }, sentence(text)));
-    const tasks = `${answer.tasks} task${answer.tasks === 1 ? '' : 's'}`;
     fill(
       this.element,
       h('b', { class: 'num' }, range(answer.seconds)),
-      h('span', { class: 'num' }, ` · ${tasks} · ${amount(answer.inputBytes, 'B')} to read`),
-      h('span', { class: 'num soft' }, ` · ${amount(answer.pixels, 'px').replace(' ', '\u00a0')} in ${answer.crs}`),
-      lines.length > 0 && h('div', { class: 'warnings', tabIndex: 0 }, lines),
+      h(
+        'span',
+        { class: 'num' },
+        ` · ${count(answer.tasks, 'task')} · ${amount(answer.inputBytes, 'B')} to read`,
+      ),
+      h('span', { class: 'num soft' }, ` · ${rounded.format(answer.pixels)} pixels in ${answer.crs}`),
+      warnings.map((text) => h('div', { class: 'warning' }, sentence(text))),
     );
     this.answered(answer);
   }

@@ -6,7 +6,6 @@ import { h } from './dom.js';
 export class Footprints {
   /** @param {L.Map} map */
   constructor(map) {
-    this.map = map;
     this.shapes = L.featureGroup().addTo(map);
   }
 
@@ -29,17 +28,18 @@ export class Footprints {
   }
 
   /**
-   * Draws typed scenes, and moves the map there.
+   * Draws typed scenes, and returns their bounds.
    * @param {{ id: string, outline: number[] }[]} scenes with longitude, latitude, …
    */
   outline(scenes) {
-    for (const { id, outline } of scenes) {
+    this.clear();
+    for (const { id, outline } of new Map(scenes.map((one) => [String(one.outline), one])).values()) {
       const corners = [];
       for (let at = 0; at < outline.length; at += 2) corners.push([outline[at + 1], outline[at]]);
       const shape = L.polygon(corners, { className: 'footprint' });
       this.shapes.addLayer(shape.bindTooltip(h('span', {}, id)));
     }
-    this.map.fitBounds(this.shapes.getBounds(), { padding: [40, 40], animate: false });
+    return this.shapes.getBounds();
   }
 
   clear() {

@@ -1,4 +1,4 @@
-// The elements of the page *New mosaic*; `page-new.js` gives them life.
+// The elements of the page *New job*; `page-new.js` gives them life.
 import { h } from './dom.js';
 import { colormapTitle } from './legend.js';
 import { ModelPicker } from './new-models.js';
@@ -7,6 +7,7 @@ import { ruleField } from './new-rules.js';
 
 const choices = (texts) => Object.entries(texts).map(([value, text]) => h('option', { value }, text));
 const field = (label, name, properties = {}) => h('label', {}, label, h('input', { name, ...properties }));
+const wide = (...children) => h('label', { class: 'wide' }, children);
 const button = (text, properties) => h('button', { type: 'button', ...properties }, text);
 
 /** One of two ways to say which scenes. */
@@ -46,8 +47,8 @@ function searchFields(parts) {
       { class: 'fields' },
       field('From', 'from', { type: 'date' }),
       field('To', 'to', { type: 'date' }),
-      h('label', {}, 'Catalogue', parts.service),
-      h('label', {}, h('span', { class: 'split' }, 'Max. cloud cover', parts.cloudText), parts.cloud),
+      wide('Catalogue', parts.service),
+      wide(h('span', { class: 'split' }, 'Max. cloud cover', parts.cloudText), parts.cloud),
     ),
     parts.obstacle,
     parts.find,
@@ -70,6 +71,7 @@ const textsOf = (list) => Object.fromEntries(list.map(({ name, title }) => [name
 const select = (texts) => h('select', {}, choices(texts));
 const text = (placeholder, properties = {}) =>
   h('input', { placeholder, autocomplete: 'off', spellcheck: false, ...properties });
+const formula = (placeholder) => h('textarea', { spellcheck: false, placeholder });
 const figure = (placeholder) => text(placeholder, { inputmode: 'decimal' });
 const tick = (isUsual = false) => h('input', { type: 'checkbox', checked: isUsual && '' });
 
@@ -78,7 +80,7 @@ function selectionFields({ selections, indices, reflectances }) {
   const rules = { ...textsOf(selections), 'max:': 'highest value of…', 'min:': 'lowest value of…' };
   const known = [...indices, ...reflectances.slice(1)];
   return [
-    ruleField('select', 'Compositing method', '', select(rules)),
+    ruleField('select', 'Compositing method', '', Object.assign(select(rules), { value: 'median' })),
     h(
       'div',
       { class: 'rule guide', hidden: true },
@@ -132,7 +134,6 @@ function ruleFields(offers) {
     {},
     h('summary', {}, 'Title, compositing and grid'),
     ruleField('title', 'Title', 'The title appears in lists and on the map.', text('Optional', { maxlength: '200' })),
-    selectionFields(offers),
     ruleField(
       'each',
       'One result per',
@@ -153,7 +154,12 @@ function timeFields({ periods }) {
     {},
     h('summary', {}, 'Time series options'),
     ruleField('months', 'Months', 'Use only these months of each year, such as 6-8.', text('all')),
-    ruleField('where', 'Observation filter', 'Keep only observations that meet a condition, such as ndvi < 0.25.', text('none')),
+    ruleField(
+      'where',
+      'Observation filter',
+      'Keep only observations that meet a condition, such as ndvi < 0.25.',
+      formula('none'),
+    ),
     ruleField('step', 'Temporal resampling', 'Statistics over time then use one value per period.', select(steps)),
     ruleField('fill', 'Gap filling', 'Enter a method and days: linear:60 interpolates, and gauss:16 smooths.', text('none')),
   );
@@ -204,11 +210,12 @@ function rareFields({ colormaps }) {
 }
 
 /** Where polygons come from: a file, a path, the map. */
-function polygonFields({ file, path, draw, drop, drawn, entry, problem, note }) {
+function polygonFields({ file, path, draw, drop, drawn, list, entry, problem, note }) {
   return h(
     'div',
     { class: 'stack tight' },
     h('div', { class: 'row' }, draw, drop),
+    list,
     entry && h('label', { hidden: true }, 'Area from the data share', entry),
     h('label', {}, 'GeoJSON, GeoPackage, Shapefile, KML, GPX, CSV or Excel', file),
     h('label', {}, 'Or the path of a file on a node', path),
@@ -223,7 +230,7 @@ const shapeFiles = '.geojson,.json,.gpkg,.zip,.shp,.shx,.dbf,.prj,.cpg,.kml,.kmz
 const tableFields = ({ fields, columns }) =>
   h(
     'details',
-    {},
+    { class: 'zones' },
     h('summary', {}, 'Zones for zonal statistics'),
     polygonFields(fields),
     h(
@@ -232,6 +239,8 @@ const tableFields = ({ fields, columns }) =>
       ruleField('field_id', 'Zone name column', 'This column of the file names the zones.', text('first unique column')),
       ruleField('keep', 'Columns to keep', 'These columns are copied from the file to the table.', text('crop, owner')),
       columns,
+      ruleField('columns', 'More statistics', 'Choose from area, total, sum, pixels and mode.', text('none')),
+      ruleField('by', 'Group by class', 'Name an output to get the area of each class.', text('none')),
       ruleField('radius', 'Point radius (m)', 'Each point is measured as a circle of this radius.', figure('one pixel')),
       ruleField('pixels', 'One row per pixel', 'Write training samples instead of statistics.', tick()),
     ),
@@ -245,6 +254,7 @@ const polygonParts = (name, action, removal, example, hint) => ({
   path: h('input', { name, autocomplete: 'off', placeholder: example }),
   draw: button(action, { 'aria-pressed': 'false' }),
   drop: button(removal, { class: 'quiet', hidden: true }),
+  list: h('ul', { class: 'drawn' }),
   drawn: h('input', { type: 'hidden', name: `${name}_drawn` }),
   problem: h('p', { class: 'error', role: 'alert' }),
   note: h('p', { class: 'small soft', role: 'status' }),
@@ -280,16 +290,13 @@ const indexFields = ([colour, ...bands], indices) =>
           'expressions',
           'Expressions, one per line',
           'Write name = formula. You can use bands, indices, arithmetic (+ − * / ^), conditions, and statistics over time such as mean, median and sen.',
-          h('textarea', {
-            spellcheck: false,
-            placeholder: 'osavi = 1.16 * (nir - red) / (nir + red + 0.16)',
-          }),
+          formula('osavi = 1.16 * (nir - red) / (nir + red + 0.16)'),
         ),
         ruleField(
           'lets',
           'Intermediate variables, one per line',
           'Expressions and models can use these variables. The job writes no raster for them.',
-          h('textarea', { spellcheck: false, placeholder: 'summer = median(ndvi[2024-06/2024-08])' }),
+          formula('summer = median(ndvi[2024-06/2024-08])'),
         ),
       ),
     ),
@@ -297,6 +304,29 @@ const indexFields = ([colour, ...bands], indices) =>
 
 const chip = (value, title, text, checked = false) =>
   h('label', { title }, h('input', { type: 'checkbox', name: 'index', value, checked }), h('span', {}, text));
+
+/**
+ * Adds the choices that a draft needs besides the built-in indices, such as the outputs of another job.
+ * @param {HTMLFormElement} form
+ * @param {string[]} names
+ */
+export function offerIndices(form, names) {
+  const offered = [...form.elements.index].map(({ value }) => value);
+  const missing = names.filter((name) => !offered.includes(name));
+  form.querySelector('.more').before(...missing.map((name) => chip(name, 'A band of the input', name)));
+}
+
+/** What the stored draft keeps besides the visible fields, with the initial values. */
+const hiddenFields = {
+  /** The date range that the form has proposed last. */
+  proposed: '/',
+  /** The ids of the deselected scenes. */
+  without: '[]',
+  /** The URL that the form has written last. */
+  address: '#/new',
+  /** This is not empty while a draft from a link awaits the user's confirmation. */
+  linked: '',
+};
 
 /**
  * Builds the page.
@@ -325,15 +355,18 @@ export function buildPage(offers) {
     }),
     cloudText: h('output', { class: 'num' }),
     obstacle: h('p', { class: 'small soft' }),
-    find: button('Find scenes', { class: 'main' }),
+    find: button('Find scenes'),
     findProblem: h('p', { class: 'error', role: 'alert' }),
-    notes: h('ul', { class: 'small soft' }),
+    notes: h('ul', { class: 'small soft notes' }),
     summary: h('div', { class: 'stack tight' }),
     list: h('ul', { class: 'found', 'aria-label': 'Scenes. Use the arrow keys to move, and Space to select.' }),
     paths: h('textarea', { name: 'scenes', spellcheck: false, placeholder: '/data/S2A_MSIL2A_….SAFE' }),
     columns: h('p', { class: 'small soft' }),
     estimateButton: button('Estimate'),
     estimate: h('div', { class: 'estimate small', role: 'status' }),
+    reset: button('Reset the form', { class: 'link' }),
+    trust: button('Show the preview'),
+    aside: h('div', { class: 'aside' }),
     elsewhere: h('div', {}),
     startProblem: h('p', { class: 'error', role: 'alert' }),
     start: h('button', { class: 'main', type: 'submit' }, 'Start'),
@@ -343,15 +376,26 @@ export function buildPage(offers) {
   parts.clip = polygonParts('clip', 'Draw a polygon', 'Remove the polygons', '/data/district.gpkg', hint);
   parts.clip.entry = h('select', {});
   parts.models = new ModelPicker();
-  parts.form = h(
+  const notice = 'This draft comes from a link. The node reads its scenes once you have confirmed it.';
+  parts.linkNotice = h('div', { class: 'notice small', hidden: true }, notice, parts.trust);
+  parts.form = buildForm(parts, offers);
+  parts.page = layOut(parts);
+  return parts;
+}
+
+function buildForm(parts, offers) {
+  return h(
     'form',
     { novalidate: true },
     h(
       'div',
       { class: 'body' },
-      h('h1', {}, 'New mosaic'),
+      h('div', { class: 'split' }, h('h1', {}, 'New job'), parts.reset),
+      parts.linkNotice,
+      Object.entries(hiddenFields).map(([name, value]) => h('input', { type: 'hidden', name, value })),
       questionFields(),
       indexFields(offers.reflectances, offers.indices),
+      h('div', { class: 'compositing' }, selectionFields(offers)),
       parts.asked,
       areaFields(parts),
       h(
@@ -379,6 +423,9 @@ export function buildPage(offers) {
     ),
     h('div', { class: 'end' }, parts.estimate, parts.findProblem, parts.startProblem, parts.start),
   );
+}
+
+function layOut(parts) {
   const tools = h(
     'div',
     { class: 'float tools', role: 'group', 'aria-label': 'Choose the area' },
@@ -387,11 +434,11 @@ export function buildPage(offers) {
     parts.clear,
     parts.hint,
   );
-  parts.page = h(
+  return h(
     'div',
     { class: 'new' },
     h('section', { class: 'place', 'aria-label': 'Area on the map' }, parts.map, tools, parts.preview),
+    parts.aside,
     parts.form,
   );
-  return parts;
 }

@@ -28,7 +28,9 @@ export function sameSeasons(days, isSouth, searched = []) {
       const [first, last] = endsOf(season(start));
       return (!from || from <= first) && (!to || last <= to);
     });
-    const found = [full.filter((start) => uncut.includes(start)), uncut, full, starts].find((all) => all[0] !== all.at(-1));
+    const found = [full.filter((start) => uncut.includes(start)), uncut, full, starts].find(
+      (all) => all[0] !== all.at(-1),
+    );
     if (found) return [found[0], found[found.length - 1]].map(season);
   }
   return undefined;
@@ -45,6 +47,22 @@ export function halves(from, to) {
   return [`${dayOf(first)}/${dayOf(first + length - day)}`, `${dayOf(last - length + day)}/${dayOf(last)}`];
 }
 
+/**
+ * Moves a period without changing its length. Whole years and whole months stay whole, and a move by about a
+ * year keeps the season.
+ * @param {string} period
+ * @param {number} days
+ */
+export function shifted(period, days) {
+  const years = Math.round(days / 365.25);
+  const distance = years && Math.abs(days - years * 365.25) < 45 ? years * 365.25 : days;
+  return period.replace(/(\d{4})(?:-(\d\d))?(-\d\d)?/g, (date, year, month, dayOfMonth) => {
+    if (dayOfMonth) return dayOf((Date.parse(date) || 0) + Math.round(distance) * day);
+    if (month) return monthName(year * 12 + (month - 1) + Math.round(distance / 30.44));
+    return String(Number(year) + years);
+  });
+}
+
 const bracket = /(?<=\[)[^\]]*(?=\])/g;
 export const periodNames = ['Before', 'After'];
 
@@ -55,9 +73,13 @@ export class ChangePeriods {
     this.formula = /** @type {HTMLTextAreaElement} */ (form.elements.namedItem('expressions'));
     /** @type {HTMLInputElement[]} */
     this.fields = periodNames.map((_, place) =>
-      h('input', { autocomplete: 'off', onchange: () => this.set(place, this.fields[place].value, true) }),
+      h('input', { autocomplete: 'off', oninput: () => this.set(place, this.fields[place].value, true) }),
     );
-    this.element = h('div', { class: 'fields periods' }, periodNames.map((name, place) => h('label', {}, name, this.fields[place])));
+    this.element = h(
+      'div',
+      { class: 'fields periods' },
+      periodNames.map((name, place) => h('label', {}, name, this.fields[place])),
+    );
     this.changed = () => {};
     this.formula.addEventListener('input', () => this.show());
   }
@@ -65,7 +87,9 @@ export class ChangePeriods {
   /** Before and after; none where the form asks something else. */
   get #texts() {
     const found = this.formula.value.match(bracket) ?? [];
-    return new FormData(this.form).get('question') === 'change' && found.length === 2 ? [...found].reverse() : [];
+    return new FormData(this.form).get('question') === 'change' && found.length === 2
+      ? [...found].reverse()
+      : [];
   }
 
   get spans() {

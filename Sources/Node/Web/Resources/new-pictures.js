@@ -26,6 +26,13 @@ export function picture(scene) {
   return known.get(key);
 }
 
+/** Frees all images, including those that are still loading. */
+export function releasePictures() {
+  waiting.length = 0;
+  for (const loading of known.values()) loading.then((address) => address && URL.revokeObjectURL(address));
+  known.clear();
+}
+
 /**
  * @param {SceneName} scene
  * @param {string} key

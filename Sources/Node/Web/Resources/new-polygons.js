@@ -6,6 +6,10 @@ import { joinShapefiles } from './shapefile.js';
 import { OutlineDrawing } from './new-outline.js';
 import { pages } from './parts.js';
 
+/** More polygons than this are neither listed nor labelled. */
+const maxListed = 50;
+const nameOptions = { permanent: true, direction: 'center', className: 'polygon-name' };
+
 /** Degrees with seven decimals are exact to a centimetre. */
 const place = ({ lng, lat }) => [Number(lng.toFixed(7)), Number(lat.toFixed(7))];
 
@@ -31,13 +35,16 @@ export class PolygonPicker {
   /** What the node says of the file besides: `degrees`, `columns` and `warnings`. */
   #facts = {};
   #layer = null;
+  #isUsed = true;
+  /** The extent of the polygons, where it is known. @type {L.LatLngBounds | null} */
+  bounds = null;
   #canvas = L.canvas({ pane: 'polygons' });
 
   /**
    * @param {L.Map} map
    * @param {Record<string, HTMLElement>} parts file, path, draw, drop, drawn, entry, problem, note and hint
    * @param {Words} words
-   * @param {(bounds: L.LatLngBounds | null) => void} changed told where they are; null: nobody knows
+   * @param {() => void} changed
    */
   constructor(map, parts, words, changed) {
     Object.assign(this, { map, parts, words, changed });
@@ -106,8 +113,10 @@ export class PolygonPicker {
 
   #draw(corners) {
     const ring = [...corners, corners[0]].map(place);
-    const name = `${this.words.one} ${this.#drawn.length + 1}`;
-    this.#add(name, { type: 'Polygon', coordinates: [ring] });
+    const names = this.#drawn.map(({ properties }) => properties?.name);
+    let number = names.length + 1;
+    while (names.includes(`${this.words.one} ${number}`)) number += 1;
+    this.#add(`${this.words.one} ${number}`, { type: 'Polygon', coordinates: [ring] });
   }
 
   /** Lists the areas that people added to the map. */
@@ -151,8 +160,42 @@ export class PolygonPicker {
     const source = isPath ? 'this file' : this.#text ? this.#name : `${this.#drawn.length} on the map`;
     const { degrees = value, warnings = [] } = value && value === this.#text ? this.#facts : {};
     say(note, value ? [this.words.effect(source), ...warnings].join(' ').replaceAll('`', '') : '');
-    const bounds = value && !isPath ? this.#outline(degrees) : null;
-    if (isNew) this.changed(bounds);
+    this.bounds = value && !isPath ? this.#outline(degrees) : null;
+    const features = isPath || !this.#isUsed ? [] : this.#drawn;
+    fill(this.parts.list, features.length <= maxListed && features.map((one, at) => this.#row(one, at)));
+    if (value && !this.#isUsed) say(note, 'These zones apply only to the type Zonal statistics.');
+    if (isNew) this.changed();
+  }
+
+  /** Polygons that the job does not use leave the map, but are kept. @param {boolean} isUsed */
+  use(isUsed) {
+    if (isUsed === this.#isUsed) return;
+    this.#isUsed = isUsed;
+    this.#show(false);
+  }
+
+  /** Returns the controls that rename and remove one polygon. */
+  #row({ properties }, at) {
+    const label = `${this.words.one.toLowerCase()} ${at + 1}`;
+    const edit = (change) => {
+      const features = this.#drawn;
+      change(features);
+      this.parts.drawn.value = features.length ? JSON.stringify(features) : '';
+    };
+    const name = h('input', { value: String(properties?.name ?? ''), 'aria-label': `Name of ${label}` });
+    name.addEventListener('input', () => {
+      edit((features) => Object.assign(features[at], { properties: { ...properties, name: name.value } }));
+      this.#layer?.getLayers()[at]?.setTooltipContent(h('span', {}, name.value));
+    });
+    // Enter confirms the name, and must not start the job.
+    name.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
+    const onclick = () => {
+      edit((features) => features.splice(at, 1));
+      this.#show();
+      this.parts.draw.focus();
+    };
+    const remove = { type: 'button', class: 'link', 'aria-label': `Remove ${label}`, onclick };
+    return h('li', {}, name, h('button', remove, 'Remove'));
   }
 
   /** Draws GeoJSON in degrees. @returns {L.LatLngBounds | null} null where it is in another system */
@@ -167,7 +210,12 @@ export class PolygonPicker {
       const bounds = layer.getBounds();
       if (!bounds.isValid() || Math.abs(bounds.getNorth()) > 90 || Math.abs(bounds.getEast()) > 360)
         return null;
-      this.#layer = layer.addTo(this.map);
+      const shapes = layer.getLayers();
+      for (const shape of shapes.length <= maxListed ? shapes : []) {
+        const name = shape.feature.properties?.name;
+        if (name) shape.bindTooltip(h('span', {}, name), nameOptions);
+      }
+      if (this.#isUsed) this.#layer = layer.addTo(this.map);
       return bounds;
     } catch {
       // The node says what is wrong with it.

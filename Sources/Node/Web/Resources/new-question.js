@@ -1,10 +1,19 @@
 // @ts-check
 // What a new mosaic is to answer. Each question fills the form, and brings up the fields that it has filled.
 import { h, say } from './dom.js';
+import { disclose } from './new-draft.js';
 import { ChangePeriods, halves, sameSeasons } from './new-periods.js';
 
 /**
- * @typedef {{ index: string, from: string, to: string, days: string[], isSouth: boolean, searched: string[] }} Subject
+ * @typedef {object} Subject
+ * @property {string} index
+ * @property {string} each the period of a series
+ * @property {string} from
+ * @property {string} to
+ * @property {string[]} days
+ * @property {boolean} isSouth
+ * @property {string[]} searched
+ *
  * @typedef {object} Question
  * @property {string} title
  * @property {(subject: Subject) => string} hint
@@ -13,23 +22,31 @@ import { ChangePeriods, halves, sameSeasons } from './new-periods.js';
  * @property {string[]} shows names of the fields that stand below it
  */
 
-/** Days that are searched unless the reader or a question says otherwise. */
-export const usualDays = 90;
 const day = 86400000;
-const dayOf = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 10);
 const years = (/** @type {Subject} */ { from, to }) => (Date.parse(to) - Date.parse(from)) / day / 365.25;
 
 /** Above what an index says yes: to plants, to snow, and else to what is positive, such as water. */
-const thresholds = new Map([['ndvi', 0.5], ['evi', 0.3], ['savi', 0.3], ['ndsi', 0.4]]);
+const thresholds = new Map([
+  ['ndvi', 0.5],
+  ['evi', 0.3],
+  ['savi', 0.3],
+  ['ndsi', 0.4],
+]);
+
+/** @param {Subject} subject */
+const mosaicHint = ({ each }) =>
+  each
+    ? 'The job computes one mosaic per period. The map has a date slider.'
+    : 'The job combines all scenes into one mosaic.';
 
 /** @type {Record<string, Question>} */
 const questions = {
-  picture: { title: 'Mosaic', hint: () => 'The job combines all scenes into one mosaic.', fills: () => ({}), shows: [] },
+  picture: { title: 'Mosaic', hint: mosaicHint, fills: () => ({}), shows: [] },
   series: {
     title: 'Time series',
     years: 1,
-    hint: () => 'The job computes one mosaic per period. The map has a date slider.',
-    fills: () => ({ each: 'month', select: 'median' }),
+    hint: mosaicHint,
+    fills: () => ({ each: 'month' }),
     shows: ['each'],
   },
   change: {
@@ -37,10 +54,11 @@ const questions = {
     years: 3,
     hint: ({ days, isSouth }) =>
       sameSeasons(days, isSouth) || !days.length
-        ? 'The job subtracts Before from After. Drag on the timeline to choose other periods.'
+        ? 'The job subtracts Before from After. Drag a period on the timeline to move it.'
         : 'The job subtracts Before from After. No season has scenes in two years, so the result includes seasonal differences.',
     fills: (subject) => {
-      const periods = sameSeasons(subject.days, subject.isSouth, subject.searched) ?? halves(subject.from, subject.to);
+      const periods =
+        sameSeasons(subject.days, subject.isSouth, subject.searched) ?? halves(subject.from, subject.to);
       const [before, after] = periods.map((dates) => `median(${subject.index}[${dates}])`);
       return { expressions: `change = ${after} - ${before}` };
     },
@@ -55,25 +73,33 @@ const questions = {
         : 'The job computes the change per year. With less than three years of data, this mostly reflects the seasons.',
     fills: (subject) =>
       years(subject) >= 3
-        ? { expressions: `trend = sen(${subject.index})`, step: 'year', months: subject.isSouth ? '12-2' : '6-8', select: 'median' }
-        : { expressions: `trend = slope(${subject.index})`, step: '', months: '', select: 'first' },
+        ? {
+            expressions: `trend = sen(${subject.index})`,
+            step: 'year',
+            months: subject.isSouth ? '12-2' : '6-8',
+          }
+        : { expressions: `trend = slope(${subject.index})`, step: '', months: '' },
     shows: ['expressions', 'months', 'step'],
   },
   often: {
     title: 'Frequency',
     years: 1,
-    hint: () => 'The job computes the fraction of clear dates on which the condition is true. For water, choose NDWI.',
+    hint: () =>
+      'The job computes the fraction of clear dates on which the condition is true. For water, choose NDWI.',
     fills: ({ index }) => ({ expressions: `often = mean(${index} > ${thresholds.get(index) ?? 0})` }),
     shows: ['expressions'],
   },
   table: {
     title: 'Zonal statistics',
     years: 1,
-    hint: () => 'The job writes a table with one row per zone and date. Draw the zones, or upload a file.',
+    hint: ({ each }) =>
+      `The job writes a table with one row per zone${each && ' and period'}. Draw or upload the zones.`,
     fills: () => ({ each: 'date' }),
     shows: ['fields', 'each'],
   },
 };
+
+export const isQuestion = (/** @type {string} */ name) => Object.hasOwn(questions, name);
 
 /** The question of a form. */
 const chosen = (/** @type {HTMLFormElement} */ form) => questions[String(new FormData(form).get('question'))];
@@ -91,7 +117,12 @@ export const questionFields = () =>
     { class: 'chips' },
     h('legend', {}, 'Type of result'),
     Object.entries(questions).map(([value, { title }], place) =>
-      h('label', {}, h('input', { type: 'radio', name: 'question', value, checked: place === 0 }), h('span', {}, title)),
+      h(
+        'label',
+        {},
+        h('input', { type: 'radio', name: 'question', value, checked: place === 0 }),
+        h('span', {}, title),
+      ),
     ),
     h('p', { class: 'small soft', id: 'help-question', role: 'status' }),
     h('input', { type: 'hidden', name: 'filled', value: '{}' }),
@@ -110,6 +141,8 @@ export class Questions {
    */
   #days = [];
   #north = 0;
+  /** Whether the date range may leave out scenes of which the form does not know. */
+  #isCut = false;
 
   /**
    * @param {HTMLFormElement} form
@@ -120,15 +153,8 @@ export class Questions {
     this.place = place;
     this.periods = new ChangePeriods(form);
     place.append(this.periods.element);
-    /**
-     * The first day of the scenes that are searched, where it is known.
-     * @type {() => string | undefined}
-     */
-    this.firstDay = () => undefined;
-    /** The first date that a question has set. */
-    this.widened = '';
-    /** The names of the fields that the question fills. */
-    this.names = Object.keys(this.question.fills(this.#subject()));
+    /** The question before the last change. */
+    this.former = this.question;
     this.#arrange();
     // Before those who read the form.
     form.addEventListener('change', ({ target }) => this.#follow(target), true);
@@ -138,6 +164,25 @@ export class Questions {
     return chosen(this.form);
   }
 
+  /** Whether the form proposes a formula that depends on the dates of the scenes. */
+  get needsDates() {
+    return [questions.change, questions.trend].includes(this.question) && Boolean(this.#filled);
+  }
+
+  /**
+   * The values that the form has proposed last. This is null for a given request, which stays as it is.
+   * @returns {Record<string, string> | null}
+   */
+  get #filled() {
+    return JSON.parse(this.#field('filled').value);
+  }
+
+  /** The choices of what a formula can be about. */
+  get #indices() {
+    const boxes = [...this.form.querySelectorAll('input')];
+    return boxes.filter(({ name, value }) => name === 'index' && value !== 'truecolor');
+  }
+
   /** @param {string} name */
   #field(name) {
     return /** @type {HTMLInputElement} */ (this.form.elements.namedItem(name));
@@ -145,28 +190,64 @@ export class Questions {
 
   /** @returns {Subject} */
   #subject() {
-    const ticked = new FormData(this.form).getAll('index').map(String);
     const [from, to] = [this.#field('from').value, this.#field('to').value];
     // Of a long period, scenes may cover a part.
-    const days = this.#days.filter((one) => this.form.dataset.way === 'paths' || (one >= from && (!to || one <= to)));
+    const days = this.#days.filter(
+      (one) => this.form.dataset.way === 'paths' || (one >= from && (!to || one <= to)),
+    );
     return {
-      index: ticked.find((name) => name !== 'truecolor') ?? 'ndvi',
+      index: this.#indices.find(({ checked }) => checked)?.value ?? 'ndvi',
+      each: this.#field('each').value,
       from: days[0] ?? from,
       to: days.at(-1) ?? to,
       days,
-      isSouth: (Number.parseFloat(this.#field('north').value) || this.#north) < 0,
-      // The dates of own scenes are those that there are, and cut nothing.
-      searched: this.form.dataset.way === 'paths' || this.firstDay() ? [] : [from, to],
+      isSouth: this.#north < 0,
+      searched: this.#isCut ? [from, to] : [],
     };
   }
 
   /** @param {EventTarget | null} target */
   #follow(target) {
     if (!(target instanceof HTMLInputElement)) return;
-    if (target.name === 'index' && target.checked && asksFormula(this.form)) this.#chooseIndex(target);
-    if (target.name === 'question') this.#arrange();
-    if (target.name === 'question') this.#widen();
-    if (['question', 'index', 'from', 'to', 'north'].includes(target.name)) this.fill(target.name === 'question');
+    if (target.name === 'question') this.#switch();
+    else if (asksFormula(this.form) && this.#indices.includes(target)) this.#chooseIndex(target);
+  }
+
+  /** Replaces the values of the former question with those of the chosen one. */
+  #switch() {
+    const [former, filled, formula] = [this.former, this.#filled, this.#field('expressions')];
+    this.former = this.question;
+    this.#arrange();
+    const names = Object.keys(filled ?? former.fills(this.#subject()));
+    if (this.question === questions.table && former.shows.includes('expressions')) {
+      // The table measures the formula, and not the index that the formula is about.
+      for (const box of this.#indices) box.checked = false;
+      this.#write(Object.fromEntries(names.map((name) => [name, this.#field(name).value])));
+    } else {
+      const ticked = this.#indices.find(({ checked }) => checked);
+      const index = ticked ?? this.#namedIndices()[0] ?? this.#indices[0];
+      const isEdited = filled && formula.value !== filled.expressions;
+      for (const name of ['each', ...names])
+        if (name !== 'expressions' || !isEdited) this.#field(name).value = '';
+      const hasOutput = formula.value || new FormData(this.form).has('index');
+      if (asksFormula(this.form) || !hasOutput) for (const box of this.#indices) box.checked = box === index;
+      // A formula with its own periods has no value per date.
+      const isWhole = this.question === questions.table && formula.value.includes('[');
+      this.#write(isWhole ? {} : this.question.fills(this.#subject()));
+    }
+    for (const name of ['expressions', 'months', 'step'])
+      if (this.#field(name).value) disclose(this.#field(name));
+  }
+
+  /** @param {Record<string, string>} values */
+  #write(values) {
+    for (const [name, value] of Object.entries(values)) this.#field(name).value = value;
+    this.#field('filled').value = JSON.stringify(values);
+  }
+
+  #namedIndices() {
+    const words = this.#field('expressions').value.split(/\b/);
+    return this.#indices.filter(({ value }) => words.includes(value));
   }
 
   /**
@@ -174,57 +255,42 @@ export class Questions {
    * @param {HTMLInputElement} ticked
    */
   #chooseIndex(ticked) {
-    const boxes = [...this.form.querySelectorAll('input')].filter(({ name }) => name === 'index');
-    for (const box of boxes) box.checked = box === ticked;
-    this.fill();
-    const formula = this.#field('expressions');
-    const words = formula.value.split(/\b/);
-    const named = boxes.filter(({ value }) => words.includes(value));
-    if (named.length !== 1 || ticked.value === 'truecolor') return;
-    formula.value = words.map((word) => (word === named[0].value ? ticked.value : word)).join('');
+    for (const box of this.#indices) box.checked = box === ticked;
+    this.#refill();
+    const [formula, named] = [this.#field('expressions'), this.#namedIndices()];
+    if (named.length !== 1) return;
+    formula.value = formula.value.replace(/\w+/g, (word) => (word === named[0].value ? ticked.value : word));
   }
 
-  /**
-   * Writes what the question says of the index and the dates.
-   * @param {boolean} [isNew] it is another question, whose values replace those of the reader
-   */
-  fill(isNew = false) {
-    const subject = this.#subject();
-    const values = this.question.fills(subject);
-    // The draft keeps what was written last. It is null for the request of a former job, which stays as it is.
-    const filled = JSON.parse(this.#field('filled').value);
-    if (filled || isNew) {
-      for (const name of new Set([...this.names, ...Object.keys(values)])) {
-        const field = this.#field(name);
-        const isOurs = !filled || field.value === filled[name] || (isNew && name in values);
-        if (isOurs) field.value = values[name] ?? (name === 'select' ? 'first' : '');
-      }
-      this.#field('filled').value = JSON.stringify(values);
+  /** Updates the proposed formula and its options, except for those that the user has edited. */
+  #refill() {
+    const filled = this.#filled;
+    if (!filled || !asksFormula(this.form)) return;
+    const values = this.question.fills(this.#subject());
+    for (const [name, value] of Object.entries(values)) {
+      if (this.#field(name).value === filled[name]) this.#field(name).value = value;
     }
-    this.names = Object.keys(values);
-    this.periods.show();
-    say(this.form.querySelector('#help-question'), this.question.hint(subject));
+    this.#field('filled').value = JSON.stringify(values);
   }
 
   /**
-   * Fits the question to the scenes that a search found.
-   * @param {(string | undefined)[]} days
-   * @param {number} [north] their latitude, where the form has no area
+   * Fits the question to the scenes of the area.
+   * @param {{ day: string }[]} scenes
+   * @param {number} north their latitude
+   * @param {boolean} isCut whether these are only the scenes within the date range
    */
-  see(days, north = 0) {
-    this.#north = north;
-    this.#days = days.flatMap((one) => (one && Date.parse(one) ? [one] : [])).sort();
-    this.fill();
-  }
-
-  /** Gives a question about time the years that it needs, unless the reader has chosen the dates. */
-  #widen() {
-    const [from, to] = [this.#field('from'), Date.parse(this.#field('to').value)];
-    if (!to || !from.value) return;
-    const usual = dayOf(to - usualDays * day);
-    if (![usual, this.widened].includes(from.value)) return;
-    const needed = this.question.years;
-    from.value = this.widened = needed ? (this.firstDay() ?? dayOf(to - needed * 366 * day)) : usual;
+  see(scenes, north, isCut) {
+    [this.#north, this.#isCut] = [north, isCut];
+    this.#days = scenes
+      .map((scene) => scene.day)
+      .filter(Date.parse)
+      .sort();
+    this.#refill();
+    // The tick follows a formula in which the user has replaced the index.
+    const named = asksFormula(this.form) ? this.#namedIndices() : [];
+    if (named.length === 1) for (const box of this.#indices) box.checked = box === named[0];
+    this.periods.show();
+    say(this.form.querySelector('#help-question'), this.question.hint(this.#subject()));
   }
 
   #arrange() {

@@ -1,99 +1,117 @@
-// What the form of the page *New mosaic* says, as the API's request.
+// @ts-check
+// The request that the form describes. The search, the preview and the job all derive from this one value.
 import { modelsOf } from './new-models.js';
 import { asksFormula } from './new-question.js';
 import { tableRules } from './new-rules.js';
 
-/** The fields of the form, read when they are needed. */
-export class FormRequest {
-  /**
-   * @param {HTMLFormElement} form
-   * @param {import('./new-area.js').AreaPicker} area
-   * @param {Record<'fields' | 'clip', import('./new-polygons.js').PolygonPicker>} polygons
-   * @param {import('./new-rules.js').Rules} rules
-   */
-  constructor(form, area, polygons, rules) {
-    Object.assign(this, { form, area, polygons, rules });
-  }
+/**
+ * @typedef {Record<string, any>} Inputs a request as the API takes it
+ * @typedef {object} Draft
+ * @property {Inputs} inputs may still lack the area or the zones
+ * @property {string} question the type of result
+ * @property {Inputs} further the part of the inputs that comes from *Other options (JSON)*
+ */
 
-  #text(name) {
-    return this.form.elements[name].value.trim();
-  }
+/** The options that make a table, or that only tables have. */
+const tableOptions = ['fields', 'field_layer', 'field_place', 'field_crs', 'inset', ...tableRules];
 
-  /** Whether scenes are searched, and not typed. */
-  get isSearch() {
-    return this.form.querySelector('input[name=way]:checked').value === 'search';
-  }
+/**
+ * @param {Inputs} inputs
+ * @param {string[]} names
+ * @returns {Inputs}
+ */
+const omit = (inputs, names) =>
+  Object.fromEntries(
+    Object.entries(inputs).filter(([name, value]) => value !== undefined && !names.includes(name)),
+  );
 
-  /** Options for which the form has no field. */
-  get #further() {
-    try {
-      return { ...JSON.parse(this.#text('further') || '{}') };
-    } catch {
-      throw new Error('Write the other options as JSON, such as {"inset": 10}.');
-    }
+/** @param {string} text */
+function parseFurther(text) {
+  try {
+    return { ...JSON.parse(text || '{}') };
+  } catch {
+    throw new Error('Write the other options as JSON, such as {"inset": 10}.');
   }
+}
 
-  /** What the mosaic shows: indices, and formulas where there are any. */
-  #shown() {
-    const { rgb, lets = this.rules.value('lets'), indices = asksFormula(this.form) ? [] : new FormData(this.form).getAll('index') } = this.#further;
-    const expressions = this.rules.value('expressions');
-    if (!indices.length && !expressions && !rgb && !lets) throw new Error(asksFormula(this.form) ? 'Enter an expression.' : 'Choose at least one index.');
-    const models = modelsOf(this.form);
-    return { indices, ...(expressions && { expressions }), ...(lets && { lets }), ...(models && { models }) };
-  }
-
-  #bbox() {
-    const box = this.area.value();
-    return box && [box.west, box.south, box.east, box.north];
-  }
-
-  /**
-   * The part that decides which scenes a search finds.
-   * @returns {{ search: object, bbox: number[], indices: string[], expressions?: object[] }}
-   * @throws {Error} a sentence that says what is missing
-   */
-  search() {
-    const bbox = this.#bbox();
-    if (!bbox) throw new Error('Draw a box on the map, or enter the bounding box.');
-    const [from, to] = [this.#text('from'), this.#text('to')];
-    if (from && to && from > to) throw new Error('The start date is after the end date.');
-    const search = { stac: this.#text('service'), max_cloud: Number(this.#text('cloud')) };
-    if (search.max_cloud === 100) delete search.max_cloud;
-    if (from || to) search.datetime = `${from || '..'}/${to || '..'}`;
-    return { bbox, ...this.#shown(), ...this.#further, search: { ...search, ...this.#further.search } };
-  }
-
-  /**
-   * The whole request.
-   * @param {{ search: object, found: object[] }} chosen what a search found, where scenes are searched
-   * @returns {object}
-   * @throws {Error} a sentence that says what is missing
-   */
-  whole(chosen) {
-    const result = { ...this.#shown(), ...this.rules.values(), ...this.#further };
-    const bbox = this.#bbox();
-    const [fields, clip] = [result.fields ?? this.polygons.fields.value, this.polygons.clip.value];
-    if (!fields && this.form.elements.question.value === 'table')
-      throw new Error('Zonal statistics need zones. Draw them, or upload a file.');
-    if (fields && clip)
-      throw new Error('Zonal statistics cannot be clipped. Remove either the zones or the clip polygons.');
-    // The area around the fields decides, which may be a bit larger than the box.
-    if (fields) result.fields = fields;
-    else if (bbox) result.bbox = bbox;
-    if (!fields) for (const name of tableRules) delete result[name];
-    if (clip) result.clip = clip;
-    if (!this.isSearch) return { ...result, scenes: this.#paths() };
-    if (!chosen.found.length) throw new Error('Select at least one scene.');
-    return { ...result, ...chosen };
-  }
-
-  /** Typed paths, a line each. */
-  #paths() {
-    const paths = this.#text('scenes')
+/**
+ * @param {(name: string) => string} text reads a field
+ * @param {Inputs} further
+ */
+function sourceOf(text, further) {
+  if (text('way') === 'paths') {
+    const scenes = text('scenes')
       .split('\n')
       .map((line) => line.trim())
       .filter(Boolean);
-    if (paths.length) return paths;
+    if (scenes.length) return { scenes, search: undefined };
     throw new Error('Enter at least one scene: the path of a SAFE folder, a folder of bands, or a raster.');
   }
+  const [from, to, cloud] = [text('from'), text('to'), Number(text('cloud'))];
+  if (from && to && from > to) throw new Error('The start date is after the end date.');
+  const datetime = from || to ? `${from || '..'}/${to || '..'}` : undefined;
+  const search = { stac: text('service'), max_cloud: cloud < 100 ? cloud : undefined, datetime };
+  return { search: omit({ ...search, ...further.search }, []) };
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {import('./new-place.js').Place} place
+ * @param {import('./new-rules.js').Rules} rules
+ * @returns {Draft}
+ * @throws {Error} if a field cannot be read
+ */
+export function readDraft(form, place, rules) {
+  const data = new FormData(form);
+  const text = (/** @type {string} */ name) => String(data.get(name) ?? '').trim();
+  const [question, further, box] = [text('question'), parseFurther(text('further')), place.area.value()];
+  const isTable = question === 'table';
+  const fields = (isTable && place.zones.value) || undefined;
+  /** @type {Inputs} */
+  const inputs = {
+    indices: data.getAll('index').filter((name) => !asksFormula(form) || name === 'truecolor'),
+    ...omit(rules.values(), isTable ? [] : tableRules),
+    models: modelsOf(form),
+    // The zones decide the area of a table.
+    bbox: box && !fields && !further.fields ? [box.west, box.south, box.east, box.north] : undefined,
+    fields,
+    clip: place.clip.value || undefined,
+    ...further,
+    ...sourceOf(text, further),
+  };
+  if (asksFormula(form) && !inputs.expressions) throw new Error('Enter an expression.');
+  if (!inputs.indices?.length && !inputs.expressions && !inputs.rgb && !inputs.lets) {
+    throw new Error('Choose at least one index.');
+  }
+  return { inputs: omit(inputs, []), question, further };
+}
+
+/**
+ * Returns the part of a draft that decides which scenes a search finds.
+ * @param {Draft} draft
+ * @param {number[]} bbox
+ */
+export function searchOf({ inputs: { indices, expressions, lets, models, search }, further }, bbox) {
+  return { bbox, indices, expressions, lets, models, ...further, search };
+}
+
+/**
+ * Returns the request for the rasters of a draft. For a table, these are the rasters that it measures.
+ * @param {Draft} draft
+ * @param {boolean} isUnclipped whether the user needs to see the surroundings, to draw another polygon
+ */
+export const previewOf = ({ inputs }, isUnclipped) =>
+  omit(inputs, ['title', ...tableOptions, ...(isUnclipped && inputs.clip ? ['clip', 'bbox'] : [])]);
+
+/**
+ * Returns why a draft cannot be started, or an empty text.
+ * @param {Draft} draft
+ */
+export function obstacleOf({ inputs: { fields, by, columns, clip }, question }) {
+  const isTable = Boolean(fields || by || columns);
+  if (question === 'table' && !isTable) return 'Zonal statistics need zones. Draw them, or upload a file.';
+  if (question !== 'table' && isTable) return 'The other options ask for a table. Choose Zonal statistics.';
+  if (fields && clip)
+    return 'Zonal statistics cannot be clipped. Remove either the zones or the clip polygons.';
+  return '';
 }

@@ -1,6 +1,8 @@
 // The rules of a new mosaic: a field for each, a word on what it does, and beside it what is wrong with it.
 import { h, say } from './dom.js';
 import { send } from './api.js';
+import { locateMistake } from './new-formulas.js';
+import { markMistake } from './new-mistake.js';
 import { modelsOf } from './new-models.js';
 
 const number = (text) => {
@@ -40,17 +42,22 @@ const formulas = (text) =>
       return { name: line.slice(0, at).trim(), formula: line.slice(at + 1).trim() };
     });
 
+const names = (text) => text.split(',').map((name) => name.trim());
+
 /** How what is typed becomes a value of the request; other fields hold a number or a text. */
 const readers = {
   expressions: formulas,
   lets: formulas,
   bands: pairs,
   range: numbers,
-  keep: (text) => text.split(',').map((name) => name.trim()),
+  keep: names,
+  columns: names,
 };
 
 /** Rules that say nothing without fields. */
-export const tableRules = ['field_id', 'keep', 'radius', 'pixels'];
+export const tableRules = ['field_id', 'keep', 'radius', 'pixels', 'columns', 'by'];
+
+const formulaRules = ['expressions', 'lets', 'where'];
 
 /** A field with its help, and a place for what is wrong with it. */
 export function ruleField(name, label, hint, control) {
@@ -69,6 +76,9 @@ export function ruleField(name, label, hint, control) {
 
 /** The fields of the form that are rules, by their names in the request. */
 export class Rules {
+  /** The errors by field: the text that they are about, and the messages of the check and of the preview. */
+  #errors = new Map();
+
   /**
    * @param {HTMLFormElement} form
    * @param {Record<string, string>} hints what each rule for overlapping scenes does
@@ -79,7 +89,8 @@ export class Rules {
       this.#adapt();
       const name = { guide: 'select', class: 'mask' }[target.name] ?? target.name;
       if (['lets', 'models'].includes(name)) this.check('expressions');
-      if (!this.#problem(name)) return;
+      // The name of a class output can be checked only with the whole request.
+      if (!this.#problem(name) || name === 'by') return;
       this.check(name);
       if (name === 'expressions') this.check('select');
     });
@@ -129,6 +140,7 @@ export class Rules {
     const values = {};
     for (const place of this.form.querySelectorAll('.rule > .error')) {
       const name = place.id.replace('problem-', '');
+      this.#record(name, {});
       try {
         const value = this.value(name);
         if (value !== undefined) values[name] = value;
@@ -153,9 +165,29 @@ export class Rules {
     return { lets: this.value('lets'), models };
   }
 
+  /**
+   * Shows an error of the preview at the formula that it is about.
+   * @param {string} message an empty one removes the former error
+   * @returns {boolean} whether a formula has the error
+   */
+  blame(message) {
+    const culprit = formulaRules.find((name) => locateMistake(this.form.elements[name].value, message));
+    for (const name of formulaRules) this.#record(name, { previewed: name === culprit ? message : '' });
+    return Boolean(culprit);
+  }
+
   #complain(name, text) {
+    this.#record(name, { checked: text });
+  }
+
+  /** Shows the errors of a field, and drops those about a former text. */
+  #record(name, news) {
+    const [field, known] = [this.form.elements[name], this.#errors.get(name)];
+    const errors = { ...(known?.value === field.value && known), ...news, value: field.value };
+    this.#errors.set(name, errors);
+    const text = errors.previewed || errors.checked || '';
     say(this.#problem(name), text);
-    const field = this.form.elements[name];
+    if (formulaRules.includes(name)) markMistake(field, text);
     if (text) field.setAttribute('aria-invalid', 'true');
     else field.removeAttribute('aria-invalid');
   }
@@ -168,7 +200,7 @@ export class Rules {
       if (tableRules.includes(name)) inputs.fields = 'fields';
       if (name === 'fill') Object.assign(inputs, { step: this.value('step'), each: this.value('each') });
       if (name === 'where') inputs.expressions = this.value('expressions');
-      const isFormula = ['expressions', 'lets', 'where'].includes(name);
+      const isFormula = formulaRules.includes(name);
       if (isFormula) Object.assign(inputs, this.#scope());
       // Typed scenes may have bands of any name.
       if (isFormula && this.form.dataset.way === 'paths') inputs.scenes = ['-'];
@@ -179,6 +211,8 @@ export class Rules {
     }
     const asked = JSON.stringify(inputs);
     this.asked = { ...this.asked, [name]: asked };
+    const field = this.form.elements[name];
+    const { value } = field;
     let problem = '';
     try {
       if (inputs[name] !== undefined) await send('/processes/mosaic/check', { inputs });
@@ -186,6 +220,6 @@ export class Rules {
       if (error.status !== 400) return;
       problem = error.message.replace('invalid request body: ', '').replace(/^`\w+` /, '').replaceAll('`', '');
     }
-    if (this.asked[name] === asked) this.#complain(name, problem);
+    if (this.asked[name] === asked && field.value === value) this.#complain(name, problem);
   }
 }

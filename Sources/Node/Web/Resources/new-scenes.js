@@ -2,7 +2,7 @@
 import { h, fill } from './dom.js';
 import { choiceOf, cloudsOf, count, percent } from './new-choice.js';
 import { Footprints } from './new-footprints.js';
-import { picture } from './new-pictures.js';
+import { picture, releasePictures } from './new-pictures.js';
 import { summarise } from './new-summary.js';
 
 /** @typedef {import('./new-choice.js').Choice} Choice */
@@ -66,6 +66,7 @@ export class SceneList {
 
   /** Asks for no more pictures. */
   close() {
+    releasePictures();
     this.views.disconnect();
   }
 

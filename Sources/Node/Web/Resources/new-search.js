@@ -1,7 +1,15 @@
-// The search for scenes: services to choose among, and one question at a time.
+// @ts-check
+// The search for the scenes of the form's request.
 import { h, fill, say } from './dom.js';
 import { ask, send } from './api.js';
+import { termsOf } from './new-formulas.js';
 
+/**
+ * What a search found: footprints, and a request with the scenes.
+ * @typedef {{ features: object[], notes: string[], inputs: { search: any, found: object[] } }} Answer
+ */
+
+/** @type {Record<string, string>} */
 const titles = {
   nodes: 'Scenes on the nodes',
   'earth-search': 'Earth Search',
@@ -9,127 +17,115 @@ const titles = {
   cdse: 'Copernicus Data Space',
   earthdaily: 'EarthDaily',
 };
-/** Milliseconds without a change before a search begins by itself. */
+/** The milliseconds without a change before a search begins. */
 const pause = 700;
-
-/** The last answer, and to what: both outlive a visit of the page. */
-const last = { answer: null, question: '' };
+/** The largest area that is searched without a click, in square degrees. */
+export const maxSearchArea = 16;
 
 /**
- * What a search found: footprints, and a request with the scenes.
- * @typedef {{ features: object[], notes: string[], inputs: { search: object, found: object[] } }} Answer
+ * The last answer, which outlives a visit of the page.
+ * @type {{ key: string, answer: Answer } | undefined}
  */
+let last;
+
+/**
+ * Queries with the same key find the same scenes.
+ * @param {Record<string, any>} query
+ */
+const keyOf = (query) => JSON.stringify({ ...query, expressions: termsOf(query), lets: undefined });
 
 export class SceneSearch {
-  /** Why the scenes of each service cannot be read, by its name. */
-  obstacles = new Map();
+  /**
+   * Why the scenes of each service cannot be read.
+   * @type {Map<string, string | undefined>}
+   */
+  #obstacles = new Map();
+  /** @type {Record<string, any> | undefined} */
+  #query;
+  #running = new AbortController();
+  #timer = 0;
+  /** Says why there is no answer yet. */
+  status = '';
 
   /**
-   * @param {Record<string, HTMLElement>} parts service, obstacle, find, findProblem and notes
-   * @param {() => object} question what to search for; throws a sentence when something is missing
-   * @param {(answer: Answer | null) => void} answered called with null when a new search begins
+   * @param {Record<string, any>} parts of the form
+   * @param {() => void} changed is called when a search begins or ends
    */
-  constructor(parts, question, answered) {
-    Object.assign(this, { parts, question, answered });
-    parts.find.addEventListener('click', () => this.find());
+  constructor(parts, changed) {
+    this.parts = parts;
+    this.changed = changed;
     parts.service.addEventListener('change', () => this.#showObstacle());
   }
 
-  /**
-   * Lists the services.
-   * @param {string} [chosen] the one of the last visit
-   */
-  async begin(chosen) {
+  /** @param {string} [chosen] the service of the draft */
+  async listServices(chosen) {
     const { service, findProblem } = this.parts;
+    /** @type {{ name: string, obstacle?: string }[]} */
     let services = [];
     try {
       ({ services } = await ask('/search/services'));
     } catch (error) {
-      say(findProblem, error.message);
+      say(findProblem, /** @type {Error} */ (error).message);
     }
-    this.obstacles = new Map(services.map(({ name, obstacle }) => [name, obstacle]));
-    fill(
-      service,
-      services.map(({ name, obstacle }) =>
-        h('option', { value: name }, (titles[name] ?? name) + (obstacle ? ' (not set up)' : '')),
-      ),
+    this.#obstacles = new Map(services.map(({ name, obstacle }) => [name, obstacle]));
+    const options = services.map(({ name, obstacle }) =>
+      h('option', { value: name }, (titles[name] ?? name) + (obstacle ? ' (not set up)' : '')),
     );
+    fill(service, options);
     const usual = services.find(({ obstacle }) => !obstacle) ?? services[0];
-    if (usual) service.value = this.obstacles.has(chosen) ? chosen : usual.name;
+    if (usual) service.value = chosen && this.#obstacles.has(chosen) ? chosen : usual.name;
     this.#showObstacle();
   }
 
   #showObstacle() {
-    const obstacle = this.obstacles.get(this.parts.service.value);
+    const obstacle = this.#obstacles.get(this.parts.service.value);
     say(this.parts.obstacle, obstacle ? `Jobs cannot read these scenes yet: ${obstacle}` : '');
   }
 
-  /** The last answer, if it is one to what the form says now. */
+  /** The answer to the current query, if it has arrived. */
   get answer() {
-    if (!last.answer) return null;
-    try {
-      return last.question === JSON.stringify(this.question()) ? last.answer : null;
-    } catch {
-      return null;
-    }
+    return this.#query && last?.key === keyOf(this.#query) ? last.answer : undefined;
   }
 
-  /** Forgets the last answer, and any question that is on its way. */
-  forget() {
-    this.stop();
-    fill(this.parts.notes);
+  /**
+   * Sets the query, and searches soon unless its answer is known.
+   * @param {Record<string, any> | undefined} query
+   * @param {boolean} [isSmall] whether the area may be searched without a click
+   */
+  follow(query, isSmall = false) {
+    if (JSON.stringify(query) === JSON.stringify(this.#query)) return;
+    this.#query = query;
+    this.#reset();
+    if (!query || this.answer) return;
+    if (isSmall) this.#timer = setTimeout(() => this.find(), pause);
+    else this.status = 'The area is too large for an automatic search. Press Find scenes.';
+  }
+
+  #reset() {
+    clearTimeout(this.#timer);
+    this.#running.abort();
     say(this.parts.findProblem, '');
-    this.parts.find.disabled = false;
-    Object.assign(last, { answer: null, question: '' });
-    this.answered(null);
+    this.status = `Searching ${titles[this.parts.service.value] ?? this.parts.service.value}…`;
   }
 
-  /** Searches after a while without a change. */
-  soon() {
-    clearTimeout(this.timer);
-    if (this.obstacles.size) this.timer = setTimeout(() => this.find(), pause);
-  }
-
-  /** Asks for the scenes, in place of any earlier question. */
+  /**
+   * Searches now.
+   * @returns {Promise<boolean>} false if the search has failed or has been replaced
+   */
   async find() {
-    const { find, findProblem, areaProblem, service } = this.parts;
-    this.forget();
-    let inputs;
-    try {
-      inputs = this.question();
-    } catch (error) {
-      if (!areaProblem.textContent) say(findProblem, error.message);
-      return;
-    }
-    const asking = new AbortController();
-    this.asking = asking;
-    find.disabled = true;
-    say(this.parts.estimate, `Searching ${titles[service.value] ?? service.value}…`);
-    try {
-      const answer = await send('/search', { inputs }, 'POST', asking.signal);
-      Object.assign(last, { answer, question: JSON.stringify(inputs) });
-      this.show(answer);
-    } catch (error) {
-      if (asking.signal.aborted) return;
-      fill(this.parts.estimate);
-      say(findProblem, error.message);
-    }
-    find.disabled = false;
-  }
-
-  /** @param {Answer} answer */
-  show(answer) {
-    // Dates stay on one line.
-    const lines = answer.notes.map((text) => text.replace(/(\d{4})-(\d\d)-(\d\d)/g, '$1\u2011$2\u2011$3'));
-    fill(
-      this.parts.notes,
-      lines.map((text) => h('li', {}, text)),
-    );
-    this.answered(answer);
-  }
-
-  stop() {
-    clearTimeout(this.timer);
-    this.asking?.abort();
+    const inputs = this.#query;
+    if (!inputs) return false;
+    this.#reset();
+    const { signal } = (this.#running = new AbortController());
+    last = undefined;
+    this.changed();
+    const answer = await send('/search', { inputs }, 'POST', signal).catch((error) => error);
+    if (signal.aborted) return false;
+    const hasFailed = answer instanceof Error;
+    if (hasFailed) say(this.parts.findProblem, answer.message.replace('invalid request body: ', ''));
+    else last = { key: keyOf(inputs), answer };
+    this.status = '';
+    this.changed();
+    return !hasFailed;
   }
 }

@@ -1,7 +1,7 @@
 // A timeline of the days with scenes and their clouds, on which a reader chooses the period.
 import { h, fill, say } from './dom.js';
 import { cloudsOf, count, percent } from './new-choice.js';
-import { periodNames } from './new-periods.js';
+import { periodNames, shifted } from './new-periods.js';
 
 /**
  * @typedef {object} Day
@@ -69,8 +69,11 @@ export class Timeline {
   /**
    * @param {string} title whose days these are
    * @param {Day[]} days
+   * @param {boolean} [isFixed] whether all days are used, so that there is no range to choose
    */
-  show(title, days) {
+  show(title, days, isFixed = false) {
+    this.isFixed = isFixed;
+    for (const control of [...this.ends, this.whole]) control.hidden = isFixed;
     this.element.hidden = !days.length;
     if (!days.length) return;
     say(this.title, title);
@@ -102,6 +105,7 @@ export class Timeline {
 
   /** Those of the days that lie in the period. */
   get #chosen() {
+    if (this.isFixed) return this.days;
     const [from, to] = [this.from.value || '0', this.to.value || '9'];
     return this.days.filter(({ day }) => day >= from && day <= to);
   }
@@ -151,8 +155,11 @@ export class Timeline {
     return this.days.reduce((best, one) => (away(one) < away(best) ? one : best));
   }
 
-  /** An end that is pressed moves; elsewhere a new period begins, which replaces the nearer one of a change. */
+  /** A pressed end or period moves. Elsewhere a new period begins, which replaces the nearer one. */
   #press(event) {
+    if (this.isFixed && !this.periods.spans.length) return;
+    const held = [...this.shades.children].indexOf(event.target.closest('.period'));
+    this.grip = held < 0 ? null : { x: event.clientX, period: this.periods.fields[held].value };
     const end = this.ends.indexOf(event.target);
     const { day } = this.#under(event);
     this.before = [this.from.value, this.to.value];
@@ -160,12 +167,17 @@ export class Timeline {
     this.strip.setPointerCapture(event.pointerId);
     const away = this.periods.spans.map((span) => Math.abs(time(span[0]) + time(span[1]) - 2 * time(day)));
     this.dragged = end < 0 && away.length ? Number(away[1] < away[0]) : undefined;
+    if (this.grip) this.dragged = held;
     if (end < 0 && this.dragged === undefined) this.#set(day, day, false);
   }
 
   #move(event) {
     const one = this.#under(event);
-    if (this.fixed && this.dragged !== undefined) this.periods.set(this.dragged, [this.fixed, one.day].sort().join('/'), false);
+    if (this.fixed && this.grip) {
+      const days = (((event.clientX - this.grip.x) / this.strip.clientWidth) * this.length) / 86400000;
+      this.periods.set(this.dragged, shifted(this.grip.period, days), false);
+    } else if (this.fixed && this.dragged !== undefined)
+      this.periods.set(this.dragged, [this.fixed, one.day].sort().join('/'), false);
     else if (this.fixed) this.#set(this.fixed, one.day, false);
     this.#tell(one);
   }

@@ -38,11 +38,13 @@ function drawTile(map, rings, { x, y, z }) {
  * Adds the hatching to a map, above the base map and below true colour and mosaics.
  * @param {any} map of Leaflet
  * @param {{ type: string, coordinates: any[] }} footprint a GeoJSON polygon or multipolygon
+ * @param {string} [pane]
  * @returns {any} the layer
  */
-export function nodataLayer(map, { type, coordinates }) {
+export function nodataLayer(map, { type, coordinates }, pane = 'tilePane') {
   const rings = L.GeoJSON.coordsToLatLngs(type === 'MultiPolygon' ? coordinates.flat() : coordinates, 1);
-  const layer = L.gridLayer({ bounds: L.latLngBounds(rings.flat()), zIndex: 3, className: 'nodata-layer' });
+  const bounds = L.latLngBounds(rings.flat());
+  const layer = L.gridLayer({ bounds, pane, zIndex: 3, className: 'nodata-layer' });
   layer.createTile = (/** @type {{ x: number, y: number, z: number }} */ place) => drawTile(map, rings, place);
   return layer.addTo(map);
 }

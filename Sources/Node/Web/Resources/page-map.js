@@ -3,12 +3,14 @@ import { h, fill, styles } from './dom.js';
 import { setAddress } from './address.js';
 import { ask } from './api.js';
 import { makeMap, boundsOf } from './basemap.js';
+import { NodeData } from './map-data.js';
 import { MosaicList, dateScenes, mosaicsOf, namesOf } from './map-list.js';
 import { nameOf } from './legend.js';
 import { savePicture } from './map-picture.js';
 import { MosaicView } from './map-view.js';
 import { watchPoints } from './point.js';
 import { Swipe } from './swipe.js';
+import { trackView, workspace } from './workspace.js';
 
 /** The page, as long as it is shown. */
 class MapPage {
@@ -44,8 +46,12 @@ class MapPage {
     );
     this.problem = h('p', { class: 'float error', role: 'alert', hidden: true });
     this.aside = h('div', { class: 'aside', hidden: true }, this.list.element, this.problem, this.card);
-    main.append(element, this.aside);
+    main.append(h('h1', { class: 'hidden' }, 'Map'), element, this.aside);
     this.map = makeMap(element);
+    trackView(this.map);
+    this.data = new NodeData(this.map, (bounds) => this.#look(bounds));
+    this.data.element.addEventListener('toggle', () => this.data.showOutlines(this.data.element.open));
+    this.list.element.after(this.data.element);
     for (const [place, name] of ['left', 'right'].entries())
       this.map.createPane(name).style.zIndex = String(250 + place);
     this.swipe = new Swipe(this.map);
@@ -78,12 +84,18 @@ class MapPage {
       this.jobs = mosaicsOf(jobs, wanted);
       this.list.show(this.jobs);
       this.#date();
+      this.#listData();
       const first = this.#job(wanted) ?? (await this.#openNewest());
       if (first && !this.left) await this.open(first);
       if (wanted && first?.jobID !== wanted) this.#say('The mosaic in this link no longer exists.');
       if (this.left && this.#job(other)) await this.compare(this.#job(other));
       if (view && first?.jobID === wanted) await this.#restore(view);
     });
+  }
+
+  async #listData() {
+    await this.data.load();
+    if (!this.jobs.length && this.card.isConnected) this.data.element.open = true;
   }
 
   /** Shows the place, the dates, the colours and the line of a link. @param {URLSearchParams} view */
@@ -186,7 +198,7 @@ class MapPage {
     const isSame = this.right?.job === view.job && view.indices.length < 2;
     if (isSame) await this.compare(undefined);
     this.#offer();
-    if (view.bbox) this.#look(view.bbox);
+    if (view.bbox) this.#look(boundsOf(view.bbox));
     this.opened = this.#place;
     this.#tell();
   }
@@ -236,13 +248,14 @@ class MapPage {
       this.swipe.labels[side].textContent = (shown[0] === shown[1] ? '' : `${view.title}: `) + nameOf(view.index);
     // A closed map has no view.
     if (!this.card.isConnected || !this.left) return;
+    workspace.results = [...new Set(shown)];
     const view = this.#view;
     setAddress(this.card, `#/map/${shown.join('/')}${view && `/?${view}`}`, 'replace');
   }
 
-  #look(bbox) {
+  #look(bounds) {
     const { topLeft, bottomRight } = this.#covered();
-    this.map.fitBounds(boundsOf(bbox), {
+    this.map.fitBounds(bounds, {
       paddingTopLeft: topLeft,
       paddingBottomRight: bottomRight,
       animate: false,
@@ -258,8 +271,7 @@ class MapPage {
   /** Which mosaic is seen at a place. */
   #under(place) {
     const isRight = this.right && this.map.latLngToContainerPoint(place).x > this.swipe.x;
-    const view = isRight ? this.right : this.left;
-    return view && { job: view.job, index: view.index.name, indices: view.indices, brackets: view.brackets };
+    return (isRight ? this.right : this.left)?.pixels;
   }
 
   close() {

@@ -1,361 +1,393 @@
-// The page *New mosaic*: an area on the map, scenes that a search finds or paths that are typed, the start.
-/* global L */
-import { say, styles } from './dom.js';
+// @ts-check
+// The page *New job*: a form, and a map with the preview of its request and with finished results.
+//
+// Every event leads to `#update`, which reads the form as one request and passes it to the search, the
+// preview, the estimate, the copied command and the URL. Each of them ignores a request that it already has.
+import { fill, h, say, styles } from './dom.js';
 import { setAddress } from './address.js';
-import { ask, send } from './api.js';
-import { makeMap } from './basemap.js';
-import { draftOf } from './new-again.js';
-import { AreaPicker } from './new-area.js';
-import { Backdrop } from './new-backdrop.js';
+import { ask } from './api.js';
+import { squareDegrees } from './map-data.js';
+import { fieldsOf, requestFrom } from './new-again.js';
+import { boundsOf, boxIn } from './new-area.js';
 import { RequestText } from './new-copy.js';
 import { SceneDates } from './new-dates.js';
-import { BoxDrawing } from './new-drawing.js';
-import { keepDraft } from './new-draft.js';
+import { keepDraft, storedDraft } from './new-draft.js';
 import { Estimate } from './new-estimate.js';
-import { buildPage } from './new-form.js';
-import { PolygonPicker } from './new-polygons.js';
-import { Questions, usualDays } from './new-question.js';
-import { FormRequest } from './new-request.js';
+import { buildPage, offerIndices } from './new-form.js';
+import { LayerList } from './new-layers.js';
+import { addressOf, linkOf } from './new-link.js';
+import { EnteredScenes } from './new-paths.js';
+import { Place } from './new-place.js';
+import { Questions } from './new-question.js';
+import { obstacleOf, previewOf, readDraft, searchOf } from './new-request.js';
 import { Rules } from './new-rules.js';
 import { SceneList } from './new-scenes.js';
-import { SceneSearch } from './new-search.js';
+import { SceneSearch, maxSearchArea } from './new-search.js';
+import { submit } from './new-submit.js';
+import { PreviewLayer } from './preview-layer.js';
+import { workspace } from './workspace.js';
 
-/** Square degrees up to which a search begins by itself. */
-const smallArea = 16;
+/** @typedef {import('./new-request.js').Draft} Draft */
 
-/** What is said of polygons. */
-const words = {
-  fields: {
-    key: 'fields',
-    one: 'Zone',
-    most: 48,
-    effect: (source) => `Zones: ${source}. The job writes one table per index, and no rasters.`,
-  },
-  clip: {
-    key: 'clip',
-    one: 'Polygon',
-    most: 4,
-    effect: (source) => `Polygons: ${source}. The mosaic is clipped to these polygons.`,
-  },
-};
+/** These fields name files or servers, which the node must not open while a name is half typed. */
+const pathFields = ['scenes', 'mask_file', 'further'];
 
-/** What outlives a visit besides the fields: what was unticked, the view of the map, a start that failed. */
-const memory = { unwanted: new Set(), view: null, attempt: null };
-
-const day = (time) => new Date(time).toISOString().slice(0, 10);
-
-/** Square degrees. */
-function size(box) {
-  const width = (box.east < box.west ? 360 : 0) + box.east - box.west;
-  return width * (box.north - box.south);
-}
-
-/** The page, as long as it is shown. */
-class NewMosaic {
+class NewJob {
   /**
-   * @param {Record<string, HTMLElement>} parts
-   * @param {Record<string, string>} hints what each rule for overlapping scenes does
-   * @param {Record<string, string[]>} [former] the request of a job, as a draft
+   * The request that *Start* submits, or why there is none.
+   * @type {Record<string, any> | string}
    */
-  constructor(parts, hints, former) {
-    this.parts = parts;
-    const { form, cloud, cloudText } = parts;
-    form.elements.from.value = day(Date.now() - usualDays * 86400000);
-    form.elements.to.value = day(Date.now());
+  #job = '';
+  /**
+   * The answer whose scenes are listed.
+   * @type {import('./new-search.js').Answer | undefined}
+   */
+  #listed;
+  /** Whether the catalogues and the scenes on the nodes are known. */
+  #isLoaded = false;
+  #isClosed = false;
+
+  /**
+   * @param {Record<string, any>} parts of the page
+   * @param {Record<string, string>} hints what each compositing method does
+   * @param {Record<string, string[]>} values of the fields
+   */
+  constructor(parts, hints, values) {
+    const { form } = (this.parts = parts);
+    const update = () => this.#update();
     parts.paths.value = JSON.parse(localStorage.getItem('arbutus.scenes') ?? '""');
-    this.draft = keepDraft(form, 'arbutus.new', former);
+    offerIndices(form, values.index ?? []);
+    this.keep = keepDraft(form, values);
     parts.models.show();
-    const showCloud = () => say(cloudText, `${cloud.value} %`);
-    cloud.addEventListener('input', showCloud);
-    showCloud();
-    this.#makeMap();
-    this.backdrop = new Backdrop(this.map);
+    /** @type {Place} */
+    this.place = new Place(parts, update, () => this.layers.pixels);
+    const { map } = this.place;
     this.questions = new Questions(form, parts.asked);
     this.rules = new Rules(form, hints);
-    this.request = new FormRequest(form, this.area, this.polygons, this.rules);
-    this.estimate = new Estimate(parts.estimate, (answer) => this.#outline(answer));
-    this.scenes = new SceneList(this.map, parts, () => this.#follow());
-    this.scenes.unwanted = memory.unwanted;
-    this.dates = new SceneDates(this.map, form, this.questions.periods);
-    this.questions.firstDay = () => (parts.service.value === 'nodes' ? this.dates.timeline.days[0]?.day : undefined);
-    this.search = new SceneSearch(
-      parts,
-      () => this.request.search(),
-      (answer) => this.#found(answer),
-    );
+    this.dates = new SceneDates(map, form, this.questions.periods);
+    this.search = new SceneSearch(parts, update);
+    this.entered = new EnteredScenes(this.place, update);
+    this.scenes = new SceneList(map, /** @type {any} */ (parts), update);
+    this.scenes.unwanted = new Set(JSON.parse(form.elements.without.value));
+    this.estimate = new Estimate(parts.estimate, (answer) => this.entered.learn(answer));
+    this.preview = new PreviewLayer(map, {
+      busy: (isBusy) => this.estimate.hold(isBusy),
+      blame: (message) => this.rules.blame(message),
+      located: (bounds) => this.entered.locate(bounds),
+    });
+    this.layers = new LayerList(map, this.preview, (bounds) => this.place.zoomTo(bounds));
     this.text = new RequestText(
       () => this.#inputs(),
-      () => Boolean(form.elements.further.value) || (this.request.isSearch && this.scenes.wanted.length < this.scenes.choices.length),
+      () => Boolean(form.elements.further.value) || this.#deselected.length > 0,
     );
     parts.elsewhere.append(this.text.element);
+    parts.aside.append(this.layers.element, this.place.data.element);
     this.#listen();
-  }
-
-  #makeMap() {
-    const { form, map: element, draw, view, clear, hint, areaProblem } = this.parts;
-    this.map = makeMap(element);
-    this.isFresh = !memory.view;
-    if (memory.view) this.map.setView(...memory.view, { animate: false });
-    this.map.on('moveend', () => {
-      memory.view = [this.map.getCenter(), this.map.getZoom()];
-    });
-    const { north, west, south, east } = form.elements;
-    this.area = new AreaPicker(this.map, { north, west, south, east }, areaProblem, () => {
-      this.draft.keep();
-      this.#changed();
-    });
-    this.area.restore();
-    if (this.area.box && !memory.view) this.area.look();
-    this.drawing = new BoxDrawing(this.map, draw, hint, {
-      sketch: (bounds) => this.area.sketch(bounds),
-      done: (bounds) => this.area.set(bounds),
-      dropped: () => this.area.drop(),
-    });
-    const { fields, clip } = this.parts;
-    this.polygons = {
-      fields: new PolygonPicker(this.map, fields, words.fields, (bounds) => this.#measure(bounds)),
-      clip: new PolygonPicker(this.map, clip, words.clip, (bounds) => this.#surround(bounds)),
-    };
-    this.#offerColumns();
-    const tools = [this.drawing, this.polygons.fields.drawing, this.polygons.clip.drawing];
-    const end = (tool) =>
-      tools.filter((other) => other !== tool && other.isOn).forEach((one) => one.turn(false));
-    // Before the tool that is pressed says what to do.
-    for (const tool of tools) tool.button.addEventListener('click', () => end(tool), true);
-    view.addEventListener('click', () => this.area.set(this.map.getBounds()));
-    clear.addEventListener('click', () => this.area.set(null));
-  }
-
-  /** There are other fields: dates tell most about them. */
-  #measure(bounds) {
-    const { each } = this.parts.form.elements;
-    if (!each.value && this.polygons.fields.value) each.value = 'date';
-    this.parts.form.elements.field_id.value = this.polygons.fields.columns[0] ?? '';
-    this.#offerColumns();
-    this.#surround(bounds);
-  }
-
-  /** Shows the rules of tables where there are fields, and which columns their file has. */
-  #offerColumns() {
-    const { value, columns } = this.polygons.fields;
-    this.parts.form.querySelector('.table-rules').hidden = !value;
-    say(this.parts.columns, columns.length ? `Columns: ${columns.join(', ')}` : '');
-  }
-
-  /** There are other polygons: scenes are searched around them. */
-  #surround(bounds) {
-    this.draft.keep();
-    if (bounds) {
-      // A hair wider, so that the four decimals of its sides cut nothing off.
-      const [south, west, north, east] = [
-        bounds.getSouth(),
-        bounds.getWest(),
-        bounds.getNorth(),
-        bounds.getEast(),
-      ];
-      this.area.set(L.latLngBounds([south - 1e-4, west - 1e-4], [north + 1e-4, east + 1e-4]));
-      // Whoever draws one field after the other keeps the view.
-      const isNear = this.map.getBounds().contains(bounds) && this.map.getZoom() >= 12;
-      if (!isNear) this.area.look();
-    }
-    this.#follow();
-    this.text.show();
+    this.loading = this.#load(values.service?.[0]);
   }
 
   #listen() {
-    const { form, estimateButton } = this.parts;
-    const searched = ['from', 'to', 'service', 'cloud', 'index', 'way', 'expressions', 'lets', 'models', 'question', 'further', 'scenes'];
-    form.addEventListener('change', ({ target }) => {
-      if (searched.includes(target.name)) this.#changed();
-      else if (target.closest('.rule, .classes')) this.#follow();
-      this.text.show();
+    const { form, find, estimateButton, reset, trust, page } = this.parts;
+    const edit = (/** @type {Element} */ field) => {
+      this.#update();
+      if (field.closest('.chips, .rule, .search') && !field.closest('.zones')) this.layers.showDraft();
+    };
+    form.addEventListener('change', (/** @type {any} */ { target }) => edit(target));
+    form.addEventListener('input', (/** @type {any} */ { target, inputType, data }) => {
+      const isPasted = inputType === 'insertFromPaste' || data?.length > 1;
+      if (inputType && (pathFields.includes(target.name) ? isPasted : target.closest('.rule'))) edit(target);
+      this.#showCloud();
     });
-    estimateButton.addEventListener('click', () => this.#try(() => this.estimate.ask(this.#inputs())));
-    form.addEventListener('submit', (event) => {
+    form.addEventListener('submit', (/** @type {Event} */ event) => {
       event.preventDefault();
-      this.start();
+      this.#start();
     });
+    find.addEventListener('click', async () => {
+      await this.loading;
+      this.#confirm();
+      this.search.find();
+    });
+    estimateButton.addEventListener('click', () => {
+      this.#confirm();
+      this.estimate.ask();
+    });
+    trust.addEventListener('click', () => this.#confirm());
+    reset.addEventListener('click', () => setAddress(page, '#/new/empty', 'open'));
+    this.preview.panel.keep.addEventListener('click', () => {
+      const { low, high, colormap } = this.preview.panel.colours.shown;
+      [form.elements.range.value, form.elements.colormap.value] = [`${low} to ${high}`, colormap];
+      form.elements.range.closest('details').open = true;
+      this.#update();
+    });
+    // Without an area, the proposed dates follow the view.
+    this.place.map.on('moveend', () => this.place.box || this.#update());
   }
 
-  /** Takes the area of a link. @param {string} text west, south, east and north in degrees */
-  take(text) {
-    const [west, south, east, north] = text.split(',').map(Number);
-    if (![west, south, east, north].every(Number.isFinite)) return;
-    this.area.set(L.latLngBounds([south, west], [north, east]));
-    this.area.look();
-    // Reloaded, the page shows what was changed since.
-    setAddress(this.parts.page, '#/new', 'replace');
+  /** @param {string | undefined} service of the draft */
+  async #load(service) {
+    const { data, map } = this.place;
+    await Promise.all([this.search.listServices(service), data.load()]);
+    if (this.#isClosed) return;
+    // Any limit would leave out the scenes that declare no cloud cover.
+    const isUndeclared = this.#searchesNodes && data.scenes.some(({ cloud }) => cloud === undefined);
+    if (!service && isUndeclared) this.parts.cloud.value = '100';
+    data.element.open = this.#isSearch && !this.place.box;
+    if (data.element.open && data.scenes.length && map.getZoom() === map.getMinZoom()) {
+      this.place.zoomTo(data.shapes.getBounds());
+    }
+    this.#isLoaded = true;
+    this.#update();
   }
 
-  /** Lists the services, and goes on with the last visit's search. */
-  async begin() {
-    // Typed paths wait for no answer of the node, and a late one leaves their estimate alone.
-    if (!this.request.isSearch) this.#changed();
-    await this.search.begin(this.draft.service);
-    await this.dates.load(!this.draft.isRestored);
-    if (!this.parts.page.isConnected) return;
-    if (!this.area.box && this.isFresh) this.dates.own.look();
-    if (this.request.isSearch) this.#changed();
-    else this.dates.show(this.area.box, []);
+  /**
+   * @param {import('./new-area.js').Box | null} area replaces the bounding box of the draft
+   * @param {any} [result] the bounds of the result that the draft derives from
+   */
+  begin(area, result) {
+    if (area) this.place.area.set(boundsOf(area));
+    const { box } = this.place;
+    if (area) this.place.zoomTo(boundsOf(area));
+    else if (result || box) this.place.reveal(box ? boundsOf(box) : result);
+    this.#update();
+    if (result) this.entered.locate(result);
   }
 
-  // MARK: Scenes
+  get #isSearch() {
+    return this.parts.form.elements.way.value === 'search';
+  }
 
-  /** Something changed that the scenes depend on. */
-  #changed() {
-    const { form, startProblem, start } = this.parts;
-    const { isSearch } = this.request;
-    form.dataset.way = isSearch ? 'search' : 'paths';
-    this.questions.fill();
+  get #searchesNodes() {
+    return this.parts.service.value === 'nodes';
+  }
+
+  /** The ids of the listed scenes that the user does not want. */
+  get #deselected() {
+    return this.scenes.choices.map(({ id }) => id).filter((id) => this.scenes.unwanted.has(id));
+  }
+
+  #showCloud() {
+    say(this.parts.cloudText, `${this.parts.cloud.value} %`);
+  }
+
+  /** Allows the node to work on a draft that came from a link. */
+  #confirm() {
+    this.parts.form.elements.linked.value = '';
+    this.#update();
+  }
+
+  #update() {
+    if (this.#isClosed || this.place.area.isSketching) return;
+    const { form, startProblem, linkNotice, page } = this.parts;
+    const { way, linked, address, without } = form.elements;
+    form.dataset.way = way.value;
+    linkNotice.hidden = !linked.value;
     say(startProblem, '');
-    this.search.stop();
-    if (!isSearch) {
-      this.scenes.clear();
-      this.backdrop.show([]);
-      this.dates.show(this.area.box, []);
-      start.disabled = false;
-      this.estimate.say('');
-      if (['change', 'trend'].includes(form.elements.question.value)) this.dating = this.#dateTyped();
+    this.#showCloud();
+    this.place.showZones();
+    this.entered.follow(this.#isSearch ? '' : this.parts.paths.value.trim());
+    if (this.#isSearch && !this.#isLoaded) return;
+    this.#propose();
+    const draft = this.#read();
+    this.#followSearch(draft);
+    if (this.#listScenes()) {
+      // The dates of other scenes may change the proposed formula.
+      this.#update();
       return;
     }
-    const { answer } = this.search;
-    if (answer) {
-      if (!this.scenes.choices.length) this.search.show(answer);
-      return;
+    if (typeof draft === 'string') this.preview.suspend(draft);
+    else this.#followPreview(draft);
+    this.#job = typeof draft === 'string' ? draft : this.#complete(draft);
+    if (typeof this.#job === 'string') this.estimate.say(this.#job);
+    else this.estimate.follow(this.#job);
+    this.text.show();
+    const unwanted = [...this.scenes.unwanted];
+    without.value = JSON.stringify(unwanted);
+    if (typeof draft !== 'string') {
+      const hasPlace = this.place.box || !this.#isSearch;
+      const { inputs, question } = draft;
+      address.value = hasPlace ? addressOf({ inputs, question, without: unwanted }) : '#/new';
     }
-    this.search.forget();
-    const { box } = this.area;
-    const isSmall = box && size(box) <= smallArea;
-    if (!box) this.estimate.say(this.parts.areaProblem.textContent || 'Draw a box on the map to begin.');
-    else if (!isSmall) this.estimate.say('The area is too large for an automatic search. Press Find scenes.');
-    if (isSmall) this.search.soon();
+    if (location.hash !== address.value) setAddress(page, address.value, 'replace');
+    this.keep();
   }
 
-  /** Tells the question the dates of typed scenes. */
-  async #dateTyped() {
+  /** Fits the dates and the formula that the form proposes to the scenes of the area. */
+  #propose() {
+    const { box, map, data } = this.place;
+    const { choices } = this.scenes;
+    data.showOutlines(!choices.length);
+    if (!this.#isSearch) {
+      this.dates.showEntered(this.entered.scenes);
+      this.questions.see(this.entered.scenes, box?.north ?? this.entered.north, false);
+      return;
+    }
+    const bounds = box ? boundsOf(box) : map.getBounds();
+    const own = this.#searchesNodes ? data.within(bounds) : [];
+    this.dates.propose(own, this.questions.question.years);
+    this.dates.showSearched(JSON.stringify(box), this.search.answer ? choices : [], own);
+    const clear = own.filter(({ cloud = 0 }) => cloud <= Number(this.parts.cloud.value));
+    this.questions.see(this.#searchesNodes ? clear : choices, bounds.getNorth(), !this.#searchesNodes);
+  }
+
+  /** @returns {Draft | string} the draft, or why the node cannot work on it */
+  #read() {
+    const { form } = this.parts;
+    if (form.elements.linked.value) return 'Check the request of the link, and press Show the preview.';
     try {
-      const inputs = { ...this.#inputs(), expressions: [], indices: new FormData(this.parts.form).getAll('index'), months: undefined };
-      const { scenes, bbox } = await send('/processes/mosaic/estimate', { inputs });
-      if (!this.request.isSearch) this.questions.see(scenes.map(({ date }) => date?.slice(0, 10)), bbox?.[3]);
-    } catch {
-      // The estimate and the start say what is wrong with the scenes.
+      return readDraft(form, this.place, this.rules);
+    } catch (error) {
+      return /** @type {Error} */ (error).message;
     }
   }
 
-  /** A search has an answer, or begins and has none yet. */
-  #found(answer) {
-    this.estimate.say(answer && !answer.features.length ? 'No scene was found. Extend the date range, or allow more cloud cover.' : '');
-    if (answer) {
-      this.scenes.show(answer, answer.inputs.search.stac, this.area.box);
-      this.questions.see(this.scenes.choices.map((one) => one.day));
-      // Another formula may need another search.
-      if (!this.search.answer) return this.#changed();
-      this.#follow();
-    } else {
-      this.scenes.clear();
-      this.parts.start.disabled = true;
+  /** @param {Draft | string} draft */
+  #followSearch(draft) {
+    const { box } = this.place;
+    if (typeof draft === 'string' || !box || !this.#isSearch) this.search.follow(undefined);
+    else {
+      const query = searchOf(draft, [box.west, box.south, box.east, box.north]);
+      this.search.follow(query, squareDegrees(boundsOf(box)) <= maxSearchArea);
     }
-    this.dates.show(this.area.box, this.scenes.choices);
-    if (answer) this.backdrop.show(this.scenes.choices, answer.inputs.search);
   }
 
-  /** Footprints of typed scenes, as the estimate found them. */
-  #outline({ scenes }) {
-    if (!this.request.isSearch && scenes.length) this.scenes.footprints.outline(scenes);
+  /**
+   * Lists the scenes that were found. The former list stays during a search, so that the form does not jump.
+   * @returns {boolean} whether the list has changed
+   */
+  #listScenes() {
+    const { box } = this.place;
+    const answer = this.search.answer ?? (box && this.#isSearch ? this.#listed : undefined);
+    this.parts.form.classList.toggle('outdated', !this.search.answer);
+    this.parts.page.classList.toggle('not-found', Boolean(this.parts.findProblem.textContent));
+    if (answer === this.#listed) return false;
+    this.#listed = answer;
+    if (answer && box) this.scenes.show(answer, answer.inputs.search.stac, box);
+    else this.scenes.clear();
+    // Dates stay on one line.
+    const notes = answer?.notes.map((text) => text.replace(/(\d{4})-(\d\d)-(\d\d)/g, '$1\u2011$2\u2011$3'));
+    fill(
+      this.parts.notes,
+      notes?.map((text) => h('li', {}, text)),
+    );
+    return true;
   }
 
-  // MARK: The job
+  /** @param {Draft} draft */
+  #followPreview(draft) {
+    const inputs = previewOf(draft, this.place.clip.drawing.isOn);
+    if (!this.#isSearch && this.questions.needsDates) {
+      const indices = new FormData(this.parts.form).getAll('index');
+      this.entered.date({ ...inputs, indices, expressions: [], months: undefined, step: undefined });
+    }
+    const found = this.scenes.wanted;
+    if (this.entered.isDating) this.preview.suspend('Reading the dates of the scenes…');
+    else if (!this.#deselected.length) this.preview.follow(inputs, this.entered.isLocated);
+    else if (!this.search.answer) this.preview.suspend(this.search.status);
+    else if (found.length) this.preview.follow({ ...inputs, found }, true);
+    else this.preview.suspend('Select at least one scene.');
+  }
+
+  /**
+   * Adds the selected scenes to a draft.
+   * @param {Draft} draft
+   * @returns {Record<string, any> | string} the request of the job, or what it lacks
+   */
+  #complete(draft) {
+    const [obstacle, { answer }, found] = [obstacleOf(draft), this.search, this.scenes.wanted];
+    if (obstacle || !this.#isSearch) return obstacle || draft.inputs;
+    if (!this.place.box) return 'Draw a box on the map, or press Use this view.';
+    if (!answer) return this.search.status;
+    if (!answer.features.length)
+      return 'No scene was found. Extend the date range, or allow more cloud cover.';
+    if (!found.length) return 'Select at least one scene.';
+    return { ...draft.inputs, search: answer.inputs.search, found };
+  }
 
   #inputs() {
-    const search = this.search.answer?.inputs.search;
-    return this.request.whole({ search, found: this.scenes.wanted });
+    if (typeof this.#job === 'string') throw new Error(this.#job);
+    return this.#job;
   }
 
-  /** Runs what needs a whole request; what is wrong with it stands above the start. */
-  #try(work) {
-    say(this.parts.startProblem, '');
-    try {
-      return work();
-    } catch (error) {
-      if (!this.parts.areaProblem.textContent) say(this.parts.startProblem, error.message);
-      return undefined;
-    }
-  }
-
-  /** Something changed that the estimate depends on. */
-  #follow() {
-    if (!this.request.isSearch || !this.scenes.choices.length) return;
-    this.parts.start.disabled = !this.scenes.wanted.length;
-    if (this.parts.start.disabled) this.estimate.say('Select at least one scene.');
-    else this.#try(() => this.estimate.follow(this.#inputs()));
-  }
-
-  async start() {
-    const { start, startProblem } = this.parts;
-    await this.dating;
-    const inputs = this.#try(() => this.#inputs());
-    if (!inputs) return;
+  /** Submits the job. A click during a search is not lost: it waits for the scenes. */
+  async #start() {
+    const { form, start, startProblem, page } = this.parts;
     start.disabled = true;
-    if (inputs.scenes) localStorage.setItem('arbutus.scenes', JSON.stringify(inputs.scenes.join('\n')));
-    // A second try of the same request is the same job.
-    const text = JSON.stringify(inputs);
-    if (memory.attempt?.text !== text) {
-      const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
-      const digits = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('');
-      memory.attempt = { text, id: digits };
-    }
     try {
-      const { jobID } = await this.#submit({ inputs, jobID: memory.attempt.id });
-      memory.attempt = null;
-      // The next mosaic is another one.
-      this.parts.form.elements.title.value = '';
-      this.draft.keep();
-      setAddress(this.parts.page, `#/job/${jobID}`, 'open');
+      if (this.#isSearch) await this.loading;
+      this.#confirm();
+      await this.entered.dating;
+      // The scenes may change the proposed formula, which then needs another search.
+      let isFound = true;
+      while (isFound && !this.search.answer) isFound = await this.search.find();
+      if (this.#isClosed) return;
+      const inputs = this.#inputs();
+      if (inputs.scenes) localStorage.setItem('arbutus.scenes', JSON.stringify(inputs.scenes.join('\n')));
+      this.estimate.hold(true);
+      const job = await submit(inputs, startProblem);
+      // The next job needs a title of its own.
+      form.elements.title.value = '';
+      this.keep();
+      setAddress(page, `#/job/${job}`, 'open');
     } catch (error) {
-      say(startProblem, error.message);
+      if (typeof this.#job === 'string') this.estimate.say('');
+      this.estimate.hold(false);
+      say(startProblem, /** @type {Error} */ (error).message);
       start.disabled = false;
-    }
-  }
-
-  /** Submits a job, again while busy nodes do not confirm it: under the same id it stays one job. */
-  async #submit(execution) {
-    for (;;) {
-      try {
-        return await send('/processes/mosaic/execution', execution);
-      } catch (error) {
-        if (!error.isOpen || !this.parts.page.isConnected) throw error;
-        say(this.parts.startProblem, 'The cluster is busy. Still submitting the job…');
-        await new Promise((done) => setTimeout(done, 1000));
-      }
     }
   }
 
   close() {
-    this.search.stop();
+    this.#isClosed = true;
+    this.search.follow(undefined);
+    this.entered.follow('');
+    this.preview.suspend('');
     this.estimate.say('');
     this.scenes.close();
-    this.map.remove();
+    this.place.map.remove();
   }
 }
 
 /**
- * @param {HTMLElement} main
- * @param {string[]} words of the address: an area, or `again` and a job
+ * Returns the values of the fields for a URL that names no job.
+ * @param {string} word of the URL
+ * @param {HTMLFormElement} form
+ * @returns {Record<string, string[]>}
  */
-export async function show(main, [area, job]) {
-  const [offers] = await Promise.all([ask('/indices'), styles('new.css')]);
+function valuesOf(word, form) {
+  if (word === 'empty') return { scenes: [''] };
+  const [stored, link] = [storedDraft(), linkOf(word)];
+  if (!link || stored.address?.[0] === addressOf(link)) return stored;
+  // Anybody can write a link, so the node opens the files and servers in it only after a click.
+  const marks = { linked: ['yes'], address: [addressOf(link)], without: [JSON.stringify(link.without)] };
+  return { ...fieldsOf(link.inputs, form, link.question), ...marks };
+}
+
+/**
+ * @param {HTMLElement} main
+ * @param {string[]} words of the URL: an area, a draft, `empty`, or `again`, `input` or `table` and a job
+ */
+export async function show(main, [word = '', job]) {
+  const [offers, source] = await Promise.all([
+    ask('/indices'),
+    job ? requestFrom(job, word) : undefined,
+    styles('map.css'),
+    styles('new.css'),
+    styles('layers.css'),
+  ]);
+  if (!main.isConnected) return undefined;
   main.classList.add('full');
+  /** @type {Record<string, any>} */
   const parts = buildPage(offers);
-  const former = job ? await draftOf(job, parts.form) : undefined;
-  if (former) {
-    memory.view = null;
-    setAddress(main, '#/new', 'replace');
-  }
+  const values = source ? fieldsOf(source.inputs, parts.form, word) : valuesOf(word, parts.form);
+  if (job) workspace.results = [...new Set([...workspace.results, job])];
   main.append(parts.page);
-  const hints = Object.fromEntries(offers.selections.map(({ name, hint }) => [name, hint]));
+  const hints = Object.fromEntries(
+    offers.selections.map((/** @type {any} */ { name, hint }) => [name, hint]),
+  );
   hints['max:'] = hints['min:'] = 'For each pixel, all indices come from the selected scene.';
-  const page = new NewMosaic(parts, hints, former);
-  if (area) page.take(area);
-  page.begin().then(() => job && !page.request.isSearch && parts.estimateButton.click());
+  const page = new NewJob(parts, hints, values);
+  const extent = boxIn(String(source?.bbox));
+  page.begin(word.startsWith('?') ? null : boxIn(word), extent && boundsOf(extent));
+  page.layers.load(word === 'table' ? job : undefined);
   return () => page.close();
 }

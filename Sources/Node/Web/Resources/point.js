@@ -4,10 +4,21 @@ import { h, fill, nodeName } from './dom.js';
 import { ask } from './api.js';
 import { Cross } from './cross.js';
 import { Dock } from './dock.js';
-import { className } from './legend.js';
-import { series, reasons } from './series.js';
+import { className, outputTitle } from './legend.js';
+import { series, seriesOf, reasons } from './series.js';
+import { periodMedians } from './series-periods.js';
 
 export { legend, nameOf } from './legend.js';
+
+/**
+ * A layer whose pixels can be read: the result of a `job`, or a preview with its own way to `read` them.
+ * @typedef {object} PixelSource
+ * @property {string} [job]
+ * @property {(place: { lng: number, lat: number }) => Promise<object>} [read] returns values and time series
+ * @property {string} index the name of the index that is shown
+ * @property {import('./legend.js').Index[]} indices
+ * @property {string[]} [brackets] the periods in its formulas, as STAC intervals
+ */
 
 /**
  * Parts of the map that other things cover, in pixels from its corners.
@@ -23,21 +34,30 @@ const most = () => (innerWidth > 720 ? 0.6 : 0.85);
 /**
  * Shows the values of the pixel that is clicked, or that the keyboard's cross is on when Enter is pressed.
  * @param {L.Map} map
- * @param {(place: L.LatLng) => { job: string, index: string, indices: object[] } | null | undefined} current what is shown there
+ * @param {(place: L.LatLng) => PixelSource | null | undefined} current what is shown there
  * @param {() => Covered} [covered] keeps the values out from below other things
  */
 export function watchPoints(map, current, covered = () => buttons) {
   const dock = new Dock(map);
   const show = (place, isTyped) => {
     const shown = current(place);
-    if (!shown?.job) return;
+    if (!shown?.job && !shown?.read) return;
     const time = dock.open();
     const box = openPopup(map, place, covered());
     if (isTyped) box.element.focus();
-    showPoint(box, shown, place.wrap());
-    showHistory(time, shown, place.wrap());
+    const where = place.wrap();
+    const [lon, lat] = [where.lng.toFixed(7), where.lat.toFixed(7)];
+    const values = shown.read?.(where) ?? ask(`/jobs/${shown.job}/point/${lon},${lat}`);
+    const history = shown.read ? values : ask(`/jobs/${shown.job}/pixel?lon=${lon}&lat=${lat}`);
+    Promise.all([showHistory(time, history, shown, where), showPoint(box, values, shown, where)]).then(
+      ([answer]) => answer && showPeriods(box, answer, shown),
+    );
   };
-  map.on('click', (event) => show(event.latlng, false));
+  // The click that ends a drawing arrives when its tool is already off.
+  let wasDrawing = false;
+  const element = map.getContainer();
+  element.addEventListener('pointerdown', () => (wasDrawing = element.matches('.drawing')), true);
+  map.on('click', (event) => wasDrawing || show(event.latlng, false));
   new Cross(map, (place) => show(place, true));
 }
 
@@ -105,17 +125,36 @@ function valueOf(value, index = {}) {
   ];
 }
 
-/** Fills the dock with the history of the pixel. */
-async function showHistory(time, shown, where) {
-  fill(time, await series(shown, where).catch((error) => h('p', { class: 'small soft' }, error.message)));
+/** Fills the dock with the history of the pixel, and returns that history if it can be read. */
+async function showHistory(time, history, shown, where) {
+  try {
+    fill(time, series(await history, shown, where));
+  } catch (error) {
+    fill(time, h('p', { class: 'small soft' }, error.message));
+    return undefined;
+  }
   const chosen = time.querySelector('tr.chosen');
   if (chosen) chosen.closest('.rows').scrollTop = chosen.offsetTop - 50;
+  return history;
+}
+
+/** Adds the values before and after a change to the popup. */
+function showPeriods({ element, fit }, answer, { index, brackets = [] }) {
+  const rows = [...seriesOf(answer)].flatMap(([key, moments]) => {
+    const [input, output] = key.split(' for ');
+    return (output === index ? periodMedians(moments, brackets) : []).map(({ name, median, count }) =>
+      row(name, count ? `${outputTitle(input)} ${median.toFixed(4)} (median of ${count})` : 'no clear date'),
+    );
+  });
+  if (!rows.length) return;
+  element.querySelector('dl')?.append(...rows.flat());
+  fit();
 }
 
 /** Fills a popup with what the mosaic has there. */
-async function showPoint({ element, fit }, { job, index, indices }, where) {
+async function showPoint({ element, fit }, pending, { index, indices }, where) {
   try {
-    const answer = await ask(`/jobs/${job}/point/${where.lng.toFixed(7)},${where.lat.toFixed(7)}`);
+    const answer = await pending;
     // Of many periods the one on the map; the others stand below.
     const values = answer.values
       .filter((value) => !value.period || value.index === index)
@@ -130,6 +169,7 @@ async function showPoint({ element, fit }, { job, index, indices }, where) {
         row('Column, row', `${answer.column}, ${answer.row}`, 'num'),
         answer.node && row('Rendered on', nodeName(answer.node)),
       ),
+      answer.approximate?.map((reason) => h('div', { class: 'small soft' }, `Approximate: ${reason}`)),
     );
   } catch (error) {
     fill(element, error.status === 404 ? 'This point is outside the mosaic.' : error.message);

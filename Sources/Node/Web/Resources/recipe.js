@@ -1,6 +1,7 @@
 // @ts-check
 // How a result was made, and from whose scenes.
 import { ask } from './api.js';
+import { resultActions } from './result-actions.js';
 import { fill, h } from './dom.js';
 import { itemOf } from './downloads.js';
 
@@ -39,7 +40,8 @@ export function recipe(job) {
         h('p', { class: 'soft' }, rules.map((name) => `${name}: ${inputs[name]}`).join(' · ')),
         inputs.function
           ? h('p', { class: 'soft' }, `To see what the function printed, run arbutus log ${job.slice(0, 8)}. ${functionNote}`)
-          : h('a', { href: `#/new/again/${job}` }, 'Edit and run again'),
+          : null,
+        resultActions(job, inputs),
       );
     },
     (error) => fill(element, `The request could not be loaded: ${error.message}`),

@@ -1,6 +1,6 @@
 // The values of a pixel over time: a plot, and the same as a table.
 import { h } from './dom.js';
-import { ask } from './api.js';
+import { outputTitle } from './legend.js';
 import { csvButton } from './series-csv.js';
 import { isDoubtful, plot } from './series-plot.js';
 
@@ -42,7 +42,7 @@ const middle = (period) => {
  */
 
 /** One series for each index. @returns {Map<string, Moment[]>} */
-function sort(answer) {
+export function seriesOf(answer) {
   const all = new Map();
   const add = (index, row) => {
     if (!all.has(index)) all.set(index, []);
@@ -128,22 +128,23 @@ export function table(name, rows) {
 
 /**
  * What a pixel was over time; nothing where there is one moment.
- * @param {{ job: string, index: string, brackets?: string[] }} shown its index stands before the others
+ * @param {object} answer the node's time series of the pixel
+ * @param {import('./point.js').PixelSource} shown its index stands before the others
  * @param {L.LatLng} where
- * @returns {Promise<(HTMLElement | HTMLElement[])[]>}
+ * @returns {(HTMLElement | HTMLElement[])[]}
  */
-export async function series({ job, index: first, brackets }, where) {
-  const answer = await ask(`/jobs/${job}/pixel?lon=${where.lng.toFixed(7)}&lat=${where.lat.toFixed(7)}`);
+export function series(answer, { index: first, brackets }, where) {
   const isShown = (name) => (first?.startsWith(name.split(' ').at(-1)) ? 1 : 0);
-  const all = [...sort(answer)].sort(
+  const all = [...seriesOf(answer)].sort(
     ([a], [b]) => isShown(b) - isShown(a),
   );
   return [
     all.map(([name, rows], place) => {
       // The observations that a statistic is computed from are named `INPUT for OUTPUT`.
       const [input, output] = name.split(' for ');
-      const title = input.toUpperCase() + (output ? ' observations' : '');
-      const values = h('div', { class: 'values' }, csvButton(input, rows, where), table(input.toUpperCase(), rows));
+      const title = outputTitle(input) + (output ? ' observations' : '');
+      const list = table(outputTitle(input), rows);
+      const values = h('div', { class: 'values' }, csvButton(input, rows, where), list);
       return h(
         place ? 'details' : 'section',
         { data: { series: name } },

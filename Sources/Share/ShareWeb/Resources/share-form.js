@@ -17,7 +17,7 @@ export function openDraft() {
 
 const forget = () => sessionStorage.removeItem(draftKey);
 
-/** The address of the page *New mosaic* with an area filled in; null for a point. */
+/** The address of the page *New job* with an area filled in; null for a point. */
 export function mosaicAddress(feature) {
   const box = boxOf(feature.geometry);
   if (!box || box[0] === box[2] || box[1] === box[3]) return null;

@@ -1,0 +1,154 @@
+// @ts-check
+// The map of the page *New job*, with the tools for the bounding box, the zones and the clip polygons.
+import { makeMap } from './basemap.js';
+import { say } from './dom.js';
+import { NodeData } from './map-data.js';
+import { AreaPicker, boundsOf } from './new-area.js';
+import { BoxDrawing } from './new-drawing.js';
+import { PolygonPicker } from './new-polygons.js';
+import { watchPoints } from './point.js';
+import { trackView, workspace } from './workspace.js';
+
+/** @type {Record<'fields' | 'clip', import('./new-polygons.js').Words>} */
+const words = {
+  fields: {
+    key: 'fields',
+    one: 'Zone',
+    most: 48,
+    effect: (source) => `Zones: ${source}. The job writes one table per index, and no rasters.`,
+  },
+  clip: {
+    key: 'clip',
+    one: 'Polygon',
+    most: 4,
+    effect: (source) => `Polygons: ${source}. The mosaic is clipped to these polygons.`,
+  },
+};
+
+/**
+ * Returns a slightly larger box, so that it is not empty and rounding cuts nothing off.
+ * @param {any} bounds of Leaflet
+ */
+const boxAround = (bounds) => ({
+  west: bounds.getWest() - 1e-4,
+  south: bounds.getSouth() - 1e-4,
+  east: bounds.getEast() + 1e-4,
+  north: bounds.getNorth() + 1e-4,
+});
+
+/** No drawn polygon is so many levels of zoom smaller than the view, so drawing never moves the map. */
+const drawnLevels = 6;
+
+export class Place {
+  /**
+   * @param {Record<string, any>} parts of the page
+   * @param {() => void} changed
+   * @param {() => import('./point.js').PixelSource | undefined} pixels returns the layer that a click reads
+   */
+  constructor(parts, changed, pixels) {
+    this.parts = parts;
+    this.changed = changed;
+    /** @type {any} */
+    const map = (this.map = makeMap(parts.map));
+    if (workspace.view) map.setView(...workspace.view, { animate: false });
+    trackView(map);
+    // This comes before the drawing tools, so that it ignores the key or the click that ends a drawing.
+    watchPoints(map, pixels, () => this.#covered(24));
+    const zoomTo = (/** @type {any} */ bounds) => this.zoomTo(bounds);
+    this.data = new NodeData(map, zoomTo);
+    const { north, west, south, east } = parts.form.elements;
+    this.area = new AreaPicker(map, { north, west, south, east }, parts.areaProblem, changed, zoomTo);
+    this.area.restore();
+    const box = new BoxDrawing(map, parts.draw, parts.hint, {
+      sketch: (bounds) => this.area.sketch(bounds),
+      done: (bounds) => this.area.set(bounds),
+      dropped: () => this.area.drop(),
+    });
+    this.zones = new PolygonPicker(map, parts.fields, words.fields, () => this.#takeZones());
+    this.clip = new PolygonPicker(map, parts.clip, words.clip, () => this.#takeClip());
+    /** @type {any[]} */
+    this.tools = [box, this.zones.drawing, this.clip.drawing];
+    for (const tool of this.tools) tool.button.addEventListener('click', () => this.#prepare(tool), true);
+    parts.clip.draw.addEventListener('click', changed);
+    parts.view.addEventListener('click', () => this.area.set(map.getBounds()));
+    parts.clear.addEventListener('click', () => this.area.set(null));
+  }
+
+  get #isTable() {
+    return this.parts.form.elements.question.value === 'table';
+  }
+
+  get isDrawing() {
+    return this.tools.some((tool) => tool.isOn);
+  }
+
+  /**
+   * The area in which scenes are searched.
+   * @returns {import('./new-area.js').Box | null}
+   */
+  get box() {
+    return this.#isTable && this.zones.bounds ? boxAround(this.zones.bounds) : this.area.box;
+  }
+
+  /** Shows the zones and their options only while the result is a table. */
+  showZones() {
+    const { columns } = this.zones;
+    this.zones.use(this.#isTable);
+    const { by, columns: added } = this.parts.form.elements;
+    const hasOptions = this.zones.value || by.value || added.value;
+    this.parts.form.querySelector('.table-rules').hidden = !(this.#isTable && hasOptions);
+    say(this.parts.columns, columns.length ? `Columns: ${columns.join(', ')}` : '');
+  }
+
+  /** @param {any} bounds of Leaflet */
+  zoomTo(bounds) {
+    const { topLeft, bottomRight } = this.#covered(innerWidth > 720 ? 150 : 24);
+    this.map.fitBounds(bounds, { paddingTopLeft: topLeft, paddingBottomRight: bottomRight, animate: false });
+  }
+
+  /**
+   * Moves the map to bounds that are out of view or too small to see.
+   * @param {any} bounds of Leaflet
+   * @param {number} levels of zoom by which the view may be wider than the bounds
+   */
+  reveal(bounds, levels = 2) {
+    const isLarge = this.map.getZoom() >= this.map.getBoundsZoom(bounds) - levels;
+    if (!isLarge || !this.map.getBounds().intersects(bounds)) this.zoomTo(bounds);
+  }
+
+  /**
+   * @param {number} bottom in pixels
+   * @returns {import('./point.js').Covered}
+   */
+  #covered(bottom) {
+    const { aside } = this.parts;
+    const right = getComputedStyle(aside).position === 'absolute' ? aside.offsetWidth : 0;
+    return { topLeft: [24, 116], bottomRight: [right + 24, bottom] };
+  }
+
+  /**
+   * Clears the map for a tool whose button is being pressed.
+   * @param {object} tool
+   */
+  #prepare(tool) {
+    this.map.closePopup();
+    for (const other of this.tools) if (other !== tool && other.isOn) other.turn(false);
+  }
+
+  #takeZones() {
+    const { form } = this.parts;
+    form.elements.field_id.value = this.zones.columns[0] ?? '';
+    if (this.zones.value) form.querySelector('[name=question][value=table]').click();
+    if (this.zones.bounds) this.reveal(boundsOf(boxAround(this.zones.bounds)), drawnLevels);
+    this.changed();
+  }
+
+  #takeClip() {
+    if (this.clip.bounds) {
+      const bounds = boundsOf(boxAround(this.clip.bounds));
+      this.area.set(bounds);
+      this.reveal(bounds, drawnLevels);
+    }
+    this.changed();
+  }
+}

@@ -1,0 +1,65 @@
+// @ts-check
+// What the form derives from its draft: marks in formulas, the previewed output, dates and the link.
+import { deepEqual, equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { proposedRange } from '../../Sources/Node/Web/Resources/new-dates.js';
+import { bracketsOf, editedOutput, locateMistake } from '../../Sources/Node/Web/Resources/new-formulas.js';
+import { addressOf, linkOf } from '../../Sources/Node/Web/Resources/new-link.js';
+import { shifted } from '../../Sources/Node/Web/Resources/new-periods.js';
+import { periodMedians } from '../../Sources/Node/Web/Resources/series-periods.js';
+
+const withFormula = (/** @type {string} */ formula) => ({
+  indices: ['ndvi'],
+  expressions: [{ name: 'x', formula }],
+});
+
+test('a mistake is found in its own line', () => {
+  const text = 'a = nir + red\nb =  nir +';
+  deepEqual(locateMistake(text, 'cannot read expression "nir +" at character 6: expected a value'), [24, 24]);
+  deepEqual(locateMistake(text, 'cannot read expression "nir + r…" at character 7: no'), [10, 13]);
+  deepEqual(locateMistake('nir >= )', 'cannot read expression "nir >= )" at character 8: no'), [7, 8]);
+  deepEqual(locateMistake('a = red + re', 'expression "a" has the unknown name "re"'), [10, 12]);
+  equal(locateMistake(text, 'unknown CRS "EPSG:1"'), undefined);
+});
+
+test('the preview turns to the output that was edited', () => {
+  equal(editedOutput(withFormula('red'), withFormula('nir'), 'ndvi'), 'x');
+  equal(editedOutput(withFormula('red'), withFormula('red'), 'ndvi'), 'ndvi');
+  equal(editedOutput(withFormula('red'), { indices: ['ndvi'] }, 'x'), undefined);
+});
+
+test('the values before and after come from the periods of the formula', () => {
+  const brackets = bracketsOf(withFormula('median(ndvi[2020/..]) - median(ndvi[2016-06/2016-08])'));
+  const values = {
+    '2016-06-01': 1,
+    '2016-07-01': undefined,
+    '2016-08-31': 2,
+    '2016-09-01': 9,
+    '2021-01-01': 4,
+  };
+  const rows = Object.entries(values).map(([day, value]) => ({ time: Date.parse(`${day}T10:00Z`), value }));
+  deepEqual(periodMedians(rows, brackets), [
+    { name: 'Before', median: 1.5, count: 2 },
+    { name: 'After', median: 4, count: 1 },
+  ]);
+});
+
+test('a period keeps its length when it is moved', () => {
+  equal(shifted('2016-06/2016-08', 340), '2017-06/2017-08');
+  equal(shifted('2016-01/2016-03', -35), '2015-12/2016-02');
+  equal(shifted('2016-06-28/2016-06-30', 2.2), '2016-06-30/2016-07-02');
+  equal(shifted('../2016', 700), '../2018');
+});
+
+test('the proposed dates end with the newest scene of the area', () => {
+  const [days, now] = [['2016-07-01', '2020-07-01'], Date.parse('2024-07-01')];
+  deepEqual(proposedRange(days, undefined, now), ['2020-04-02', '2020-07-01']);
+  deepEqual(proposedRange(days, 3, now), days);
+  deepEqual(proposedRange([], 1, now), ['2023-07-01', '2024-07-01']);
+});
+
+test('a link holds the draft, but no signed URL', () => {
+  const link = { inputs: withFormula('nir / red % 2'), question: 'picture', without: ['hazy'] };
+  deepEqual(linkOf(decodeURIComponent(addressOf(link).split('/')[2])), link);
+  equal(addressOf({ ...link, inputs: { scenes: ['https://data.example/a.tif?sig=1'] } }), '#/new');
+});
