@@ -372,6 +372,7 @@ export async function show(main, [word = '', job]) {
     job ? requestFrom(job, word) : undefined,
     styles('map.css'),
     styles('new.css'),
+    styles('new-timeline.css'),
     styles('layers.css'),
   ]);
   if (!main.isConnected) return undefined;
