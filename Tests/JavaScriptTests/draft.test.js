@@ -19,6 +19,7 @@ test('a mistake is found in its own line', () => {
   deepEqual(locateMistake(text, 'cannot read expression "nir + r…" at character 7: no'), [10, 13]);
   deepEqual(locateMistake('nir >= )', 'cannot read expression "nir >= )" at character 8: no'), [7, 8]);
   deepEqual(locateMistake('a = red + re', 'expression "a" has the unknown name "re"'), [10, 12]);
+  deepEqual(locateMistake('a = 2 * ndvj', 'the nodes have no scene with ndvj in the area'), [8, 12]);
   equal(locateMistake(text, 'unknown CRS "EPSG:1"'), undefined);
 });
 

@@ -91,7 +91,7 @@ export class NodeData {
         'span',
         { class: 'small' },
         h('b', {}, location),
-        ` · ${count(scenes.length, 'scene')}`,
+        ` ${count(scenes.length, 'scene').replace(' ', '\u00a0')}`,
         h('br'),
         period,
       );
@@ -100,6 +100,9 @@ export class NodeData {
       { className: 'own-scenes' },
     );
     this.shapes.addLayer(shape.bindTooltip(text(), { sticky: true }));
+    // A dot at a vertex keeps a small series visible on a map of a continent.
+    const dot = L.circleMarker(rings[0][0], { radius: 4, className: 'data-dot', bubblingMouseEvents: false });
+    this.shapes.addLayer(dot.bindTooltip(text()).on('click', () => this.zoomTo(bounds)));
     const button = { type: 'button', class: 'link', 'aria-label': `Zoom to ${location}` };
     return h('li', {}, text(), h('button', { ...button, onclick: () => this.zoomTo(bounds) }, 'Zoom to'));
   }

@@ -33,6 +33,8 @@ export class Estimate {
   #isRunning = false;
   #isSlow = false;
   #timer = 0;
+  /** The warnings stay folded once the user has folded them. On a phone they would cover the form. */
+  #warnings = h('details', { class: 'warning', open: innerWidth > 720 });
 
   /**
    * @param {HTMLElement} element
@@ -101,6 +103,9 @@ export class Estimate {
 
   /** @param {Answer} answer */
   #show(answer) {
+    const field = document.querySelector('textarea:focus');
+    const top = field?.getBoundingClientRect().top ?? 0;
+    const wasInView = top > 0 && top < this.element.getBoundingClientRect().top;
     // The notes of the search already name the gaps.
     const warnings = answer.warnings.filter((text) => !text.includes('expected passes'));
     fill(
@@ -112,8 +117,12 @@ export class Estimate {
         ` · ${count(answer.tasks, 'task')} · ${amount(answer.inputBytes, 'B')} to read`,
       ),
       h('span', { class: 'num soft' }, ` · ${rounded.format(answer.pixels)} pixels in ${answer.crs}`),
-      warnings.map((text) => h('div', { class: 'warning' }, sentence(text))),
+      warnings.length > 0 && this.#warnings,
     );
+    const lines = warnings.map((text) => h('p', {}, sentence(text)));
+    fill(this.#warnings, h('summary', {}, count(lines.length, 'warning')), lines);
+    // The warnings must not cover the formula that is being typed.
+    if (wasInView) field?.scrollIntoView({ block: 'nearest' });
     this.answered(answer);
   }
 }

@@ -44,8 +44,10 @@ export function editedOutput(before, after, shown) {
     const plain = [indices ?? []].flat().map((name) => ({ name, formula: '' }));
     return new Map([expressions ?? [], plain].flat().map((line) => [line?.name, line?.formula]));
   });
-  const edited = [...now.keys()].find((name) => old.get(name) !== now.get(name));
-  return edited ?? (shown && old.has(shown) && !now.has(shown) ? undefined : shown);
+  const edited = [...now.keys()].filter((name) => old.get(name) !== now.get(name));
+  // A later formula usually builds on the earlier ones.
+  const last = edited.filter((name) => now.get(name)).at(-1) ?? edited[0];
+  return last ?? (shown && old.has(shown) && !now.has(shown) ? undefined : shown);
 }
 
 /**
@@ -70,7 +72,9 @@ export function locateMistake(text, message) {
     return [start, start + (/^(\w+|\S)/.exec(rest)?.[0].length ?? 0)];
   }
   // Other messages quote a name or a line. The name of an output only says which formula is meant.
-  for (const [, quoted] of message.matchAll(/["“](.+?)["”]/g)) {
+  // A misspelled name may also pass for a band that the scenes lack.
+  const bands = /no (?:scene with|band) (\w+(?:, \w+)*)/.exec(message)?.[1].split(', ') ?? [];
+  for (const quoted of [...bands, ...[...message.matchAll(/["“](.+?)["”]/g)].map((match) => match[1])]) {
     const escaped = quoted.replace(/[^\w\s]/g, '\\$&');
     const start = text.search(new RegExp(`(?<!\\w)${escaped}(?!\\w|\\s*=[^=])`));
     if (start >= 0) return [start, start + quoted.length];

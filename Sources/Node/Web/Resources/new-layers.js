@@ -54,12 +54,12 @@ export class LayerList {
    * @param {string} [measured] a job that is shown in place of the draft, which would only repeat its image
    */
   async load(measured) {
+    this.#draft.tick.checked = !measured;
+    this.#arrange();
     for (const job of workspace.results) {
       // A job that has been deleted, or has no rasters, is no layer.
       const layer = await this.#add(job).catch(() => this.#forget(job));
-      if (!layer || job !== measured) continue;
-      this.#draft.tick.checked = false;
-      this.#select(layer);
+      if (job === measured) this.#select(layer || this.#draft);
     }
     try {
       const jobs = mosaicsOf((await ask('/jobs?state=complete,partial&limit=1000')).jobs);

@@ -70,7 +70,7 @@ export class Place {
     this.tools = [box, this.zones.drawing, this.clip.drawing];
     for (const tool of this.tools) tool.button.addEventListener('click', () => this.#prepare(tool), true);
     parts.clip.draw.addEventListener('click', changed);
-    parts.view.addEventListener('click', () => this.area.set(map.getBounds()));
+    parts.view.addEventListener('click', () => this.#takeView());
     parts.clear.addEventListener('click', () => this.area.set(null));
   }
 
@@ -132,7 +132,24 @@ export class Place {
    */
   #prepare(tool) {
     this.map.closePopup();
+    this.data.element.open = false;
     for (const other of this.tools) if (other !== tool && other.isOn) other.turn(false);
+  }
+
+  /** Takes the view as the area, without the margins in which the nodes have no scene to search. */
+  #takeView() {
+    const { way, service } = this.parts.form.elements;
+    const view = this.map.getBounds();
+    const scenes = way.value === 'search' && service.value === 'nodes' ? this.data.within(view) : [];
+    const extent = scenes.reduce((all, { bounds }) => all.extend(bounds), scenes[0]?.bounds.pad(0) ?? view);
+    const box = {
+      west: Math.max(view.getWest(), extent.getWest()),
+      south: Math.max(view.getSouth(), extent.getSouth()),
+      east: Math.min(view.getEast(), extent.getEast()),
+      north: Math.min(view.getNorth(), extent.getNorth()),
+    };
+    this.data.element.open = false;
+    this.area.set(boundsOf(box));
   }
 
   #takeZones() {

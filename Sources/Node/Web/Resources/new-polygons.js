@@ -204,7 +204,7 @@ export class PolygonPicker {
       const layer = L.geoJSON(JSON.parse(text), {
         interactive: false,
         renderer: this.#canvas,
-        style: { color: '#fff', weight: 1.5, fillOpacity: 0.2 },
+        style: { color: '#fff', weight: 1.5, fillOpacity: 0 },
         pointToLayer: (_, at) => L.circleMarker(at, { radius: 4, interactive: false, renderer: this.#canvas }),
       });
       const bounds = layer.getBounds();

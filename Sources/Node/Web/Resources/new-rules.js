@@ -186,7 +186,9 @@ export class Rules {
     const errors = { ...(known?.value === field.value && known), ...news, value: field.value };
     this.#errors.set(name, errors);
     const text = errors.previewed || errors.checked || '';
-    say(this.#problem(name), text);
+    // The mark shows which formula is meant.
+    const brief = text.replace(/^cannot read expression ".*?" at (?=character)/, 'At ');
+    say(this.#problem(name), locateMistake(field.value, text) ? brief : text);
     if (formulaRules.includes(name)) markMistake(field, text);
     if (text) field.setAttribute('aria-invalid', 'true');
     else field.removeAttribute('aria-invalid');

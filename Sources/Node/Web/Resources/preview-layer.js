@@ -194,7 +194,8 @@ export class PreviewLayer {
     // The images are exchanged once the new one has loaded, so that the map does not flash.
     overlay.once('load error remove', () => {
       former?.remove();
-      overlay.getElement().classList.add('loaded');
+      // An image without an area fills the view, and its hatching would hide the whole base map.
+      overlay.getElement().classList.toggle('hatched', Boolean(inputs.bbox ?? inputs.scenes));
     });
     this.#shown = { preview, inputs, overlay: overlay.addTo(this.map) };
     this.panel.show(preview);
@@ -211,9 +212,10 @@ export class PreviewLayer {
 
   /** @param {import('./preview-loader.js').Failure} error */
   #fail({ status, message }) {
-    if (status === 404 || placeOf(this.#inputs) !== placeOf(this.#shown?.inputs)) this.#clear();
     const reason = message.replace('invalid request body: ', '').replaceAll('`', '');
-    const isMarked = this.callbacks.blame(status === 400 ? reason : '');
+    const isMarked = this.callbacks.blame(reason);
+    const hasMoved = placeOf(this.#inputs) !== placeOf(this.#shown?.inputs);
+    if (hasMoved || (status === 404 && !isMarked)) this.#clear();
     const lead = this.#shown ? 'The preview cannot be updated.' : 'There is no preview.';
     const text = `${lead} ${isMarked ? 'Correct the marked formula.' : sentence(reason)}`;
     this.panel.report(this.#shown ? 'Out of date' : '', text);
