@@ -27,6 +27,21 @@ extension MosaicRequest {
         return caption(of: outputs[0].planes[0].terms, latitude: latitude)
     }
 
+    /// Names the periods in the outputs' date selectors, such as `summer 2017 and summer 2020`. Returns nil
+    /// if an output also reads other dates.
+    public func selectedPeriodsCaption(latitude: Double) -> String? {
+        // A request that cannot be parsed is reported by its validation.
+        guard let outputs = try? RequestedOutputs(self).all else { return nil }
+        let formulas: [[ExpressionTerm]] = outputs.flatMap(\.planes).map(\.terms)
+        let innerFormulas: [[ExpressionTerm]] = formulas.flatMap(\.withInnerTerms).map(\.innerTerms)
+        let all = formulas + innerFormulas
+        guard !all.contains(where: \.hasUnbracketedSeries) else { return nil }
+        let periods: [DateRange] = Set(all.flatMap(\.brackets)).sorted { $0.sentence < $1.sentence }
+        guard periods.count <= 3 else { return "\(periods.count) periods" }
+        let names = periods.map { periodCaption(for: $0, latitude: latitude) }
+        return names.isEmpty ? nil : names.joined(separator: " and ")
+    }
+
     private func caption(of terms: [ExpressionTerm], latitude: Double) -> String? {
         guard case .input(let input) = terms[0],
             let name = input.isReflectance ? input.bands[0] : BuiltInIndex.of(input)?.name.uppercased()

@@ -44,11 +44,9 @@ struct JobSubmitter: Sendable {
             let inputs = resources.delegate == nil ? try await results.completeIDs(in: &request) : []
             let job = id ?? .new()
             let client = CurrentClient.client ?? (scenes == .shared ? "the data share" : nil)
-            return (
-                job,
-                try await register(
-                    request, as: job, called: request.jobTitle(near: town), reading: inputs, client)
-            )
+            let headers: [JobHeader] = await loop.readState { node in node.jobs?.jobTable.headers ?? [] }
+            let title = request.jobTitle(near: town, avoiding: headers.map(\.title))
+            return (job, try await register(request, as: job, called: title, reading: inputs, client))
         } catch { throw SubmitError(error) }
     }
 

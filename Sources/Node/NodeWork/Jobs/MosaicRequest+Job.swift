@@ -31,9 +31,25 @@ extension MosaicRequest {
     /// Returns the request's title, or else its outputs, place and dates, such as `ndvi near Graz, 2024-07-01
     /// to 2024-07-31`. It is no part of the request, so no output depends on it.
     ///
-    /// - Parameter town: the nearest town, if known.
-    package func jobTitle(near town: String?) -> String {
+    /// - Parameters:
+    ///   - town: the nearest town, if known.
+    ///   - taken: the titles of other jobs. A default title that is among them gets a number, such as `(2)`.
+    package func jobTitle(near town: String?, avoiding taken: [String]) -> String {
         guard title == nil else { return jobTitle }
+        let plain = JobHeader.title(defaultTitle(near: town))
+        // A title has at most 200 characters, including the number.
+        let stem = String(plain.prefix(190))
+        let similar = Set(taken.filter { $0.hasPrefix(stem) })
+        var candidate = plain
+        var number = 1
+        while similar.contains(candidate) {
+            number += 1
+            candidate = "\(stem) (\(number))"
+        }
+        return JobHeader.title(candidate)
+    }
+
+    private func defaultTitle(near town: String?) -> String {
         let subject = RequestExtent(self)
         let degrees = subject.centre.map { longitude, latitude in
             String(format: "at %.2f° ", abs(latitude)) + (latitude < 0 ? "S" : "N")
@@ -43,10 +59,10 @@ extension MosaicRequest {
             subject.tiles.count > 3 ? "\(subject.tiles.count) tiles" : subject.tiles.joined(separator: " ")
         let place = town.map { "near \($0)" } ?? degrees ?? (tiles.isEmpty ? nil : "of \(tiles)")
         let what = [jobTitle, place].compactMap(\.self).joined(separator: " ")
+        let latitude = subject.centre?.latitude ?? 0
         // A change detection is named after its two periods rather than the whole date range.
-        if let change = changeCaption(latitude: subject.centre?.latitude ?? 0) {
-            return JobHeader.title("\(what): \(change)")
-        }
-        return JobHeader.title(what + (subject.dates.map { ", \($0.sentence)" } ?? ""))
+        if let change = changeCaption(latitude: latitude) { return "\(what): \(change)" }
+        let dates: String? = selectedPeriodsCaption(latitude: latitude) ?? subject.dates?.sentence
+        return dates.map { "\(what), \($0)" } ?? what
     }
 }
