@@ -104,6 +104,21 @@ import Testing
             ])
     }
 
+    /// Both nodes have the same name, and only one of them goes down.
+    @Test func theTimelineHasTheOutagesOfEachNode() throws {
+        var writer = writer()
+        record([.joined(a, slots: 1), .joined(b, slots: 1)], in: &writer, at: 102)
+        for (state, time) in [("dead", 104.0), ("alive", 107.0), ("dead", 115.0)] {
+            writer.record(MemberUpdate(node: "\(b)", state: state, epoch: 1), at: time)
+        }
+        writer.recordNames(["\(a)": "vm", "\(b)": "vm"])
+        let history = JobHistory(chapters: [writer.nextRevision()])
+        let report = JobHistoryReport(history, id: job, title: "", state: .running, run: 1, now: 120)
+        let rows = try #require(report.timeline).rows
+        let expected = [JobTimeline.Outage(begin: 4, end: 7), JobTimeline.Outage(begin: 15, end: 20)]
+        #expect(rows.map(\.outages) == [[], expected])
+    }
+
     /// A killed coordinator that restarts believes at first that the job is still running.
     @Test func aReturningCoordinatorAddsNothingAfterTheEnd() {
         var first = writer()
@@ -241,7 +256,7 @@ import Testing
         missing: [DelayAnalysis.Absence] = []
     ) -> String {
         let rows = rows.sorted { $0.key < $1.key }.map {
-            JobTimeline.Row(node: $0.key, name: $0.key, slots: 1, busy: 0, bars: $0.value)
+            JobTimeline.Row(node: $0.key, name: $0.key, slots: 1, busy: 0, bars: $0.value, outages: [])
         }
         return DelayAnalysis(seconds: seconds, phases: phases, rows: rows, missing: missing).sentence
     }

@@ -13,6 +13,12 @@ public struct JobTimeline: Codable, Equatable, Sendable {
         public let count: Int
     }
 
+    /// An interval in which a node was down or had left the cluster, in seconds since the run started.
+    public struct Outage: Codable, Equatable, Sendable {
+        public let begin: Double
+        public let end: Double
+    }
+
     /// The work of one node.
     public struct Row: Codable, Equatable, Sendable {
         public let node: String
@@ -21,6 +27,7 @@ public struct JobTimeline: Codable, Equatable, Sendable {
         /// The seconds spent running tasks, summed over all slots.
         public let busy: Double
         public let bars: [Bar]
+        public let outages: [Outage]
     }
 
     /// A phase of the job, such as planning or assembling.
@@ -77,12 +84,15 @@ public struct JobTimeline: Codable, Equatable, Sendable {
                 all[participant.node] = (max(known.slots, participant.slots), known.work + work)
             }
         }
+        let memberSteps = steps.filter { $0.kind == .member }
         rows = all.map { node, part in
+            let missing = Self.absences(memberSteps.filter { $0.node == node }, names, since: begin)
             let busy = part.work.filter { !["transfer", "reused"].contains($0.kind) }
             return Row(
                 node: node, name: names[node] ?? String(node.prefix(6)), slots: part.slots,
                 busy: Self.rounded(busy.reduce(0) { $0 + $1.end - $1.begin }),
-                bars: Self.joined(part.work, within: duration))
+                bars: Self.joined(part.work, within: duration),
+                outages: missing.compactMap { Self.outage($0, within: duration) })
         }.sorted { ($0.name, $0.node) < ($1.name, $1.node) }
         let delays = DelayAnalysis(
             seconds: duration, phases: phases, rows: rows, missing: Self.absences(steps, names, since: begin))
@@ -105,6 +115,12 @@ public struct JobTimeline: Codable, Equatable, Sendable {
             }
         }
         return all
+    }
+
+    /// Returns the part of an absence that falls within the run, if any.
+    private static func outage(_ absence: DelayAnalysis.Absence, within seconds: Double) -> Outage? {
+        let end = min(absence.end ?? seconds, seconds)
+        return absence.begin < end ? Outage(begin: rounded(absence.begin), end: rounded(end)) : nil
     }
 
     /// Merges bars that are too small to tell apart on a screen.

@@ -92,6 +92,8 @@ struct ReportPage {
             timeline.rows.contains { $0.bars.contains { $0.kind == kind.name } }
         }
         let legend = usedKinds.map { "<span><i class=\"\($0.name)\"></i>\($0.title)</span>" }.joined()
+        let hasOutages = timeline.rows.contains { !$0.outages.isEmpty }
+        let outageLegend = hasOutages ? "<span><i class=\"outage\"></i>Node down</span>" : ""
         // A waiting job may enter a phase several times, so the durations are summed per phase.
         let phasesByTitle = Dictionary(grouping: timeline.phases, by: \.text).values.sorted {
             $0[0].begin < $1[0].begin
@@ -110,7 +112,7 @@ struct ReportPage {
             <span></span><svg height="14">\(Self.axis(totalSeconds))</svg>
             </div>
             <p class="key">\(phaseLegend.joined())</p>
-            <p class="key">\(legend)<span><i class="idle"></i>Idle</span></p>
+            <p class="key">\(legend)\(outageLegend)<span><i class="idle"></i>Idle</span></p>
             </section>
             """
     }
@@ -132,9 +134,14 @@ struct ReportPage {
                 y: isTransfer ? lanesHeight : min(bar.lane, row.slots - 1) * height,
                 height: isTransfer ? 3 : height - 1, "\(tasks): \(kind), \(duration(bar.end - bar.begin))")
         }
+        let outages = row.outages.map { outage in
+            rectangle(
+                "outage", outage.begin, outage.end, of: totalSeconds, y: 0, height: lanesHeight + 4,
+                "Node down: \(duration(outage.end - outage.begin))")
+        }
         let busy = min(100, Int((100 * row.busy / (totalSeconds * Double(row.slots))).rounded()))
         return "<span class=\"who\">\(escaped(row.name))<small>\(busy) % with tasks</small></span>"
-            + "<svg height=\"\(lanesHeight + 4)\">\(bars.joined())</svg>"
+            + "<svg height=\"\(lanesHeight + 4)\">\(outages.joined())\(bars.joined())</svg>"
     }
 
     private static func rectangle(
