@@ -142,6 +142,13 @@ let package = Package(
                 "Render", "Requests", "Scenes", "Tables", "Threads", "Vectors", "Writers",
             ]),
         .target(
+            name: "Previews",
+            dependencies: [
+                "Basics", "Engine", "Files", "Formats", "Functions", "MapTiles", "Plans", "Platform",
+                "Projection",
+                "Render", "Requests", "Scenes", "Threads", "Writers",
+            ]),
+        .target(
             name: "NodeState",
             dependencies: [
                 "API", "Basics", "Blobs", "Cluster", "Engine", "Plans", "Projection", "Requests", "Sodium",
@@ -180,8 +187,8 @@ let package = Package(
             dependencies: [
                 "API", "Basics", "Blobs", "Catalogues", "Cluster", "Engine", "Files", "Formats", "Functions",
                 "Journals", "MapTiles", "NodeDisk", "NodeScenes", "NodeState", "NodeWork", "ObjectStorage",
-                "Plans", "Platform", "Products", "Projection", "Render", "Requests", "Scenes", "Sodium",
-                "Threads", "Transfers", "Transport", "Wire", "Writers",
+                "Plans", "Platform", "Previews", "Products", "Projection", "Render", "Requests", "Scenes",
+                "Sodium", "Threads", "Transfers", "Transport", "Wire", "Writers",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
@@ -189,8 +196,8 @@ let package = Package(
             dependencies: [
                 "API", "Basics", "Blobs", "Catalogues", "Cipher", "Cluster", "Engine", "Files", "Gazetteer",
                 "MapTiles", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "Plans", "Platform",
-                "Products", "Projection", "Requests", "Sodium", "Tables", "Threads", "Transfers", "Transport",
-                "Vectors", "Wire",
+                "Previews", "Products", "Projection", "Requests", "Sodium", "Tables", "Threads", "Transfers",
+                "Transport", "Vectors", "Wire",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "HummingbirdTLS", package: "hummingbird"),
@@ -365,7 +372,7 @@ let groups = [
     ],
     "Compute": ["CKernels", "Functions", "Models", "Render", "Sample"],
     "Output": ["MapTiles", "ObjectStorage", "Tables", "Writers"],
-    "Jobs": ["Blobs", "Engine"],
+    "Jobs": ["Blobs", "Engine", "Previews"],
     "Protocol": ["Cluster", "Simulator", "Transport", "Wire"],
     "Node": [
         "API", "Client", "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "NodeWork",

@@ -42,7 +42,9 @@ public final class MapTilePainter {
             isTouched = try fill(from: pixels, mesh) || isTouched
         }
         guard isTouched else { return nil }
-        if layer.isTrueColour { return try colourTile() }
+        if layer.isTrueColour {
+            return values.allSatisfy(\.isNaN) ? nil : try png(of: values, columns: Self.side, as: layer)
+        }
         let side = Self.side
         layer.quantise(values, columns: side, rows: side, into: &indices, rowBytes: side)
         guard indices.contains(where: { $0 != 0 }) else { return nil }
@@ -54,24 +56,53 @@ public final class MapTilePainter {
     /// - Parameter area: the bounding box in degrees.
     /// - Throws: `RasterError` when pixels cannot be read.
     public func sample(of pixels: any MosaicPixels, in area: Area) throws -> [Float] {
-        values.withUnsafeMutableBufferPointer { $0.update(repeating: .nan) }
-        func height(_ latitude: Double) -> Double {
-            // Web Mercator ends at this latitude.
-            let latitude = max(-85.06, min(85.06, latitude))
-            return log(tan(.pi / 4 + latitude * .pi / 360)) / .pi * Self.halfWorld
-        }
-        let (left, top) = (area.west / 180 * Self.halfWorld, height(area.north))
-        let right = area.unwrappedEast / 180 * Self.halfWorld
-        for mesh in try meshes(left, top, right - left, top - height(area.south), pixels.grid) {
-            _ = try fill(from: pixels, mesh)
-        }
-        return values
+        try sample(of: pixels, in: area, columns: Self.side, rows: Self.side)
     }
 
-    /// Encodes `values` as an RGB tile, or returns nil if it is empty.
-    private func colourTile() throws -> [UInt8]? {
-        guard values.contains(where: { !$0.isNaN }) else { return nil }
-        return try png(ColourImage.unpacked(values), nil)
+    /// Samples the mosaic on a Web Mercator grid that covers a bounding box.
+    package func sample(of pixels: any MosaicPixels, in area: Area, columns: Int, rows: Int) throws -> [Float]
+    {
+        let side = Self.side
+        let box = Self.webMercatorBounds(of: area)
+        let (width, height) = (
+            (box.right - box.left) / Double(columns), (box.top - box.bottom) / Double(rows)
+        )
+        var image = [Float](repeating: .nan, count: columns * rows)
+        for y in stride(from: 0, to: rows, by: side) {
+            for x in stride(from: 0, to: columns, by: side) {
+                values.withUnsafeMutableBufferPointer { $0.update(repeating: .nan) }
+                let (left, top) = (box.left + Double(x) * width, box.top - Double(y) * height)
+                for mesh in try meshes(left, top, Double(side) * width, Double(side) * height, pixels.grid) {
+                    _ = try fill(from: pixels, mesh)
+                }
+                let count = min(side, columns - x)
+                for row in 0..<min(side, rows - y) {
+                    let start = (y + row) * columns + x
+                    image.replaceSubrange(
+                        start..<start + count, with: values[row * side..<row * side + count])
+                }
+            }
+        }
+        return image
+    }
+
+    /// Returns a bounding box in Web Mercator metres, cut off at the latitudes where that CRS ends.
+    package static func webMercatorBounds(of area: Area) -> Bounds {
+        func height(_ latitude: Double) -> Double {
+            log(tan(.pi / 4 + max(-85.06, min(85.06, latitude)) * .pi / 360)) / .pi * halfWorld
+        }
+        return Bounds(
+            left: area.west / 180 * halfWorld, bottom: height(area.south),
+            right: area.unwrappedEast / 180 * halfWorld, top: height(area.north))
+    }
+
+    /// Encodes values of `MosaicPixels` as a PNG in the colours of an output.
+    package func png(of values: [Float], columns: Int, as layer: OutputLayer) throws -> [UInt8] {
+        if layer.isTrueColour { return try png(ColourImage.unpacked(values), nil, columns: columns) }
+        var indices = [UInt8](repeating: 0, count: values.count)
+        layer.quantise(
+            values, columns: columns, rows: values.count / columns, into: &indices, rowBytes: columns)
+        return try png(indices, layer.palette, columns: columns)
     }
 
     /// A tile without any value.
@@ -197,14 +228,15 @@ public final class MapTilePainter {
     /// Encodes a tile as one strip. libpng would take nine times as long (Dependencies.md).
     ///
     /// - Parameter palette: the palette, or nil if each pixel has three bytes: red, green and blue.
-    private func png(_ pixels: [UInt8], _ palette: Palette?) throws -> [UInt8] {
+    private func png(_ pixels: [UInt8], _ palette: Palette?, columns: Int = side) throws -> [UInt8] {
         sink.truncate()
         sink.append([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A])
-        PngChunk.appendHead(columns: Self.side, rows: Self.side, palette, to: sink)
         let pixelBytes = palette == nil ? 3 : 1
-        let width = Self.side * pixelBytes
+        let width = columns * pixelBytes
+        let rows = pixels.count / width
+        PngChunk.appendHead(columns: columns, rows: rows, palette, to: sink)
         let strip = try encoder.encode(
-            pixels, stride: width, columns: width, rows: Self.side, pixelBytes: pixelBytes, into: sink)
+            pixels, stride: width, columns: width, rows: rows, pixelBytes: pixelBytes, into: sink)
         var adler = Adler32()
         adler.append(strip.adler32, length: strip.rawLength)
         // 03 00: a last deflate block (fixed codes) that holds nothing.

@@ -24,7 +24,7 @@ public struct AreaSummary {
     }
 
     /// The encoded summary of a task.
-    var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         let numbers = [
             Double(moments.count), Double(moments.minimum), Double(moments.maximum), moments.sum,
             moments.deviations,

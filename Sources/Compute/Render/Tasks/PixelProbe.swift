@@ -47,13 +47,14 @@ public final class PixelProbe {
     ///   - sources: decides how this process reaches the files.
     ///   - isQuick: read only what the pixel itself needs. A pixel beside one that cannot be read may then
     ///     have a value that the mosaic, which is made of whole blocks, lacks.
+    ///   - cache: may already hold the blocks under the pixels.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public init(
-        plan: MosaicPlan, sources: any SourceOpener = SourceLocations(), isQuick: Bool = false
+        plan: MosaicPlan, sources: any SourceOpener = SourceLocations(), isQuick: Bool = false,
+        cache: BlockCache = BlockCache(limit: 64 << 20)
     ) throws {
         self.plan = plan
         self.isQuick = isQuick
-        let cache = BlockCache(limit: 64 << 20)
         reader = SourceReader(cache: cache, sources: sources, plan: plan)
         var probedPlan = plan
         probedPlan.rules.provenance = true

@@ -165,7 +165,7 @@ extension TaskRenderer {
             if let clipMask, clipMask.contains(0) { plane.cut(to: clipMask) }
             return plane
         }
-        guard !plan.makesTables else {
+        guard !plan.makesTables, receiver == nil else {
             var whole = RenderedBlock(planes: [], failures: [])
             defer { whole.recycle() }
             for output in plan.layers { whole.planes.append(try plane(output)) }

@@ -16,6 +16,17 @@ public struct RenderedTask {
     public let failures: [RasterError]
 }
 
+/// The uncompressed pixels of one output in one block. The pointers are valid only while it is handed over.
+package struct OutputBlock {
+    /// The output's position in the plan.
+    package let layer: Int
+    package let window: PixelWindow
+    /// The output's planes, one after the other, with NaN for nodata.
+    package let values: UnsafePointer<Float>
+    /// The `Reason` code of each pixel.
+    package let reasons: UnsafePointer<UInt8>
+}
+
 /// Renders a task block by block, and compresses the blocks and their overviews into a blob. Each worker
 /// thread has one renderer.
 public final class TaskRenderer {
@@ -39,6 +50,8 @@ public final class TaskRenderer {
     public private(set) var filesOpened = 0
     /// The number of samples that the last task assumed to be fill values.
     public internal(set) var assumedFillCount = 0
+    /// If this is set, it gets the pixels of each task, whose blob then stays empty.
+    package var receiver: ((OutputBlock) -> Void)?
 
     /// - Parameter ahead: prefetches remote data for tasks with many scenes.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
@@ -164,6 +177,11 @@ public final class TaskRenderer {
 
     /// - Parameter image: renders a block of the job grid, or returns nil to cancel the task.
     func build(_ task: MosaicTask, _ image: (PixelWindow) -> RenderedBlock?) -> RenderedTask? {
+        if let receiver {
+            return forEachOutputBlock(of: task, image, receiver).map {
+                RenderedTask(blob: sink, counts: [], failures: $0)
+            }
+        }
         if plan.isStage { return summarise(task, image) }
         if let aggregator { return aggregator.measure(task, of: plan, blocks.context, into: sink, image) }
         let window = task.window
@@ -188,19 +206,30 @@ public final class TaskRenderer {
     /// Sums the outputs of a stage over a task.
     private func summarise(_ task: MosaicTask, _ image: (PixelWindow) -> RenderedBlock?) -> RenderedTask? {
         var summaries = plan.layers.map(AreaSummary.init)
+        let failures = forEachOutputBlock(of: task, image) {
+            summaries[$0.layer].add($0.values, columns: $0.window.width, rows: $0.window.height)
+        }
+        guard let failures else { return nil }
+        let records = summaries.map(\.bytes)
+        ZonalAggregator.begin(task.window, edge: plan.taskEdge, lengths: records.map(\.count), in: sink)
+        for record in records { sink.append(record) }
+        return RenderedTask(blob: sink, counts: [], failures: failures)
+    }
+
+    /// Returns the errors of the task's sources, or nil when it was cancelled.
+    private func forEachOutputBlock(
+        of task: MosaicTask, _ image: (PixelWindow) -> RenderedBlock?, _ body: (OutputBlock) -> Void
+    ) -> [RasterError]? {
         var failures: [RasterError] = []
         for block in plan.blocks(of: task) {
             guard let image = image(block) else { return nil }
             defer { image.recycle() }
             for failure in image.failures where !failures.contains(failure) { failures.append(failure) }
-            for index in summaries.indices {
-                summaries[index].add(image.planes[index].values, columns: block.width, rows: block.height)
+            for (layer, plane) in image.planes.enumerated() {
+                body(OutputBlock(layer: layer, window: block, values: plane.values, reasons: plane.reasons))
             }
         }
-        let records = summaries.map(\.bytes)
-        ZonalAggregator.begin(task.window, edge: plan.taskEdge, lengths: records.map(\.count), in: sink)
-        for record in records { sink.append(record) }
-        return RenderedTask(blob: sink, counts: [], failures: failures)
+        return failures
     }
 
     /// Empties the sink, and returns the bytes that it reserves for the directory.

@@ -97,6 +97,7 @@ public final class BlockCache: Sendable {
     package let isForPointQuery: Bool
     private let trimThreshold: Int
     private let spillsAllBlocks: Bool
+    private let outlivesPlans: Bool
     private let isWanted: @Sendable (_ file: String, PixelWindow) -> Bool
 
     /// - Parameters:
@@ -106,14 +107,17 @@ public final class BlockCache: Sendable {
     ///   - spillFolder: where blocks of cubes go when memory is full. nil sets `isForPointQuery`.
     ///   - spillsAllBlocks: whether blocks of ordinary rasters go there too. A function's task reads all
     ///     dates before its neighbour begins, so the blocks that they share rarely fit in memory.
+    ///   - outlivesPlans: keeps the blocks that tasks have finished with, for later plans.
     ///   - isWanted: whether unfinished work reads a file in a window of the job grid; called with the cache
     ///     locked.
     public init(
         limit: Int, trimThreshold: Int = .max, spillFolder: String? = nil, spillsAllBlocks: Bool = false,
+        outlivesPlans: Bool = false,
         isWanted: @escaping @Sendable (_ file: String, PixelWindow) -> Bool = { _, _ in true }
     ) {
         self.limit = limit
         self.spillsAllBlocks = spillsAllBlocks
+        self.outlivesPlans = outlivesPlans
         spill = SpillFile(in: spillFolder ?? NSTemporaryDirectory())
         isForPointQuery = spillFolder == nil
         self.trimThreshold = min(limit, trimThreshold)
@@ -178,6 +182,7 @@ public final class BlockCache: Sendable {
     ///
     /// - Parameter windows: the windows of the job grid that no longer need the blocks.
     func release(_ keys: some Sequence<BlockKey>, usedFor windows: [PixelWindow]) {
+        guard !outlivesPlans else { return }
         state.withLock { state in
             for key in keys {
                 guard let block = state.entries[key]?.block, let window = block.jobWindow else { continue }

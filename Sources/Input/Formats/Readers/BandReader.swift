@@ -72,7 +72,7 @@ final class BandReader: BlockSource {
                 dataset: dataset, sample: band.sample, blockWidth: Int(width), blockHeight: Int(height),
                 halvings: band.halvings ?? 0)
             : nil
-        guard band.halvings == nil || tiles != nil || raw != nil else {
+        guard band.halvings == nil || tiles != nil || band.coarser == .overview else {
             throw RasterError(
                 "cannot read \(dataset.shownAddress) at a lower resolution; restore the file or "
                     + "submit the job again",
@@ -132,10 +132,15 @@ final class BandReader: BlockSource {
             return (isUInt16WithZeroNodata ? tiles?.halvings ?? 0 : 0, .wavelet)
         }
         // Without a nodata value, an overview mixes empty pixels into the values at the edge.
-        guard declaresNodata, mask == nil else { return (0, .overview) }
+        return (declaresNodata ? overviewCount : 0, .overview)
+    }
+
+    /// The number of usable overviews in the file, however they were resampled.
+    var overviewCount: Int {
+        guard dataset.driver == "GTiff", mask == nil, !hasFloats else { return 0 }
         var times = 0
         while Self.overview(times + 1, of: handle, in: dataset) != nil { times += 1 }
-        return (times, .overview)
+        return times
     }
 
     /// Returns the GDAL band, or its overview if `band` has a reduced resolution.

@@ -197,6 +197,14 @@ public final class SourceReader {
             ? (0, .wavelet) : try (readers[BandKey(band)]?.reader as? BandReader ?? opened(band)).halvings
     }
 
+    /// Works like `halvings`, but also counts overviews that are good enough only for looking at them.
+    package func approximateHalvings(of band: Band) throws -> (times: Int, by: CoarserLevels) {
+        guard band.chunks == nil, band.parts == nil, band.months == nil else { return (0, .overview) }
+        let reader = try opened(band)
+        let count = reader.overviewCount
+        return count > 0 ? (count, .overview) : reader.halvings
+    }
+
     /// Whether blocks of a band are costly to decode.
     package func isSlow(_ band: Band) throws -> Bool { try band.chunks == nil && reader(of: band).isSlow }
 

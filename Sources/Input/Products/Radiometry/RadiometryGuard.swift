@@ -10,7 +10,7 @@ package import Requests
 /// silently gives a wrong mosaic.
 package struct RadiometryGuard: Sendable {
     /// A band that is sampled for the check, whether the job reads it or not.
-    package struct ReferenceBand: Sendable {
+    package struct ReferenceBand: Hashable, Sendable {
         package var file: SourceFile
         package var number: Int
         package var nodata: Double?

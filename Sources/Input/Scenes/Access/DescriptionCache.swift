@@ -1,5 +1,7 @@
 import Files
 import Formats
+import Products
+import Requests
 import Synchronization
 import Threads
 
@@ -14,9 +16,23 @@ public final class DescriptionCache: Sendable {
     /// When the recent entries fill half of the capacity, they replace the older ones.
     private let state = Mutex((recent: Entries(), older: Entries(), bands: 0, hits: 0))
 
-    public init(bytes: Int) {
+    /// Is set if servers are asked only once whether a file has changed after this time, and not for each plan.
+    public let snapshotTime: ContinuousClock.Instant?
+    private let checkedScenes = Mutex<[OffsetCheck: Scene]>([:])
+
+    /// All that decides the result of a `RadiometryGuard`.
+    private struct OffsetCheck: Hashable {
+        let scene: Scene
+        let bands: [String: RadiometryGuard.ReferenceBand]
+        let excluded: NodataSet?
+        let startsWithSpotCheck: Bool
+    }
+
+    public init(bytes: Int, snapshotTime: ContinuousClock.Instant? = nil) {
+        self.snapshotTime = snapshotTime
         maxBands = bytes / Self.bandBytes
         MemoryBudget.shared.onShortage(.idle, of: self) { cache, _ in
+            cache.checkedScenes.withLock { $0 = [:] }
             cache.state.withLock {
                 $0.recent = [:]
                 $0.older = [:]
@@ -62,6 +78,22 @@ public final class DescriptionCache: Sendable {
             state.bands += info.bands.count
         }
         return info
+    }
+
+    /// Checks a scene's offset against its pixels. A snapshot does that only once.
+    func corrected(_ scene: Scene, by check: RadiometryGuard) -> Scene {
+        guard snapshotTime != nil else { return check.corrected(scene) }
+        let key = OffsetCheck(
+            scene: scene, bands: check.referenceBands, excluded: check.excluded,
+            startsWithSpotCheck: check.startsWithSpotCheck)
+        if let known = checkedScenes.withLock({ $0[key] }) { return known }
+        let corrected = check.corrected(scene)
+        guard ReadWatch.current?.faults.isEmpty == true else { return corrected }
+        checkedScenes.withLock {
+            if $0.count >= maxBands / 8 { $0 = [:] }
+            $0[key] = corrected
+        }
+        return corrected
     }
 
     /// Returns the version of a remote file. It includes the first bytes, because servers date files only to

@@ -31,7 +31,7 @@ package final class SceneFiles: Codable, Equatable, Sendable {
         /// The sorted names in folders, by disk and path.
         fileprivate let folders = Mutex<[String: [String]]>([:])
         private let found: FoundFiles?
-        fileprivate let cache: DescriptionCache?
+        let cache: DescriptionCache?
 
         /// - Parameters:
         ///   - found: gives access to the files of search results.
@@ -183,7 +183,12 @@ package final class SceneFiles: Codable, Equatable, Sendable {
 
     /// Clears GDAL's cache of a remote file.
     func forget(_ address: String) {
-        if let access = possibleAccess(address) { VirtualFile.forget(access) }
+        if let access = possibleAccess(address) { forget(access) }
+    }
+
+    private func forget(_ access: SourceAccess) {
+        let isSnapshot = registry.cache?.snapshotTime != nil && Location(access.path).isAtServer
+        if isSnapshot { VirtualFile.revalidate(access) } else { VirtualFile.forget(access) }
     }
 
     /// Returns the names of a file and its parent folders (`PathNames`).
@@ -221,7 +226,7 @@ package final class SceneFiles: Codable, Equatable, Sendable {
         let access = try access(address)
         if registry.state.withLock({ $0.reopenedCubes.insert(access.containingFile.address).inserted }) {
             CubeFile.forget([address])
-            if !SourceAddress.isLocal(address) { VirtualFile.forget(access.containingFile) }
+            if !SourceAddress.isLocal(address) { forget(access.containingFile) }
         }
         return access
     }

@@ -75,7 +75,7 @@ struct SceneDescriber: Sendable {
             && draft.sources.values.allSatisfy {
                 $0.evidence.deniesAppliedOffset != true && $0.evidence.baseline ?? 4 >= 4
             }
-        scene = check.corrected(scene)
+        scene = registry.cache?.corrected(scene, by: check) ?? check.corrected(scene)
         scene.warnings += assembler.radiometryWarnings(scene)
         return (scene, bands)
     }

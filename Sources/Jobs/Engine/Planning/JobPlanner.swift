@@ -123,21 +123,54 @@ public struct JobPlanner {
     public func planned(
         checkRadiometry: Bool = true, work: PlanningWork = PlanningWork(threads: MachineSize.cores)
     ) throws -> (plan: MosaicPlan, sources: PlanSources) {
-        try PlanningAttempts.retryUntilStable(key: \.plan, files: \.plan.addresses) {
+        let draft = try stableDraft(checkRadiometry: checkRadiometry, work: work) { draft in
+            // The job of a sheet has been checked as a whole, with its sample.
+            if case .sheet = scope { return }
+            try complete(
+                &draft.plan, for: draft.request, from: draft.sources, checkRadiometry: checkRadiometry)
+        }
+        return (draft.plan, draft.sources)
+    }
+
+    /// A plan that gives the job's values, but lacks the colour ranges and warnings that need rendered samples.
+    package struct Draft: Sendable {
+        package var plan: MosaicPlan
+        package let sources: PlanSources
+        /// The request with all its names resolved.
+        package let request: MosaicRequest
+    }
+
+    /// Plans without rendering any sample, for a preview.
+    package func draft(work: PlanningWork) throws -> Draft {
+        try stableDraft(checkRadiometry: true, work: work) { draft in
+            let uses = try BandUses(draft.request)
+            draft.plan.describeOutputs(by: uses)
+            draft.plan.jobWarnings = try Self.warnings(of: draft.plan, draft.request, uses)
+        }
+    }
+
+    private func stableDraft(checkRadiometry: Bool, work: PlanningWork, finish: (inout Draft) throws -> Void)
+        throws -> Draft
+    {
+        try PlanningAttempts.retryUntilStable(
+            key: \.plan, files: \.plan.addresses, snapshotTime: work.cache?.snapshotTime
+        ) { () -> Draft in
             try MemoryAccount.holding(Self.workingBytes, for: "planning") {
-                try attempt(checkRadiometry: checkRadiometry, work: work)
+                defer { Cube.clearSampleCache() }
+                var draft = try attempt(checkRadiometry: checkRadiometry, work: work)
+                try finish(&draft)
+                return draft
             }
         }
     }
 
-    private func attempt(checkRadiometry: Bool, work: PlanningWork) throws -> (
-        plan: MosaicPlan, sources: PlanSources
-    ) {
+    private func attempt(checkRadiometry: Bool, work: PlanningWork) throws -> Draft {
         if case .sheet(let whole, _, let part) = scope, request.found?.isEmpty == true {
-            return (try whole.emptySheet(part, each: request.each), PlanSources())
+            return Draft(
+                plan: try whole.emptySheet(part, each: request.each), sources: PlanSources(), request: request
+            )
         }
         try CoordinateSystem.checkDatabase()
-        defer { Cube.clearSampleCache() }
         let requestedCRS = try wantedCRS()
         var resolver = SceneResolver(
             request: request, needed: try request.neededBands(), providers: providers, found: found,
@@ -160,10 +193,9 @@ public struct JobPlanner {
         var plan: MosaicPlan
         switch scope {
         case .sheet(let whole, let area, let part):
-            // The job as a whole has been checked with its sample.
             plan = try sheet(inputs, of: whole, area, part)
             plan.jobWarnings = warnings.isEmpty ? nil : warnings
-            return (plan, resolver.sources)
+            return Draft(plan: plan, sources: resolver.sources, request: placed)
         case .sample(let grid, let area, let window): plan = try sample(inputs, of: grid, area, window)
         case .job:
             if let fields, try FieldZoning.isNeeded(for: placed, scenes, bands) {
@@ -176,17 +208,16 @@ public struct JobPlanner {
                     .areaMosaic
             }
         }
-        try complete(&plan, for: placed, from: resolver.sources, warnings, checkRadiometry: checkRadiometry)
-        return (plan, resolver.sources)
+        try plan.checkTime()
+        plan.jobWarnings = try warnings + plan.assignLayerMonths()
+        return Draft(plan: plan, sources: resolver.sources, request: placed)
     }
 
     /// Checks a plan against samples of its pixels, and adds its colour ranges and warnings.
     private func complete(
         _ plan: inout MosaicPlan, for request: MosaicRequest, from sources: PlanSources,
-        _ warnings: [JobWarning], checkRadiometry: Bool
+        checkRadiometry: Bool
     ) throws {
-        try plan.checkTime()
-        let warnings = try warnings + plan.assignLayerMonths()
         if plan.rules.areaValues != nil, !plan.makesTables,
             try OutputLayer.unranged(request).contains(where: { !$0.areaStatistics.isEmpty })
         {
@@ -201,18 +232,25 @@ public struct JobPlanner {
         plan.describeOutputs(by: uses)
         let check = PixelCheck(
             plan: plan, request: request, uses: uses, sources: sources, knownSamples: samples)
-        var jobWarnings = try warnings + request.expressionWarnings() + plan.shortSeriesWarnings(by: uses)
-        if checkRadiometry {
-            jobWarnings +=
-                try check.checkClasses() + check.warnings
-                + OutputSample.thresholdWarnings(of: plan, from: sources)
-        }
-        jobWarnings += plan.gridWarnings(for: request)
-        jobWarnings += try [
+        let sampled =
+            checkRadiometry
+            ? try check.checkClasses() + check.warnings
+                + OutputSample.thresholdWarnings(of: plan, from: sources) : []
+        plan.jobWarnings = try Self.warnings(of: plan, request, uses, sampled: sampled)
+    }
+
+    /// Returns all warnings about a job as a whole, or nil if there are none.
+    private static func warnings(
+        of plan: MosaicPlan, _ request: MosaicRequest, _ uses: BandUses, sampled: [JobWarning] = []
+    ) throws -> [JobWarning]? {
+        var warnings = plan.jobWarnings ?? []
+        warnings += try request.expressionWarnings() + plan.shortSeriesWarnings(by: uses)
+        warnings += sampled + plan.gridWarnings(for: request)
+        warnings += try [
             plan.trendWarning, plan.referenceWarning, request.seasonWarning(for: plan.scenes),
             request.changeWarning(for: plan.scenes),
         ].compactMap(\.self)
-        plan.jobWarnings = jobWarnings.isEmpty ? nil : jobWarnings
+        return warnings.isEmpty ? nil : warnings
     }
 
     /// Reads the pixels for the colour ranges and for the check together, because all nodes wait meanwhile.

@@ -10,14 +10,16 @@ enum PlanningAttempts {
     /// - Parameters:
     ///   - key: returns the value by which the results of two attempts are compared.
     ///   - files: returns the addresses of the files that the job will read.
+    ///   - snapshotTime: files that were checked with their servers after this time are not checked again.
     /// - Throws: a `RasterError` if a source is unreachable or the attempts keep disagreeing, and any error
     ///   of `attempt`.
     static func retryUntilStable<Value, Key: Equatable>(
-        key: (Value) -> Key, files: (Value) -> Set<String> = { _ in [] }, _ attempt: () throws -> Value
+        key: (Value) -> Key, files: (Value) -> Set<String> = { _ in [] },
+        snapshotTime: ContinuousClock.Instant? = nil, _ attempt: () throws -> Value
     ) throws -> Value {
         var earlier: [(key: Key, faults: Set<RasterError>)] = []
         while true {
-            let watch = ReadWatch()
+            let watch = ReadWatch(began: snapshotTime ?? .now)
             let result = Result { try watch.watching(attempt) }
             let faults = watch.faults
             if case .failure(is JobCancelled) = result { return try result.get() }

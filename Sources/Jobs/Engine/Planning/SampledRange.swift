@@ -1,14 +1,14 @@
 import Formats
 import Foundation
-import Plans
+package import Plans
 import Render
-import Requests
+package import Requests
 
 /// Chooses the value range of an output's colour ramp when the request gives none, from the percentiles of a
 /// coarse sample of the scenes.
 ///
 /// The range is stored in the plan, so that a cluster produces the same bytes as one machine.
-enum SampledRange {
+package enum SampledRange {
     /// The number of scenes to sample, starting with the first in the plan.
     private static let scenes = 4
     /// The width and height of a sample in pixels.
@@ -27,12 +27,8 @@ enum SampledRange {
         var rest = plan
         rest.layers = []
         for layer in layers {
-            if layer.kind == .count {
-                ranges[layer.name] = ValueRange(low: 0, high: Double(max(1, plan.maxDates)))
-            } else if layer.kind == .year {
-                let years = plan.scenes.map { Double(DateNumbers(secondsSince1970: $0.acquired).year) }
-                let first = years.min() ?? 0
-                ranges[layer.name] = ValueRange(low: first, high: max(first + 1, years.max() ?? 0))
+            if let range = rangeOfDates(of: layer, in: plan) {
+                ranges[layer.name] = range
             } else if layer.formula.usesOnlyBands {
                 ranges[layer.name] = range(
                     of: layer.formula, in: plan.scenes, clamp: plan.rules.clamp, sources)
@@ -43,10 +39,24 @@ enum SampledRange {
         // A table has no colours.
         guard !rest.layers.isEmpty, !plan.makesTables else { return ranges }
         for (layer, values) in zip(rest.layers, try OutputSample.values(of: rest, from: sources)) {
-            let isCentred = layer.kind?.isSigned == true
-            ranges[layer.name] = range(of: isCentred ? values + values.map { -$0 } : values)
+            ranges[layer.name] = range(of: layer, in: plan, values: values)
         }
         return ranges
+    }
+
+    /// Returns the range of an output, given a sample of its valid values.
+    package static func range(of layer: OutputLayer, in plan: MosaicPlan, values: [Double]) -> ValueRange {
+        rangeOfDates(of: layer, in: plan)
+            ?? range(of: layer.kind?.isSigned == true ? values + values.map { -$0 } : values)
+    }
+
+    /// Returns the range of a count or a year, and nil for other outputs.
+    private static func rangeOfDates(of layer: OutputLayer, in plan: MosaicPlan) -> ValueRange? {
+        if layer.kind == .count { return ValueRange(low: 0, high: Double(max(1, plan.maxDates))) }
+        guard layer.kind == .year else { return nil }
+        let years = plan.scenes.map { Double(DateNumbers(secondsSince1970: $0.acquired).year) }
+        let first = years.min() ?? 0
+        return ValueRange(low: first, high: max(first + 1, years.max() ?? 0))
     }
 
     /// Samples a formula's range. Returns −1 to 1 for a normalised difference or an empty sample.

@@ -1,6 +1,6 @@
 import Basics
-import Plans
-import Requests
+package import Plans
+package import Requests
 
 /// The predicted cost of a task, used for scheduling. It never affects the task's cache key.
 public struct TaskEstimate: Codable, Hashable, Sendable {
@@ -166,7 +166,7 @@ extension MosaicPlan {
     }
 
     /// Returns the bands of a scene that the job reads, including the classification if the job masks.
-    func bandsRead(of scene: Scene, named names: [String]? = nil) -> [Band] {
+    package func bandsRead(of scene: Scene, named names: [String]? = nil) -> [Band] {
         let spectral = (names ?? usedBands).compactMap { scene.bands[$0] }
         guard rules.mask != .none, let classification = scene.classification else { return spectral }
         return spectral + [classification]

@@ -9,7 +9,7 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     /// The formula's source text, followed by the definitions that it refers to.
     public let formulaText: String
     /// The values shown as the first and the last colour.
-    public let range: ValueRange
+    public package(set) var range: ValueRange
     /// The requested colour map, or else a default that all releases know.
     package let basicColormap: Colormap
     /// The output-specific default colour map. It is a separate field so that older releases can skip it.

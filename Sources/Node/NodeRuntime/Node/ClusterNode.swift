@@ -36,6 +36,7 @@ public final class ClusterNode: Sendable {
     let startTimes: JobStartTimes
     let recomputations: Recomputations
     let scrubber: Scrubber
+    let previewQueue: PreviewQueue
     let caches: QueryCaches
     let waiters: Waiters
     let threads = QueryThreads()
@@ -97,6 +98,7 @@ public final class ClusterNode: Sendable {
             loop.readStateBlocking(within: .seconds(30)) { $0.jobs?.jobTable } ?? nil
         }
         caches = QueryCaches(resources)
+        previewQueue = PreviewQueue(shell)
         let queryHandler = try setup.queryHandler(shell, scenes, endpoints, loop, tally)
         self.queryHandler = queryHandler
         items = LocalItems(
@@ -199,6 +201,7 @@ public final class ClusterNode: Sendable {
         shell.histories.shutDown()
         queryHandler.images.shutDown()
         queryHandler.nodeExtension?.shutDown()
+        previewQueue.shutDown()
         threads.shutDown()
         recomputations.shutDown()
         queryHandler.scenes.disk.shutDown()

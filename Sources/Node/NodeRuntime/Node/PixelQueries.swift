@@ -115,9 +115,7 @@ public struct PixelQueries: Sendable {
                     let found = try node.queryHandler.images.sceneValues(
                         longitude: longitude, latitude: latitude, loaded, "\(digest.hash)")
                     scenes = found.scenes
-                    if !found.isWhole {
-                        doubt = "reading took too long; some scenes are missing from the list"
-                    }
+                    doubt = found.doubt ?? doubt
                 } catch {
                     doubt = "\(error)"
                 }

@@ -48,7 +48,9 @@ extension MosaicImages {
                 task: plan.isSeries ? nil : plan.tasks.first { $0.window.contains(pixel) }?.number,
                 isFinished: header.state.outcome.outputs != nil,
                 values: sources.keys.sorted().map {
-                    Self.value(values[$0], verdicts.found[$0], plan, shown, $0)
+                    Self.value(
+                        values[$0], reason: verdicts.found[$0]?.reason, scene: verdicts.found[$0]?.scene,
+                        plan, shown, $0)
                 },
                 doubt: verdicts.doubt)
         }
@@ -107,14 +109,16 @@ extension MosaicImages {
     /// The time limit for reading scenes to explain a pixel.
     private static let timeout = Duration.seconds(5)
 
-    private static func value(
-        _ value: Float, _ verdict: PixelVerdict?, _ plan: MosaicPlan, _ shown: [OutputLayer], _ number: Int
+    /// Describes the value of the output `shown[number]`, with its reason and scene as far as they are known.
+    static func value(
+        _ value: Float, reason: String?, scene: Int?, _ plan: MosaicPlan, _ shown: [OutputLayer],
+        _ number: Int
     ) -> PointAnswer.Value {
         let period = plan.period(ofMosaic: plan.origin(ofOutput: number).mosaic)
         // If a period has only one scene, the value must come from it, so the scene need not be read.
         let onlyScene = value.isNaN || period?.scenes.count != 1 ? nil : period?.scenes[0]
-        let scene = (verdict?.scene ?? onlyScene).map { plan.scenes[$0] }
-        let reason = value.isNaN ? verdict?.reason ?? "unknown" : "\(Reason.valid)"
+        let scene = (scene ?? onlyScene).map { plan.scenes[$0] }
+        let reason = value.isNaN ? reason ?? "unknown" : "\(Reason.valid)"
         let isColour = shown[number].isTrueColour && !value.isNaN
         return PointAnswer.Value(
             index: shown[number].name, title: shown[number].title,
@@ -128,42 +132,61 @@ extension MosaicImages {
 
     // MARK: Each scene
 
+    /// The values of the scenes at one pixel, by date.
+    struct SceneValues {
+        let scenes: [PixelSeries.SceneValue]
+        /// The scene that provides each output, or nil if time ran out.
+        let chosen: [Int?]?
+
+        var doubt: String? {
+            chosen == nil ? "reading took too long; some scenes are missing from the list" : nil
+        }
+    }
+
     /// Returns the value of each scene that covers a point, by date. This node reads the scenes.
     ///
     /// - Throws: `PointOutside`; an error when the plan cannot be rendered here.
     func sceneValues(
         longitude: Double, latitude: Double, _ loaded: JobContents.LoadedPlan, _ digest: String
-    ) throws -> (scenes: [PixelSeries.SceneValue], isWhole: Bool) {
+    ) throws -> SceneValues {
         let plan = loaded.renderPlan.plan
         return try pool.run { [scenes] context in
             let (pixel, _) = try Self.pixel(longitude, latitude, plan.grid)
             let probe = try context.probe(digest, plan, from: try scenes.opener(of: loaded), isQuick: true)
-            let end = scenes.clock.now + Self.timeout * 3
-            var isWhole = true
-            let findings = try probe.findings(column: pixel.x, row: pixel.y) {
-                isWhole = scenes.clock.now < end
-                return isWhole
-            }
-            // After a timeout, there is no time to compare the scenes either.
-            let chosen = isWhole ? probe.verdicts(column: pixel.x, row: pixel.y).map(\.scene) : []
-            let inputs = plan.hasTimeFormulas ? plan.withSceneInputsAsOutputs().layers.map(\.name) : nil
-            let values = findings.map { finding in
-                let scene = plan.scenes[finding.scene]
-                let values = finding.verdicts.enumerated().map { number, verdict in
-                    PixelSeries.SceneValue.Value(
-                        index: plan.layers[number].name, value: verdict.value, colour: verdict.colour,
-                        reason: verdict.reason,
-                        isChosen: isWhole && chosen[number] == finding.scene, input: inputs?[number])
-                }
-                return PixelSeries.SceneValue(
-                    scene: scene.id, date: scene.acquired.map(PointAnswer.text), className: finding.className,
-                    values: values, failure: finding.failure)
-            }
-            // Scenes without a date come last, in the order of the plan.
-            let order = values.indices.sorted {
-                (values[$0].date ?? "~", $0) < (values[$1].date ?? "~", $1)
-            }
-            return (order.map { values[$0] }, isWhole)
+            return try Self.sceneValues(at: pixel, of: plan, by: probe, clock: scenes.clock)
         }
+    }
+
+    /// Reads a pixel of each scene, for a limited time.
+    static func sceneValues(
+        at pixel: PixelWindow, of plan: MosaicPlan, by probe: PixelProbe, clock: NodeClock,
+        isStopped: () -> Bool = { false }
+    ) throws -> SceneValues {
+        let end = clock.now + timeout * 3
+        var isWhole = true
+        let findings = try probe.findings(column: pixel.x, row: pixel.y) {
+            isWhole = clock.now < end && !isStopped()
+            return isWhole
+        }
+        // After a timeout, there is no time to compare the scenes either.
+        let chosen = isWhole ? probe.verdicts(column: pixel.x, row: pixel.y).map(\.scene) : []
+        let inputs = plan.hasTimeFormulas ? plan.withSceneInputsAsOutputs().layers.map(\.name) : nil
+        let values = findings.map { finding in
+            let scene = plan.scenes[finding.scene]
+            let values = finding.verdicts.enumerated().map { number, verdict in
+                PixelSeries.SceneValue.Value(
+                    index: plan.layers[number].name, value: verdict.value, colour: verdict.colour,
+                    reason: verdict.reason,
+                    isChosen: isWhole && chosen[number] == finding.scene, input: inputs?[number])
+            }
+            return PixelSeries.SceneValue(
+                scene: scene.id, date: scene.acquired.map(PointAnswer.text), className: finding.className,
+                values: values, failure: finding.failure)
+        }
+        // Scenes without a date come last, in the order of the plan.
+        let order = values.indices.sorted {
+            (values[$0].date ?? "~", $0) < (values[$1].date ?? "~", $1)
+        }
+        return SceneValues(scenes: order.map { values[$0] }, chosen: isWhole ? chosen : nil)
     }
 }

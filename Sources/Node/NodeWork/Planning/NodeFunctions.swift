@@ -38,7 +38,7 @@ package final class NodeFunctions: Sendable {
     private static let maxLogBytes = 96 << 10
 
     /// Is nil if this node runs no functions.
-    let pool: PythonPool?
+    package let pool: PythonPool?
     /// Reads this node's finished rasters.
     private let pixels: Pixels
     private let localID: NodeID

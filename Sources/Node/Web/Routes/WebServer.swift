@@ -142,6 +142,7 @@ public struct WebServer: Sendable {
         addDocumentAndEstimateRoutes(to: router)
         addBasemapRoutes(to: router)
         addSearchRoutes(to: router)
+        addPreviewRoute(to: router)
         addIndexRoutes(to: router)
         addShapeRoutes(to: router)
         for part in parts { part.addRoutes(to: router, of: self) }

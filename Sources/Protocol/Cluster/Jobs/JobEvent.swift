@@ -60,12 +60,14 @@ public enum JobEvent: Equatable, Sendable {
     case resultSized(JobID, plan: Digest, TaskID, bytes: Int)
     /// Slots, memory or disk space changed; the record is signed anew.
     case engineChanged(EngineState)
+    /// A user's preview has taken this much of the node's CPU time, which counts towards the user's fair share.
+    case previewed(owner: String, Span)
 
     /// The job whose work the event reports on; nil for user requests, restored state and node-wide events.
     var workedOn: JobID? {
         switch self {
         case .submit, .request, .delete, .keepEnded, .drain, .restore, .saturated, .linkMeasured,
-            .linkRated, .engineChanged, .cacheLost:
+            .linkRated, .engineChanged, .cacheLost, .previewed:
             nil
         // The partition of a deleted job still needs a header, because its files are deleted through it.
         case .partitionAssembled, .partitionFailed: nil

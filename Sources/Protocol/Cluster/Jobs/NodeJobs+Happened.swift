@@ -55,6 +55,7 @@ extension NodeJobs {
         case .outputsChecked(let id, let question): return outputsChecked(id, question, now: now)
         case .outputsRemoved(let id): records[id]?.isTrimming = false
         case .cacheLost: cacheLost(now: now)
+        case .previewed(let owner, let time): worker.slotTime.charge(time, to: owner)
         case .dated(let id, let dates): return dated(id, dates, now: now)
         case .contentsKept(let id, let files, let missing):
             return contentsKept(id, files, missing: missing, now: now)

@@ -20,6 +20,9 @@ struct SlotTime: Sendable {
     /// The slot seconds charged to a user. Only the differences between users are meaningful.
     subscript(owner: String) -> Double { seconds[owner] ?? 0 }
 
+    /// Charges work that held no slot. A user without tasks on this node has no account, and starts level.
+    mutating func charge(_ time: Span, to owner: String) { seconds[owner]? += time.seconds }
+
     /// Charges the time since the last call, and notes what users do from now on.
     mutating func update(_ current: [String: Use], now: Instant) {
         let elapsed = (now - updated).seconds

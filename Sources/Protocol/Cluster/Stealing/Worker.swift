@@ -28,7 +28,7 @@ public struct Worker: Sendable {
     private var hasRoom = true
     private var isSaturated = false
     private var sequence: UInt64 = 0
-    private var slotTime = SlotTime()
+    var slotTime = SlotTime()
     private var nextHeartbeats: [JobID: Instant] = [:]
     /// The tasks that crashed earlier processes of this node, by plan.
     private var crashingTasks: [Digest: TaskSet] = [:]

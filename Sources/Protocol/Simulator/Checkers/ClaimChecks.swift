@@ -243,7 +243,8 @@ extension Checks {
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
             .partitionAssembled, .partitionFailed,
             .outputsStored, .outputsNotStored, .outputsFound, .outputsChecked, .outputsRemoved, .outputsLost,
-            .cacheLost, .dated, .saturated, .linkMeasured, .linkRated, .resultSized, .engineChanged:
+            .cacheLost, .dated, .saturated, .linkMeasured, .linkRated, .resultSized, .engineChanged,
+            .previewed:
             break
         }
     }

@@ -1,0 +1,106 @@
+import Basics
+import Blobs
+import Cluster
+import Engine
+import NodeWork
+import Platform
+import Previews
+import Synchronization
+import Threads
+import Transfers
+
+/// Runs a node's previews on threads of their own, which have priority over the workers of jobs. It cancels
+/// those that nobody waits for, and frees their caches when they are old or unused.
+final class PreviewQueue: Sendable {
+    /// The most previews that wait or run.
+    private static let maxPending = 64
+    /// After this time, catalogues and servers are asked again.
+    private static let maxCacheAge = Duration.seconds(600)
+    private static let maxIdleTime = Duration.seconds(300)
+
+    private struct Pending {
+        let owner: String
+        let session: String?
+        let stop = StopSignal()
+    }
+
+    private struct State {
+        var pending: [Pending] = []
+        var cache: (value: PreviewCache, began: NodeClock.Instant)?
+        var startedCount = 0
+    }
+
+    private let shell: JobShell
+    private let threads = TransferQueue(atOnce: 4)
+    private let state = Mutex(State())
+
+    init(_ shell: JobShell) { self.shell = shell }
+
+    /// Runs a preview, after cancelling the user's earlier ones of the same session.
+    ///
+    /// - Throws: `JobCancelled`, `PreviewRefusal.busy`, and what `work` throws.
+    func run<Value: Sendable>(
+        for owner: String, session: String?,
+        _ work: @escaping @Sendable (PreviewCache, StopSignal) throws -> Value
+    ) async throws -> Value {
+        let pending = Pending(owner: owner, session: session)
+        let stop = pending.stop
+        let cache = try begin(pending)
+        let meter = TaskMeter()
+        defer {
+            end(pending)
+            shell.post(.previewed(owner: owner, .milliseconds(Int(meter.cpuSeconds * 1000))))
+        }
+        @Sendable func compute() throws -> Value {
+            guard !stop.isSet else { throw JobCancelled() }
+            do {
+                return try MemoryAccount.run(.preparation, isStopped: { stop.isSet }) {
+                    try meter.measuring { try work(cache, stop) }
+                }
+            } catch { throw stop.isSet ? JobCancelled() : error }
+        }
+        return try await withTaskCancellationHandler {
+            try await withCheckedThrowingContinuation { continuation in
+                if !threads.add({ continuation.resume(with: Result(catching: compute)) }) {
+                    continuation.resume(throwing: JobCancelled())
+                }
+            }
+        } onCancel: {
+            stop.set()
+        }
+    }
+
+    func shutDown() {
+        for pending in state.withLock({ $0.pending }) { pending.stop.set() }
+        // The dropped previews find their signal set, and only answer their clients.
+        for dropped in threads.close() { dropped() }
+    }
+
+    private func begin(_ new: Pending) throws -> PreviewCache {
+        let resources = shell.resources
+        let now = resources.clock.now
+        return try state.withLock { state in
+            for old in state.pending
+            where new.session != nil && (old.owner, old.session) == (new.owner, new.session) {
+                old.stop.set()
+            }
+            guard state.pending.count < Self.maxPending else { throw PreviewRefusal.busy }
+            state.pending.append(new)
+            state.startedCount += 1
+            if let cache = state.cache, now - cache.began < Self.maxCacheAge { return cache.value }
+            let cache = PreviewCache(limits: resources.limits, spillFolder: resources.store.folder)
+            state.cache = (cache, now)
+            return cache
+        }
+    }
+
+    private func end(_ ended: Pending) {
+        let count = state.withLock { state in
+            state.pending.removeAll { $0.stop === ended.stop }
+            return state.startedCount
+        }
+        shell.resources.clock.after(Self.maxIdleTime) { [weak self] in
+            _ = self?.state.withLock { $0.startedCount == count ? $0.cache.take() : nil }
+        }
+    }
+}

@@ -1,0 +1,49 @@
+import Basics
+import Engine
+import HTTPTypes
+import Hummingbird
+import NodeRuntime
+import Previews
+import Requests
+import Threads
+
+/// Serves previews, which compute a request for one view without a job.
+extension WebServer {
+    private struct PreviewBody: Decodable {
+        let inputs: MosaicRequest
+        let view: PreviewView?
+    }
+
+    func addPreviewRoute(to router: Router<BasicRequestContext>) {
+        router.post("processes/mosaic/preview") { request, _ in
+            let body = try await self.jobBody(PreviewBody.self, of: request)
+            if body.inputs.function != nil { try self.checkFunctionPermission() }
+            let view = body.view ?? PreviewView()
+            do {
+                return try await self.node.previews.preview(of: body.inputs, in: view) {
+                    try Self.json(PreviewAnswer($0, $1, withValues: view.wantsValues))
+                }
+            } catch is JobCancelled {
+                throw Problem(
+                    .conflict, "the preview was cancelled by a newer one, or because the node stops")
+            } catch {
+                throw Problem(Self.status(ofPreviewError: error), "\(error)")
+            }
+        }
+    }
+
+    private static func status(ofPreviewError error: any Error) -> HTTPResponse.Status {
+        if let refusal = error as? PreviewRefusal {
+            switch refusal {
+            case .nothingInView: return .notFound
+            case .tooCostly: return .contentTooLarge
+            case .busy: return .serviceUnavailable
+            }
+        }
+        if let shortage = error as? MemoryShortage {
+            return shortage.kind == .tooLarge ? .contentTooLarge : .serviceUnavailable
+        }
+        return error is TransientSearchError || (error as? RasterError)?.failure != nil
+            ? .badGateway : .badRequest
+    }
+}
