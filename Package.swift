@@ -330,8 +330,8 @@ let package = Package(
             name: "EngineTests",
             dependencies: [
                 "Basics", "Blobs", "CDiskFaults", "CGDAL", "Engine", "Files", "Formats", "Fuzzing",
-                "MapTiles", "Plans", "Platform", "Projection", "RealData", "Render", "Requests", "Scenes",
-                "Threads", "Writers",
+                "MapTiles", "Plans", "Platform", "Previews", "Projection", "RealData", "Render", "Requests",
+                "Scenes", "Threads", "Writers",
             ]),
         .testTarget(
             name: "ScenesTests",
