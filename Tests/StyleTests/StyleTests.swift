@@ -53,7 +53,10 @@ import Testing
 
     @Test func theWebServerAndTheDataShareDoNotImportTheRenderer() throws {
         let users = try Self.sources().filter { $0.value.lines.contains { $0.hasSuffix("import Render") } }
-        #expect(Set(users.keys.map(FileCycles.module)) == ["Engine", "NodeRuntime", "NodeWork", "arbutus"])
+        #expect(
+            Set(users.keys.map(FileCycles.module)) == [
+                "Engine", "NodeRuntime", "NodeWork", "Previews", "arbutus",
+            ])
     }
 
     @Test func cyclesOfFoldersAreFound() {

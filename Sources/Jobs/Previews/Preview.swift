@@ -99,7 +99,8 @@ package struct Preview: Sendable {
         dates = plan.dates
         if scale > 1 {
             approximations.insert(
-                "Pixels are \(scale) times as wide as the job's, and come from the scenes' overviews where there are any.",
+                "Pixels are \(scale) times as wide as the job's, and come from the scenes' overviews "
+                    + "where there are any.",
                 at: 0)
         }
         let (values, failures) = try renderer.planes(

@@ -5,7 +5,7 @@ import Requests
 /// Finds the scenes of a preview. These are all scenes of the job, unless that would take too long.
 struct PreviewSearch {
     private static let narrowingNote =
-        "The job is large, so only the scenes in view were planned. The job's pixel grid and dates may differ."
+        "The job is large, so only the scenes in view were planned. The job's grid and dates may differ."
 
     /// The request with its search results.
     private(set) var request: MosaicRequest

@@ -62,7 +62,7 @@ package struct PreviewView: Decodable, Sendable {
         try range?.validate()
         guard [width, height].allSatisfy((1...Self.maxSide).contains) else {
             throw RequestError(
-                "invalid view of \(width) × \(height) pixels: use a width and height from 1 to \(Self.maxSide)"
+                "invalid view of \(width) × \(height) pixels: use sides from 1 to \(Self.maxSide)"
             )
         }
         guard session?.utf8.count ?? 0 <= 64 else {

@@ -16,7 +16,8 @@ public final class DescriptionCache: Sendable {
     /// When the recent entries fill half of the capacity, they replace the older ones.
     private let state = Mutex((recent: Entries(), older: Entries(), bands: 0, hits: 0))
 
-    /// Is set if servers are asked only once whether a file has changed after this time, and not for each plan.
+    /// Is set if servers are asked only once whether a file has changed after this time, and not for each
+    /// plan.
     public let snapshotTime: ContinuousClock.Instant?
     private let checkedScenes = Mutex<[OffsetCheck: Scene]>([:])
 

@@ -132,7 +132,8 @@ public struct JobPlanner {
         return (draft.plan, draft.sources)
     }
 
-    /// A plan that gives the job's values, but lacks the colour ranges and warnings that need rendered samples.
+    /// A plan that gives the job's values, but lacks the colour ranges and warnings that need rendered
+    /// samples.
     package struct Draft: Sendable {
         package var plan: MosaicPlan
         package let sources: PlanSources

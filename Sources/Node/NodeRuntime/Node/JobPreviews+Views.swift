@@ -20,7 +20,8 @@ package enum PreviewContent: Sendable {
 extension JobPreviews {
     /// Computes a request for a view on this node, without a job.
     ///
-    /// - Parameter answer: turns the preview into the response, on the preview's thread and within its memory.
+    /// - Parameter answer: turns the preview into the response, on the preview's thread and within its
+    ///   memory.
     /// - Throws: `PreviewRefusal`; `JobCancelled` if a newer preview replaces it; the errors of a job.
     package func preview<Answer: Sendable>(
         of submitted: MosaicRequest, in view: PreviewView,

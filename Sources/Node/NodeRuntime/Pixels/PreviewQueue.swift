@@ -51,17 +51,19 @@ final class PreviewQueue: Sendable {
             end(pending)
             shell.post(.previewed(owner: owner, .milliseconds(Int(meter.cpuSeconds * 1000))))
         }
+        let isStopped = { @Sendable in stop.isSet }
         @Sendable func compute() throws -> Value {
             guard !stop.isSet else { throw JobCancelled() }
             do {
-                return try MemoryAccount.run(.preparation, isStopped: { stop.isSet }) {
+                return try MemoryAccount.run(.preparation, isStopped: isStopped) {
                     try meter.measuring { try work(cache, stop) }
                 }
             } catch { throw stop.isSet ? JobCancelled() : error }
         }
         return try await withTaskCancellationHandler {
             try await withCheckedThrowingContinuation { continuation in
-                if !threads.add({ continuation.resume(with: Result(catching: compute)) }) {
+                let isQueued = threads.add { continuation.resume(with: Result(catching: compute)) }
+                if !isQueued {
                     continuation.resume(throwing: JobCancelled())
                 }
             }

@@ -60,7 +60,8 @@ public enum JobEvent: Equatable, Sendable {
     case resultSized(JobID, plan: Digest, TaskID, bytes: Int)
     /// Slots, memory or disk space changed; the record is signed anew.
     case engineChanged(EngineState)
-    /// A user's preview has taken this much of the node's CPU time, which counts towards the user's fair share.
+    /// A user's preview has taken this much of the node's CPU time, which counts towards the user's fair
+    /// share.
     case previewed(owner: String, Span)
 
     /// The job whose work the event reports on; nil for user requests, restored state and node-wide events.
