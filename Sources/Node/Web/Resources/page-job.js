@@ -8,29 +8,12 @@ import { JobLog } from './job-log.js';
 import { JobMap } from './job-map.js';
 import { part } from './job-parts.js';
 import { JobProgress, JobShares } from './job-progress.js';
+import { sizeOf } from './job-size.js';
 import { showSummary } from './job-summary.js';
 import { JobTables } from './job-tables.js';
 import { recipe } from './recipe.js';
 import { scenesOf } from './job-scenes.js';
 import { hasMosaic, sentence } from './job-words.js';
-
-/** How many pixels a mosaic has, how large they are, and how many of them have a value. */
-function sizeOf(item) {
-  const [rows, columns] = item.properties['proj:shape'];
-  const bands = Object.values(item.assets).flatMap((asset) => asset.bands ?? []);
-  const metres = bands[0]?.['raster:spatial_resolution'];
-  const valid = bands.map((band) => band.statistics?.valid_percent).filter(Number.isFinite);
-  const parts = [`${columns.toLocaleString()} × ${rows.toLocaleString()} pixels`];
-  if (metres) parts.push(` of ${Number(metres.toPrecision(3))} m`);
-  if (valid.length) parts.push(`, ${share(Math.max(...valid))}`);
-  return parts.join('');
-}
-
-/** @param {number} percent of the pixels, in the index that has most */
-function share(percent) {
-  if (percent === 0) return 'all nodata';
-  return `${percent < 1 ? 'less than 1' : Math.floor(percent)} % valid`;
-}
 
 /** All parts of the page, each told how the job stands. */
 class JobPage {
@@ -199,10 +182,11 @@ class JobPage {
       if (isDone) this.tables.open();
       return;
     }
+    say(this.size, '');
     if (!isDone) return;
     itemOf(this.job)
       .then((item) => {
-        say(this.size, sizeOf(item));
+        say(this.size, sizeOf(item, this.map.index));
         this.map.frame(item.geometry);
       })
       .catch(() => say(this.size, ''));

@@ -1,0 +1,37 @@
+"""Tests what the page of a finished job says about its outputs, its request and its speed."""
+
+import arbutus_eo as ab
+import numpy as np
+import pytest
+from cluster import Cluster
+from harness import WORK
+from playwright.sync_api import expect
+from small_jobs import write
+
+
+@pytest.fixture(scope="module")
+def address():
+    """Yields the URL of a node that has two dates of four pixels. Half of the first date is nodata."""
+    for year, values in (2019, [11, 12, -1, -1]), (2020, [21, 22, 23, 24]):
+        write(WORK / f"rain/rain_{year}-07-01.tif", np.float32(values), 100, nodata=-1)
+    with Cluster(WORK, 1, WORK) as nodes:
+        yield nodes.address(0)
+
+
+def run_job(address, **options):
+    """Runs a job, and returns the URL of its page."""
+    job = ab.Client(address).submit(WORK / "rain", **options)
+    job.wait(progress=False)
+    return f"{address}/#/job/{job.id}"
+
+
+@pytest.fixture(scope="module")
+def series(address):
+    return run_job(address, index="rain", each="year", select="median")
+
+
+def test_the_valid_fraction_is_that_of_the_period_shown(page, series):
+    page.goto(series)
+    for year, percent in (2020, 100), (2019, 50):
+        page.get_by_role("combobox", name="Mosaic").select_option(f"rain_{year}")
+        expect(page.get_by_text("% valid")).to_contain_text(f"pixels of 100 m, {percent} % valid")
