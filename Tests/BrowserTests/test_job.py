@@ -274,7 +274,7 @@ def test_a_job_is_drawn_watched_and_survives_its_coordinator(new_page, start_nod
     page.goto(f"http://127.0.0.1:{home.web}/#/job/{job}")
     until("the job is complete", lambda: home.get(f"/jobs/{job}")["state"] == "complete")
     expect(page.locator(".chip").first).to_have_text("Complete")
-    expect(page.locator("#job-limit")).to_contain_text("Limited by")
+    expect(page.locator("#job-limit, #job-summary").filter(has_text="Limited by")).to_have_count(1)
     shoot(page, shots, "job-complete")
     find_job(page, home, job, shots)
     look_aside(page)

@@ -35,3 +35,16 @@ def test_the_valid_fraction_is_that_of_the_period_shown(page, series):
     for year, percent in (2020, 100), (2019, 50):
         page.get_by_role("combobox", name="Mosaic").select_option(f"rain_{year}")
         expect(page.get_by_text("% valid")).to_contain_text(f"pixels of 100 m, {percent} % valid")
+
+
+@pytest.mark.parametrize(("seconds", "place"), [(1, "#job-summary"), (30, "#job-limit")])
+def test_only_a_long_job_begins_with_advice_on_speed(page, series, seconds, place):
+    def set_durations(route):
+        summary = route.fetch().json()
+        summary["usage"] |= {key: seconds for key in summary["usage"] if key.endswith("Seconds")}
+        route.fulfill(json=summary)
+
+    page.route("**/summary", set_durations)
+    page.goto(series)
+    expect(page.locator(place)).to_contain_text("Limited by")
+    expect(page.get_by_text("Limited by")).to_be_visible(visible=place == "#job-limit")
