@@ -48,3 +48,8 @@ def test_only_a_long_job_begins_with_advice_on_speed(page, series, seconds, plac
     page.goto(series)
     expect(page.locator(place)).to_contain_text("Limited by")
     expect(page.get_by_text("Limited by")).to_be_visible(visible=place == "#job-limit")
+
+
+def test_the_options_are_described_in_words(page, series):
+    page.goto(series)
+    expect(page.locator(".recipe")).to_contain_text("One result per year · Compositing method: median")

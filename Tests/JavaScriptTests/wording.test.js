@@ -7,9 +7,9 @@ import {
   amount, called, clock, duration, learn, named, range,
 } from '../../Sources/Node/Web/Resources/dom.js';
 import {
-  count, day, doing, hasMosaic, sentence, standing, stateName,
+  count, day, doing, hasMosaic, roughly, sentence, standing, stateName,
 } from '../../Sources/Node/Web/Resources/job-words.js';
-import { formulaLines } from '../../Sources/Node/Web/Resources/recipe.js';
+import { formulaLines, ruleTexts } from '../../Sources/Node/Web/Resources/recipe.js';
 
 test('an amount has three digits and a prefix', () => {
   deepEqual([1234, 56_780_000, 999e9, 5e15].map((bytes) => amount(bytes, 'B')), [
@@ -85,4 +85,16 @@ test('complete and partial jobs have a mosaic', () => {
 test('formulas are written as the form takes them', () => {
   deepEqual(formulaLines([{ name: 'sr', formula: 'nir / red' }]), ['sr = nir / red']);
   deepEqual(formulaLines(), []);
+});
+
+test('a large number is written in words', () => {
+  deepEqual([12.3, 750_400, 1_230_000].map(roughly), ['12', '750 thousand', '1.2 million']);
+});
+
+test('the options of a job have the labels of the form', () => {
+  const choices = { selections: [], periods: [{ name: 'date', title: 'day' }] };
+  deepEqual(ruleTexts({ select: 'p10', each: 'date', margin: 1 }, choices), [
+    'One result per day', 'Compositing method: p10', 'Chunk margin: 1 pixel',
+  ]);
+  deepEqual(ruleTexts({ select: 'first', margin: 0 }, choices), []);
 });

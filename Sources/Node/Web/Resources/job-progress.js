@@ -1,6 +1,7 @@
 // How far a running job is, how fast it goes, and what each node does for it.
 import { h, fill, say, amount, range, duration, nodeName } from './dom.js';
 import { JobNodes } from './job-nodes.js';
+import { roughly } from './job-words.js';
 import { maxDetailed } from './node-list.js';
 
 /** A bar whose parts are the nodes' tasks: done in full colour, running in half. */
@@ -38,7 +39,7 @@ export class JobProgress {
   element = h('section', { class: 'stack progress', hidden: true, 'aria-label': 'Progress' });
 
   constructor() {
-    const boxes = ['Tasks done', 'Running', 'Queued', 'Speed', 'Read rate', 'Time left'].map((name) => {
+    const boxes = ['Tasks done', 'Running', 'Queued', 'Pixels/s', 'Read rate', 'Time left'].map((name) => {
       const value = h('dd', {}, '–');
       this.#figures.set(name, value);
       return h('div', {}, h('dt', {}, name), value);
@@ -57,7 +58,7 @@ export class JobProgress {
       'Tasks done': `${now.done} / ${now.count}`,
       Running: now.running,
       Queued: Math.max(0, rest),
-      Speed: amount(now.pixelsPerSecond, 'px/s'),
+      'Pixels/s': now.pixelsPerSecond > 0 ? roughly(now.pixelsPerSecond) : '–',
       'Read rate': amount(now.bytesPerSecond, 'B/s'),
       'Time left': left,
     };

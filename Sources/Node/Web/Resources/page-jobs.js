@@ -153,9 +153,9 @@ class JobList {
     const shown = text ? `${isCut ? this.#matched : found.length} of ${count(all, 'job')}` : count(all, 'job');
     say(this.#count, isCut ? `${shown}; the newest ${this.#jobs.length} are shown` : shown);
     if (!all) {
-      const first = h('a', { class: 'button main', href: '#/new' }, 'Create the first mosaic');
+      const first = h('a', { class: 'button main', href: '#/new' }, 'Start the first job');
       const about =
-        'A job turns satellite scenes into a mosaic. Jobs appear here after you start them.';
+        'A job turns satellite scenes into maps or tables. Jobs appear here after you start them.';
       this.#say(h('b', {}, 'No jobs yet'), about, h('p', {}, first));
       return;
     }
@@ -208,7 +208,7 @@ export async function show(main) {
     if (isOpen) timer = setTimeout(load, isBusy ? pauses.busy : pauses.calm);
   };
   const list = new JobList(load);
-  const add = h('a', { class: 'button main', href: '#/new' }, 'New mosaic');
+  const add = h('a', { class: 'button main', href: '#/new' }, 'New job');
   fill(main, h('div', { class: 'head' }, h('h1', { class: 'grow' }, 'Jobs'), add), list.element);
   await load();
   return () => {

@@ -3,12 +3,35 @@
 import { ask } from './api.js';
 import { fill, h } from './dom.js';
 import { itemOf } from './downloads.js';
+import { count } from './job-words.js';
 
 /**
  * The lines `name = formula`.
  * @param {{ name: string, formula: string }[]} [expressions]
  */
 export const formulaLines = (expressions = []) => expressions.map(({ name, formula }) => `${name} = ${formula}`);
+
+/** @typedef {{ name: string, title: string }[]} Choices */
+
+/**
+ * Describes the options of a request in the words of the form.
+ * @param {Record<string, any>} inputs
+ * @param {{ selections: Choices, periods: Choices }} choices The response of `/indices`.
+ * @returns {string[]}
+ */
+export function ruleTexts({ margin, months, where, step, fill: gaps, each, select }, choices) {
+  /** @type {(list: Choices, value: string) => string} */
+  const titleIn = (list, value) => list.find(({ name }) => name === value)?.title ?? value;
+  return [
+    each && `One result per ${titleIn(choices.periods, each)}`,
+    select && select !== 'first' && `Compositing method: ${titleIn(choices.selections, select)}`,
+    months && `Months: ${months}`,
+    where && `Observation filter: ${where}`,
+    step && `Temporal resampling: ${titleIn(choices.periods, step)}`,
+    gaps && `Gap filling: ${gaps}`,
+    margin && `Chunk margin: ${count(margin, 'pixel')}`,
+  ].filter(Boolean);
+}
 
 /** Nodes return only a digest of a function, because its code may contain secrets. */
 export const functionNote =
@@ -22,21 +45,20 @@ export const functionNote =
  */
 export function recipe(job) {
   const element = h('div', { class: 'recipe small' });
-  ask(`/jobs/${job}/request`).then(
-    ({ inputs }) => {
+  Promise.all([ask(`/jobs/${job}/request`), ask('/indices')]).then(
+    ([{ inputs }, choices]) => {
       const lines = [...inputs.indices, ...formulaLines(inputs.lets), ...formulaLines(inputs.expressions)];
       if (inputs.function) {
         const given = Object.entries(inputs.function_args ?? {}).map(([name, value]) => `${name}=${value}`);
         const outputs = inputs.function_probe?.outputs.map((/** @type {{ name: string }} */ { name }) => name) ?? [];
         lines.push(`${outputs.join(', ')} = ${inputs.function}(${['chunk', ...given].join(', ')})`);
       }
-      const rules = ['margin', 'months', 'where', 'step', 'fill', 'each', 'select'].filter((name) => inputs[name] && inputs[name] !== 'first');
       // A line breaks between words, and never within a date.
       const words = (/** @type {string} */ line) => line.split(' ').map((word) => [h('span', {}, word), ' ']);
       fill(
         element,
         h('div', { class: 'lines' }, lines.filter((line) => line.includes('=')).map((line) => h('code', {}, words(line)))),
-        h('p', { class: 'soft' }, rules.map((name) => `${name}: ${inputs[name]}`).join(' · ')),
+        h('p', { class: 'soft' }, ruleTexts(inputs, choices).join(' · ')),
         inputs.function
           ? h('p', { class: 'soft' }, `To see what the function printed, run arbutus log ${job.slice(0, 8)}. ${functionNote}`)
           : h('a', { href: `#/new/again/${job}` }, 'Edit and run again'),
