@@ -52,7 +52,8 @@ def task(n):
 def timeline_row(n):
     kind = "unfinished" if n == 150 else "rendered"
     bars = [{"kind": kind, "lane": lane, "begin": lane, "end": 40 + n % 20, "task": n} for lane in range(4)]
-    return {"node": IDS[n], "name": f"vm{n}", "slots": 4, "busy": 180, "bars": bars}
+    outages = [{"begin": 51, "end": 60}] if n == 150 else []
+    return {"node": IDS[n], "name": f"vm{n}", "slots": 4, "busy": 180, "bars": bars, "outages": outages}
 
 
 def answers():
@@ -124,6 +125,9 @@ def test_the_pages_of_200_nodes_are_short_and_begin_with_trouble(page, start_nod
     names = page.locator(".job-nodes .name")
     expect_first(names, "vm150", "vm90", "vm30", "vm0")
     expect(page.locator(".jobtime .who").nth(1)).to_have_attribute("title", IDS[150])
+    dead_row = page.get_by_role("img", name="vm150: 75 % with tasks. Node down from 51 s to 1 min")
+    expect(dead_row.locator(".outage")).to_have_attribute("x", "85%")
+    expect(page.locator(".jobtime .key").last).to_contain_text("Node down")
     expect(page.locator(".scenes li").last).to_have_text("and 500 older scenes")
     assert height(page) < 2000
     shoot(page, shots, "job")

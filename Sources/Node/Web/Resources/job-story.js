@@ -15,8 +15,18 @@ import { ask } from './api.js';
  * @property {number} begin seconds since 1970
  * @property {number} seconds
  * @property {{ name: string, text: string, begin: number, end: number }[]} phases
- * @property {{ node: string, name: string, slots: number, busy: number, bars: Bar[] }[]} rows
+ * @property {Row[]} rows
  * @property {string} [reason] what held up the end
+ */
+
+/**
+ * @typedef {object} Row
+ * @property {string} node
+ * @property {string} name
+ * @property {number} slots
+ * @property {number} busy
+ * @property {Bar[]} bars
+ * @property {{ begin: number, end: number }[]} [outages] The intervals in which the node was down.
  */
 
 /**

@@ -27,7 +27,12 @@ function box(kind, { begin, end }, whole, y, height, words) {
 
 const nameOf = (row) => (/^[0-9a-f]{6}$/.test(row.name) ? called(row.node) : row.name);
 
-const countFailures = (row) => row.bars.filter(({ kind }) => ['failed', 'unfinished'].includes(kind)).length;
+const outagesOf = (row) => row.outages ?? [];
+
+const outageText = ({ begin, end }) => `Node down from ${brief(begin)} to ${brief(end)}`;
+
+const countFailures = (row) =>
+  outagesOf(row).length + row.bars.filter(({ kind }) => ['failed', 'unfinished'].includes(kind)).length;
 
 function nodeRow(row, whole, isCompact) {
   const height = isCompact ? 12 / Math.max(1, row.slots) : heightOf(row.slots);
@@ -39,11 +44,13 @@ function nodeRow(row, whole, isCompact) {
     const y = isTransfer ? base : Math.min(bar.lane, row.slots - 1) * height;
     return box(bar.kind, bar, whole, y, isTransfer ? 3 : Math.max(height - 1, height / 2), words);
   });
+  const outages = outagesOf(row).map((span) => box('outage', span, whole, 0, base + 4, outageText(span)));
   const name = nameOf(row);
   const busy = Math.min(100, Math.round((100 * row.busy) / (whole * row.slots)));
+  const label = [`${name}: ${busy} % with tasks`, ...outagesOf(row).map(outageText)].join('. ');
   return [
     h('span', { class: 'who', title: row.node }, name, h('small', {}, `${busy} % with tasks`)),
-    draw('svg', { height: base + 4, role: 'img', 'aria-label': `${name}: ${busy} % with tasks` }, ...bars),
+    draw('svg', { height: base + 4, role: 'img', 'aria-label': label }, ...outages, ...bars),
   ];
 }
 
@@ -84,6 +91,7 @@ function legend(rows, phases) {
       'p',
       { class: 'key' },
       used.map((kind) => key(kind, kinds[kind])),
+      rows.some((row) => outagesOf(row).length) && key('outage', 'Node down'),
       key('idle', 'Idle'),
     ),
   ];
