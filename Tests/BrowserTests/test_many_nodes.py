@@ -111,6 +111,10 @@ def test_the_pages_of_200_nodes_are_short_and_begin_with_trouble(page, start_nod
     assert height(page) < 2800
     shoot(page, shots, "cluster")
 
+    # The node died at least 40 s ago, which is most of a minute.
+    page.get_by_label("Time shown").select_option("1 minute")
+    assert page.evaluate("parseFloat(document.querySelector('.lane .is-dead').style.width)") > 60
+
     for expected in ("vm199", "vm0"):
         page.get_by_role("button", name="Memory").click()
         expect_first(names, expected)

@@ -36,7 +36,15 @@ const legend = {
   takeover: 'took over a job',
 };
 /** The choices for the time that the lanes cover, in seconds. */
-const spans = { '10 minutes': 600, '1 hour': 3600, '1 day': 86400, 'All events': Infinity };
+const spans = {
+  '1 minute': 60,
+  '3 minutes': 180,
+  '10 minutes': 600,
+  '1 hour': 3600,
+  '1 day': 86400,
+  'All events': Infinity,
+};
+const defaultSpan = spans['10 minutes'];
 
 /** @param {number} time */
 function moment(time) {
@@ -116,7 +124,9 @@ export class Timeline {
     h(
       'select',
       { 'aria-label': 'Time shown', onchange: () => this.#drawLanes() },
-      Object.entries(spans).map(([name, seconds]) => h('option', { value: String(seconds) }, name)),
+      Object.entries(spans).map(([name, seconds]) =>
+        h('option', { value: String(seconds), selected: seconds === defaultSpan }, name),
+      ),
     )
   );
   #now = 0;
