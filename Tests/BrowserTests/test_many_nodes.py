@@ -25,6 +25,12 @@ window.EventSource = class extends EventTarget {
   close() {}
 };
 """
+# Lists the elements that scroll, but neither take the focus nor contain anything that does.
+UNFOCUSABLE = """[...document.querySelectorAll('main *')]
+  .filter((box) => /auto|scroll/.test(getComputedStyle(box).overflow))
+  .filter((box) => box.scrollWidth > box.clientWidth || box.scrollHeight > box.clientHeight)
+  .filter((box) => ![box, ...box.querySelectorAll('*')].some((part) => part.tabIndex >= 0))
+  .map((box) => box.className)"""
 
 
 def member(n):
@@ -109,6 +115,7 @@ def test_the_pages_of_200_nodes_are_short_and_begin_with_trouble(page, start_nod
     expect(page.locator(".lane .is-dead")).to_have_count(1)
     expect_first(page.locator(".room .name"), "vm199")
     assert height(page) < 2800
+    assert page.evaluate(UNFOCUSABLE) == []
     shoot(page, shots, "cluster")
 
     # The node died at least 40 s ago, which is most of a minute.
@@ -134,6 +141,7 @@ def test_the_pages_of_200_nodes_are_short_and_begin_with_trouble(page, start_nod
     expect(page.locator(".jobtime .key").last).to_contain_text("Node down")
     expect(page.locator(".scenes li").last).to_have_text("and 500 older scenes")
     assert height(page) < 2000
+    assert page.evaluate(UNFOCUSABLE) == []
     shoot(page, shots, "job")
 
     page.get_by_label("Order of the nodes").select_option("Most done")

@@ -1,6 +1,6 @@
 // What takes the room on each node's disks, with the jobs that have the largest mosaics there.
 
-import { h, fill, amount, nodeName } from './dom.js';
+import { h, fill, amount, nodeName, scrollFrame } from './dom.js';
 import { onMembers } from './api.js';
 import { maxDetailed, sorted } from './node-list.js';
 
@@ -18,7 +18,7 @@ export function showRoom(main) {
     h('th', {}, 'Largest jobs'),
   ];
   const table = h('table', { class: 'cards' }, h('thead', {}, h('tr', {}, names)), body);
-  const frame = h('div', { class: 'scroll' }, table);
+  const frame = scrollFrame('Disk usage', table);
   const panel = h(
     'section',
     { class: 'panel room', style: { 'margin-top': 'var(--gap)' } },

@@ -3,7 +3,7 @@
 import { columns, explanations, headings } from './cluster-columns.js';
 import { memberRows } from './cluster-row.js';
 import { countSteals } from './cluster-steals.js';
-import { called, h, say } from './dom.js';
+import { called, h, say, scrollFrame } from './dom.js';
 import { look, matches, maxDetailed, reasons, searchText, severity, sorted, stateOf } from './node-list.js';
 
 /** @typedef {import('./cluster-row.js').Member} Member */
@@ -93,7 +93,7 @@ export class MemberTable {
   });
   #body = h('tbody', {});
   #table = h('table', { class: 'cards' }, h('thead', {}, h('tr', {}, this.#headings)), this.#body);
-  #frame = h('div', { class: 'scroll' }, this.#table);
+  #frame = scrollFrame('Nodes', this.#table);
   element = h('section', { class: 'panel member-table' }, this.#tools, this.#frame, explanations());
 
   /**

@@ -16,6 +16,10 @@ export function h(tag, properties = {}, ...children) {
   return element;
 }
 
+/** Makes a frame for a wide table. The frame takes the focus, so that the keyboard can scroll it. */
+export const scrollFrame = (label, ...children) =>
+  h('div', { class: 'scroll', tabindex: '0', role: 'group', 'aria-label': label }, children);
+
 /** Makes an SVG element. */
 export function draw(name, attributes, ...children) {
   const element = document.createElementNS('http://www.w3.org/2000/svg', name);

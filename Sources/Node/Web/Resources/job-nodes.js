@@ -92,6 +92,7 @@ export class JobNodes {
     const isLarge = all.length > maxDetailed;
     this.#totals.hidden = this.#tools.hidden = !isLarge;
     this.#list.classList.toggle('bounded', isLarge);
+    this.#list.tabIndex = isLarge ? 0 : -1;
     const busy = all.filter(({ running }) => running).length;
     const troubled = all.filter((share) => share.troubled).length;
     const states = this.#isLive ? `, ${busy} busy, ${troubled} with trouble` : '';

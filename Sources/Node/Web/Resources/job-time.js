@@ -119,6 +119,7 @@ export async function mount(place, page) {
     const lanes = (isLarge ? sorted(found, countFailures) : rows).map((row) => nodeRow(row, whole, isLarge));
     filter.hidden = !isLarge;
     grid.classList.toggle('bounded', isLarge);
+    grid.tabIndex = isLarge ? 0 : -1;
     fill(why, reason || null);
     fill(grid, phaseRow(phases, whole), lanes, axis(whole));
     fill(key, legend(rows, phases));

@@ -1,6 +1,6 @@
 // @ts-check
 // The cluster page: whether a node may fail now, what each node does, and what has happened to the nodes.
-import { h, fill, called, clock, styles } from './dom.js';
+import { h, fill, called, clock, scrollFrame, styles } from './dom.js';
 import { cluster, onMembers, onReach } from './api.js';
 import { showRoom } from './cluster-room.js';
 import { countSteals, coverOfSteals, stealTable } from './cluster-steals.js';
@@ -36,7 +36,7 @@ export async function show(main) {
   const notes = h('div', { class: 'messages' });
   const totals = h('dl', { class: 'figures totals' });
   const timeline = new Timeline();
-  const steals = h('div', { class: 'scroll' });
+  const steals = scrollFrame('Work stealing');
   const cover = h('p', { class: 'soft small' });
   const table = new MemberTable();
   main.append(
@@ -130,6 +130,8 @@ function showAnswer(element, { node, resilience }, isUp) {
 function showMessages(element, sentences, look) {
   const shown = [...element.children].map((line) => line.textContent);
   if (JSON.stringify(shown) === JSON.stringify(sentences)) return;
+  // A long list scrolls, so the keyboard must be able to reach it.
+  element.tabIndex = sentences.length ? 0 : -1;
   fill(
     element,
     sentences.map((sentence) => h('p', { class: look, style: { 'margin-bottom': '16px' } }, sentence)),
