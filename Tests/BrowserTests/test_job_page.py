@@ -53,3 +53,13 @@ def test_only_a_long_job_begins_with_advice_on_speed(page, series, seconds, plac
 def test_the_options_are_described_in_words(page, series):
     page.goto(series)
     expect(page.locator(".recipe")).to_contain_text("One result per year · Compositing method: median")
+
+
+def test_two_trials_differ_in_title_and_download_name(page, address):
+    downloads = set()
+    for threshold, number in (5, ""), (15, " (2)"):
+        formula = f"mean(rain[2020]) - mean(rain[2019]) > {threshold}"
+        page.goto(run_job(address, expression={"wetter": formula}))
+        expect(page.locator("main h1")).to_have_text(f"wetter, 2019 and 2020{number}")
+        downloads.add(page.get_by_role("link", name="GeoTIFF").get_attribute("download"))
+    assert len(downloads) == 2

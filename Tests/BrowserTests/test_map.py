@@ -125,6 +125,7 @@ def tell_apart(page):
     files = [{"href": f"/artifacts/x/{name}.tif"} for name in ("ndvi", "ndsi")]
     page.route("**/jobs/x/sheets", lambda route: route.fulfill(json={"sheets": [{}]}))
     for title, expected in (("ndvi, ndsi", ["ndvi.tif", "ndsi.tif"]),
+                            ("a" * 90 + " (2)", [f"{'a' * 64}-{'a' * 13}-2-nd{x}i.tif" for x in "vs"]),
                             ("NDVI Cranbrook", ["NDVI-Cranbrook-ndvi.tif", "NDVI-Cranbrook-ndsi.tif"])):
         item = {"assets": dict(enumerate(files)), "properties": {"title": title}}
         page.route("**/items/x", lambda route, _, item=item: route.fulfill(json=item))

@@ -30,7 +30,8 @@ function fileName(title) {
     .normalize('NFC')
     .replace(noWord, '-')
     .replace(/^-+|-+$/g, '');
-  return name.slice(0, 80) || 'mosaic';
+  // The end of a long title is kept, because it has the number that tells two trials apart.
+  return name.length > 80 ? `${name.slice(0, 64)}-${name.slice(-15)}` : name || 'mosaic';
 }
 
 const link = (text, address, name, bytes) =>
@@ -49,17 +50,17 @@ function links(job, index, item) {
   const title = fileName(item.properties.title ?? '');
   // A job without a title is called as its indices, which would tell nothing more.
   const known = [...files.keys()]
-    .filter((file) => file.endsWith('.tif'))
+    .filter((file) => /\.(tif|csv)$/.test(file))
     .flatMap((file) => file.toLowerCase().split(noWord));
   const isUsual = title
     .toLowerCase()
     .split('-')
     .every((word) => known.includes(word));
-  const stem = isUsual ? index : `${title}-${index}`;
+  const prefix = isUsual ? '' : `${title}-`;
   const one = (text, ending) => {
     const file = `${index}.${ending}`;
     const address = `artifacts/${job}/${encodeURIComponent(file)}`;
-    return files.has(file) && link(text, address, `${stem}.${ending}`, files.get(file));
+    return files.has(file) && link(text, address, prefix + file, files.get(file));
   };
   const tables = [...files.keys()].filter((file) => file.endsWith('.csv'));
   const all = [...files.values()].reduce((sum, bytes) => sum + bytes, 0);
@@ -68,8 +69,9 @@ function links(job, index, item) {
     one('PNG', 'png'),
     ...tables.flatMap((file) => {
       const address = `artifacts/${job}/${encodeURIComponent(file)}`;
-      const forExcel = link(`${file.slice(0, -4)} for Excel`, `${address}?for=excel`, file.replace(/csv$/, 'excel.csv'));
-      return [link(file, address, file, files.get(file)), forExcel];
+      const excelName = prefix + file.replace(/csv$/, 'excel.csv');
+      const forExcel = link(`${file.slice(0, -4)} for Excel`, `${address}?for=excel`, excelName);
+      return [link(file, address, prefix + file, files.get(file)), forExcel];
     }),
     link('All as ZIP', `jobs/${job}/results.zip`, `${title}.zip`, all),
   ];
