@@ -84,7 +84,7 @@ def answers():
             "indices": [index],
             "nodes": IDS,
             "tasks": [task(n) for n in range(1000)],
-            "progress": {"count": 1000, "done": 600, "running": 400, "nodes": shares},
+            "progress": {"count": 1000, "done": 600, "running": 400, "nodes": shares, "pixelsPerSecond": 2e5},
         },
     }
 
@@ -136,6 +136,7 @@ def test_the_pages_of_200_nodes_are_short_and_begin_with_trouble(page, start_nod
     names = page.locator(".job-nodes .name")
     expect_first(names, "vm150", "vm90", "vm30", "vm0")
     expect(page.locator(".jobtime .who").nth(1)).to_have_attribute("title", IDS[150])
+    expect(page.locator(".progress")).to_contain_text("Megapixels/s0.2")
     dead_row = page.get_by_role("img", name="vm150: 75 % with tasks. Node down from 51 s to 1 min")
     expect(dead_row.locator(".outage")).to_have_attribute("x", "85%")
     expect(page.locator(".jobtime .key").last).to_contain_text("Node down")

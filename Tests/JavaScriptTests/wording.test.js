@@ -7,7 +7,7 @@ import {
   amount, called, clock, duration, learn, named, range,
 } from '../../Sources/Node/Web/Resources/dom.js';
 import {
-  count, day, doing, hasMosaic, roughly, sentence, standing, stateName,
+  count, day, doing, hasMosaic, sentence, standing, stateName,
 } from '../../Sources/Node/Web/Resources/job-words.js';
 import { formulaLines, ruleTexts } from '../../Sources/Node/Web/Resources/recipe.js';
 
@@ -87,14 +87,10 @@ test('formulas are written as the form takes them', () => {
   deepEqual(formulaLines(), []);
 });
 
-test('a large number is written in words', () => {
-  deepEqual([12.3, 750_400, 1_230_000].map(roughly), ['12', '750 thousand', '1.2 million']);
-});
-
 test('the options of a job have the labels of the form', () => {
   const choices = { selections: [], periods: [{ name: 'date', title: 'day' }] };
   deepEqual(ruleTexts({ select: 'p10', each: 'date', margin: 1 }, choices), [
-    'One result per day', 'Compositing method: p10', 'Chunk margin: 1 pixel',
+    'One result per day', 'Compositing method: p10', 'Chunk margin in pixels: 1',
   ]);
   deepEqual(ruleTexts({ select: 'first', margin: 0 }, choices), []);
 });

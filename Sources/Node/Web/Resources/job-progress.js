@@ -1,7 +1,6 @@
 // How far a running job is, how fast it goes, and what each node does for it.
 import { h, fill, say, amount, range, duration, nodeName } from './dom.js';
 import { JobNodes } from './job-nodes.js';
-import { roughly } from './job-words.js';
 import { maxDetailed } from './node-list.js';
 
 /** A bar whose parts are the nodes' tasks: done in full colour, running in half. */
@@ -39,7 +38,8 @@ export class JobProgress {
   element = h('section', { class: 'stack progress', hidden: true, 'aria-label': 'Progress' });
 
   constructor() {
-    const boxes = ['Tasks done', 'Running', 'Queued', 'Pixels/s', 'Read rate', 'Time left'].map((name) => {
+    const names = ['Tasks done', 'Running', 'Queued', 'Megapixels/s', 'Read rate', 'Time left'];
+    const boxes = names.map((name) => {
       const value = h('dd', {}, '–');
       this.#figures.set(name, value);
       return h('div', {}, h('dt', {}, name), value);
@@ -58,7 +58,7 @@ export class JobProgress {
       'Tasks done': `${now.done} / ${now.count}`,
       Running: now.running,
       Queued: Math.max(0, rest),
-      'Pixels/s': now.pixelsPerSecond > 0 ? roughly(now.pixelsPerSecond) : '–',
+      'Megapixels/s': now.pixelsPerSecond > 0 ? Number((now.pixelsPerSecond / 1e6).toPrecision(3)) : '–',
       'Read rate': amount(now.bytesPerSecond, 'B/s'),
       'Time left': left,
     };

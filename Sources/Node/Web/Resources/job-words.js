@@ -54,10 +54,6 @@ export const hasMosaic = (now) => ['complete', 'partial'].includes(now.state);
 /** A number with its noun: `1 task`, `3 tasks`. */
 export const count = (number, noun) => `${number.toLocaleString()} ${noun}${number === 1 ? '' : 's'}`;
 
-/** A large number in words: `750 thousand`, `1.2 million`. */
-export const roughly = (number) =>
-  number.toLocaleString('en', { notation: 'compact', compactDisplay: 'long' });
-
 /** A reason as a sentence: nodes write theirs with a small letter, without a full stop, and with ids. */
 export function sentence(text) {
   const whole = named(text.trim().replaceAll('`', ''));

@@ -3,7 +3,6 @@
 import { ask } from './api.js';
 import { fill, h } from './dom.js';
 import { itemOf } from './downloads.js';
-import { count } from './job-words.js';
 
 /**
  * The lines `name = formula`.
@@ -29,7 +28,7 @@ export function ruleTexts({ margin, months, where, step, fill: gaps, each, selec
     where && `Observation filter: ${where}`,
     step && `Temporal resampling: ${titleIn(choices.periods, step)}`,
     gaps && `Gap filling: ${gaps}`,
-    margin && `Chunk margin: ${count(margin, 'pixel')}`,
+    margin && `Chunk margin in pixels: ${margin}`,
   ].filter(Boolean);
 }
 
