@@ -25,6 +25,12 @@ window.EventSource = class extends EventTarget {
   close() {}
 };
 """
+# Lists the elements that scroll, but neither take the focus nor contain anything that does.
+UNFOCUSABLE = """[...document.querySelectorAll('main *')]
+  .filter((box) => /auto|scroll/.test(getComputedStyle(box).overflow))
+  .filter((box) => box.scrollWidth > box.clientWidth || box.scrollHeight > box.clientHeight)
+  .filter((box) => ![box, ...box.querySelectorAll('*')].some((part) => part.tabIndex >= 0))
+  .map((box) => box.className)"""
 
 
 def member(n):
@@ -52,7 +58,8 @@ def task(n):
 def timeline_row(n):
     kind = "unfinished" if n == 150 else "rendered"
     bars = [{"kind": kind, "lane": lane, "begin": lane, "end": 40 + n % 20, "task": n} for lane in range(4)]
-    return {"node": IDS[n], "name": f"vm{n}", "slots": 4, "busy": 180, "bars": bars}
+    outages = [{"begin": 51, "end": 60}] if n == 150 else []
+    return {"node": IDS[n], "name": f"vm{n}", "slots": 4, "busy": 180, "bars": bars, "outages": outages}
 
 
 def answers():
@@ -77,7 +84,7 @@ def answers():
             "indices": [index],
             "nodes": IDS,
             "tasks": [task(n) for n in range(1000)],
-            "progress": {"count": 1000, "done": 600, "running": 400, "nodes": shares},
+            "progress": {"count": 1000, "done": 600, "running": 400, "nodes": shares, "pixelsPerSecond": 2e5},
         },
     }
 
@@ -108,7 +115,12 @@ def test_the_pages_of_200_nodes_are_short_and_begin_with_trouble(page, start_nod
     expect(page.locator(".lane .is-dead")).to_have_count(1)
     expect_first(page.locator(".room .name"), "vm199")
     assert height(page) < 2800
+    assert page.evaluate(UNFOCUSABLE) == []
     shoot(page, shots, "cluster")
+
+    # The node died at least 40 s ago, which is most of a minute.
+    page.get_by_label("Time shown").select_option("1 minute")
+    assert page.evaluate("parseFloat(document.querySelector('.lane .is-dead').style.width)") > 60
 
     for expected in ("vm199", "vm0"):
         page.get_by_role("button", name="Memory").click()
@@ -124,8 +136,13 @@ def test_the_pages_of_200_nodes_are_short_and_begin_with_trouble(page, start_nod
     names = page.locator(".job-nodes .name")
     expect_first(names, "vm150", "vm90", "vm30", "vm0")
     expect(page.locator(".jobtime .who").nth(1)).to_have_attribute("title", IDS[150])
+    expect(page.locator(".progress")).to_contain_text("Megapixels/s0.2")
+    dead_row = page.get_by_role("img", name="vm150: 75 % with tasks. Node down from 51 s to 1 min")
+    expect(dead_row.locator(".outage")).to_have_attribute("x", "85%")
+    expect(page.locator(".jobtime .key").last).to_contain_text("Node down")
     expect(page.locator(".scenes li").last).to_have_text("and 500 older scenes")
     assert height(page) < 2000
+    assert page.evaluate(UNFOCUSABLE) == []
     shoot(page, shots, "job")
 
     page.get_by_label("Order of the nodes").select_option("Most done")

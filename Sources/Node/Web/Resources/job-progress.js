@@ -38,7 +38,8 @@ export class JobProgress {
   element = h('section', { class: 'stack progress', hidden: true, 'aria-label': 'Progress' });
 
   constructor() {
-    const boxes = ['Tasks done', 'Running', 'Queued', 'Speed', 'Read rate', 'Time left'].map((name) => {
+    const names = ['Tasks done', 'Running', 'Queued', 'Megapixels/s', 'Read rate', 'Time left'];
+    const boxes = names.map((name) => {
       const value = h('dd', {}, '–');
       this.#figures.set(name, value);
       return h('div', {}, h('dt', {}, name), value);
@@ -57,7 +58,7 @@ export class JobProgress {
       'Tasks done': `${now.done} / ${now.count}`,
       Running: now.running,
       Queued: Math.max(0, rest),
-      Speed: amount(now.pixelsPerSecond, 'px/s'),
+      'Megapixels/s': now.pixelsPerSecond > 0 ? Number((now.pixelsPerSecond / 1e6).toPrecision(3)) : '–',
       'Read rate': amount(now.bytesPerSecond, 'B/s'),
       'Time left': left,
     };
