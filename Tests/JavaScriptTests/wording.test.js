@@ -9,7 +9,7 @@ import {
 import {
   count, day, doing, hasMosaic, sentence, standing, stateName,
 } from '../../Sources/Node/Web/Resources/job-words.js';
-import { formulaLines } from '../../Sources/Node/Web/Resources/recipe.js';
+import { formulaLines, ruleTexts } from '../../Sources/Node/Web/Resources/recipe.js';
 
 test('an amount has three digits and a prefix', () => {
   deepEqual([1234, 56_780_000, 999e9, 5e15].map((bytes) => amount(bytes, 'B')), [
@@ -85,4 +85,12 @@ test('complete and partial jobs have a mosaic', () => {
 test('formulas are written as the form takes them', () => {
   deepEqual(formulaLines([{ name: 'sr', formula: 'nir / red' }]), ['sr = nir / red']);
   deepEqual(formulaLines(), []);
+});
+
+test('the options of a job have the labels of the form', () => {
+  const choices = { selections: [], periods: [{ name: 'date', title: 'day' }] };
+  deepEqual(ruleTexts({ select: 'p10', each: 'date', margin: 1 }, choices), [
+    'One result per day', 'Compositing method: p10', 'Chunk margin in pixels: 1',
+  ]);
+  deepEqual(ruleTexts({ select: 'first', margin: 0 }, choices), []);
 });
