@@ -8,7 +8,7 @@ import urllib.request
 
 import pytest
 from cluster import until
-from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, estimate, shoot, skip_backdrop
+from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, at_rest, estimate, shoot, skip_backdrop
 from playwright.sync_api import expect
 
 # Both scenes cover this box.
@@ -84,7 +84,7 @@ def test_the_preview_follows_edits_and_outlasts_a_mistake(page, form, shots):
     expect(page.locator(".mistake")).to_have_count(0)
     with page.expect_request(f"**{FORM_BACKDROP}"):
         page.get_by_role("button", name="Zoom out").click()
-    click_in(page, image.bounding_box(), 0.5, 0.5)
+    click_in(page, at_rest(page.locator("path.area")), 0.5, 0.5)
     twice, ndvi = (
         float(page.locator(f".popup [data-index={name}]").get_attribute("data-value"))
         for name in ("twice", "ndvi")

@@ -43,6 +43,7 @@ class NewJob {
    * @type {import('./new-search.js').Answer | undefined}
    */
   #listed;
+  #listedArea = '';
   /** Whether the catalogues and the scenes on the nodes are known. */
   #isLoaded = false;
   #isClosed = false;
@@ -222,7 +223,9 @@ class NewJob {
       return;
     }
     const bounds = box ? boundsOf(box) : map.getBounds();
-    const own = this.#searchesNodes ? data.within(bounds) : [];
+    const near = data.within(bounds);
+    // Until there is an area, a view without scenes shows the dates of all scenes.
+    const own = !this.#searchesNodes ? [] : box || near.length ? near : data.scenes;
     this.dates.propose(own, this.questions.question.years);
     this.dates.showSearched(JSON.stringify(box), this.search.answer ? choices : [], own);
     const clear = own.filter(({ cloud = 0 }) => cloud <= Number(this.parts.cloud.value));
@@ -251,12 +254,14 @@ class NewJob {
   }
 
   /**
-   * Lists the scenes that were found. The former list stays during a search, so that the form does not jump.
+   * Lists the found scenes. The list stays during a new search of its area, so that the form does not jump.
    * @returns {boolean} whether the list has changed
    */
   #listScenes() {
     const { box } = this.place;
-    const answer = this.search.answer ?? (box && this.#isSearch ? this.#listed : undefined);
+    const isSameArea = this.#isSearch && JSON.stringify(box) === this.#listedArea;
+    this.#listedArea = JSON.stringify(box);
+    const answer = this.search.answer ?? (isSameArea ? this.#listed : undefined);
     this.parts.form.classList.toggle('outdated', !this.search.answer);
     this.parts.page.classList.toggle('not-found', Boolean(this.parts.findProblem.textContent));
     if (answer === this.#listed) return false;
