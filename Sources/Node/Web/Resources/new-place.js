@@ -41,6 +41,12 @@ const drawnLevels = 6;
 
 export class Place {
   /**
+   * The centre of the map after the last `zoomTo`, and the centre of what it showed beside the panels.
+   * @type {{ centre: any, target: any } | undefined}
+   */
+  #fitted;
+
+  /**
    * @param {Record<string, any>} parts of the page
    * @param {() => void} changed
    * @param {() => import('./point.js').PixelSource | undefined} pixels returns the layer that a click reads
@@ -68,7 +74,8 @@ export class Place {
     this.clip = new PolygonPicker(map, parts.clip, words.clip, () => this.#takeClip());
     /** @type {any[]} */
     this.tools = [box, this.zones.drawing, this.clip.drawing];
-    for (const tool of this.tools) tool.button.addEventListener('click', () => this.#prepare(tool), true);
+    for (const tool of this.tools)
+      tool.button.addEventListener('click', this.#prepare.bind(this, tool), true);
     parts.clip.draw.addEventListener('click', changed);
     parts.view.addEventListener('click', () => this.#takeView());
     parts.clear.addEventListener('click', () => this.area.set(null));
@@ -104,6 +111,7 @@ export class Place {
   zoomTo(bounds) {
     const { topLeft, bottomRight } = this.#covered(innerWidth > 720 ? 150 : 24);
     this.map.fitBounds(bounds, { paddingTopLeft: topLeft, paddingBottomRight: bottomRight, animate: false });
+    this.#fitted = { centre: this.map.getCenter(), target: bounds.getCenter() };
   }
 
   /**
@@ -129,8 +137,13 @@ export class Place {
   /**
    * Clears the map for a tool whose button is being pressed.
    * @param {object} tool
+   * @param {MouseEvent} click
    */
-  #prepare(tool) {
+  #prepare(tool, click) {
+    // The keyboard draws at the centre of the map, which should start on what the map has zoomed to.
+    if (click.detail === 0 && this.#fitted?.centre.equals(this.map.getCenter())) {
+      this.map.panTo(this.#fitted.target, { animate: false });
+    }
     this.map.closePopup();
     this.data.element.open = false;
     for (const other of this.tools) if (other !== tool && other.isOn) other.turn(false);
