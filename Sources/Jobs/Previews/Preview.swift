@@ -92,8 +92,11 @@ package struct Preview: Sendable {
     /// Computes the chosen output in the view, and draws it.
     package mutating func render() throws -> (raster: PreviewRaster, png: [UInt8]) {
         var whole = job
-        // The outputs of a function come together, and formulas over time decide the periods together.
-        let isSeparable = !job.hasFunction && !(job.isSeries && job.hasTimeFormulas)
+        // Other outputs are left out where that changes nothing. A medoid depends on the bands of all
+        // outputs, and formulas over time decide the periods of a series together.
+        let isSeparable =
+            (request.select.pick == .first || [.median, .mean].contains(request.select))
+            && !job.hasFunction && !(job.isSeries && job.hasTimeFormulas)
         if isSeparable { whole.layers = [job.layers[choice.layer]] }
         let (plan, window) = try visiblePlan(of: whole)
         dates = plan.dates

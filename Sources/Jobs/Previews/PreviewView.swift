@@ -50,7 +50,11 @@ package struct PreviewView: Decodable, Sendable {
         period = try keys.decodeIfPresent(String.self, forKey: .period)
         isCoarse = try keys.decodeIfPresent(Bool.self, forKey: .coarse) ?? false
         range = try numbers(.range, "low", "high").map { ValueRange(low: $0[0], high: $0[1]) }
-        colormap = try keys.decodeIfPresent(Colormap.self, forKey: .colormap)
+        colormap = try keys.decodeIfPresent(String.self, forKey: .colormap).map { name in
+            if let known = Colormap(rawValue: name) { return known }
+            let names = Colormap.allCases.map(\.rawValue).joined(separator: ", ")
+            throw RequestError("unknown colour map \(RequestError.quoted(name)); use one of \(names)")
+        }
         wantsValues = try keys.decodeIfPresent(Bool.self, forKey: .values) ?? false
         point = try numbers(.point, "longitude", "latitude")
         session = try keys.decodeIfPresent(String.self, forKey: .session)

@@ -21,7 +21,9 @@ struct ViewFrame: Sendable {
         // A grid that extends beyond the globe has no bounding box in degrees.
         let whole = (try? Area(covering: grid.bounds, in: grid.crs))?.wrapped ?? .world
         guard let area = whole.overlap(with: view.area ?? whole) else { throw PreviewRefusal.outside }
-        self.area = area
+        // An image for a web map ends where Web Mercator does.
+        let mapped = Area(west: -180, south: -85.05, east: 180, north: 85.05)
+        self.area = view.wantsValues ? area : area.overlap(with: mapped) ?? area
         window = try view.area == nil ? grid.window : Self.window(of: area, on: grid)
         guard !window.isEmpty else { throw PreviewRefusal.outside }
 
@@ -43,7 +45,8 @@ struct ViewFrame: Sendable {
     }
 
     private static func window(of area: Area, on grid: Grid) throws -> PixelWindow {
-        let bounds = try area.bounds(in: grid.crs)
+        // A view may reach beyond the domain of the CRS, such as the disk of a geostationary satellite.
+        guard let bounds = try? area.bounds(in: grid.crs) else { return grid.window }
         // The longitudes of a grid may run past 180°.
         let shifts: [Double] = try CoordinateSystem(grid.crs).isGeographic ? [0, 360, -360] : [0]
         let windows = shifts.map { grid.windowCovering(bounds.shifted(by: $0)).intersection(grid.window) }
