@@ -43,6 +43,7 @@ Requires-Dist: odc-stac >=0.4 ; extra == "xarray"
 Requires-Dist: pystac >=1.12 ; extra == "xarray"
 Requires-Dist: rioxarray ; extra == "xarray"
 Requires-Dist: pandas ; extra == "xarray"
+Requires-Dist: pyyaml ; extra == "xarray"
 Requires-Dist: cloudpickle >=3 ; extra == "xarray"
 Description-Content-Type: text/markdown
 

@@ -2,7 +2,7 @@
 
 `run` creates a mosaic on this machine, and `Client` submits jobs to a cluster. Both give you a `Mosaic`,
 which you can open as an xarray Dataset. The keyword arguments match the command-line options, which
-`arbutus run --help` explains.
+`arbutus run --help` explains. `preview` shows a request as an image before you run it.
 
     import arbutus_eo as ab
 
@@ -19,6 +19,7 @@ from ._inspect import Description, inspect
 from ._local import chunk, run
 from ._models import save_model
 from ._mosaic import Mosaic
+from ._preview import preview
 
 __all__ = [
     "ArbutusError",
@@ -29,6 +30,7 @@ __all__ = [
     "chunk",
     "inspect",
     "plan",
+    "preview",
     "run",
     "save_model",
     "search",

@@ -5,12 +5,14 @@ import json
 import os
 import ssl
 import sys
+import threading
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
 import warnings
+from collections.abc import Iterable
 from contextlib import suppress
 from importlib.metadata import version
 from typing import TYPE_CHECKING, Any
@@ -23,11 +25,12 @@ from ._mosaic import Mosaic
 from ._options import Names, Options
 from ._program import answer as program_answer
 from ._progress import Progress
-from ._request import Scenes, dumps, fields
+from ._request import Scenes, dumps, fields, view_fields
 from ._shapes import packed
 
 if TYPE_CHECKING:
     import pandas
+    import xarray
     from typing_extensions import Unpack
 
 
@@ -54,6 +57,7 @@ class Client:
         self.nodes = [(node if "://" in node else f"http://{node}").rstrip("/") for node in named]
         self.token = token or os.environ.get("ARBUTUS_TOKEN") or None
         self.patience = patience
+        self._session = uuid.uuid4().hex
         trust = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=_authority()))
         # Nodes are asked directly, as the program does it: a proxy leads to the internet.
         self._open = urllib.request.build_opener(urllib.request.ProxyHandler({}), trust).open
@@ -97,6 +101,12 @@ class Client:
 
         If a node fails, the request is sent to the next node, and the failed node is tried last in future.
         """
+        return self._send(path, body, method, timeout, refusals=(400, 404))
+
+    def _send(
+        self, path: str, body: object, method: str | None, timeout: float, refusals: tuple[int, ...]
+    ) -> bytes:
+        """Sends a request. After a status in `refusals`, the remaining nodes are tried only once."""
         end, pause, reasons = time.monotonic() + self.patience, 0.1, dict[str, str]()
         data = body if body is None or isinstance(body, bytes) else dumps(body).encode()
         kind = "octet-stream" if isinstance(body, bytes) else "json"
@@ -111,9 +121,9 @@ class Client:
                 except urllib.error.HTTPError as error:
                     reasons[node] = _reason(error)
                     # Another node may know a job that is new to this one, or a request that is.
-                    if error.code == 507 or (error.code < 500 and error.code not in (400, 404)):
+                    if error.code == 507 or (error.code < 500 and error.code not in refusals):
                         raise ArbutusError(reasons[node]) from None
-                    if error.code < 500 and not refusal:
+                    if error.code in refusals and not refusal:
                         refusal = reasons[node] + (self._other_versions() if error.code == 400 else "")
                 except (OSError, http.client.HTTPException) as error:
                     reasons[node] = f"{node} does not answer: {getattr(error, 'reason', error)}"
@@ -148,7 +158,50 @@ class Client:
         Raises:
             ArbutusError: The request is invalid, or no node accepted the job.
         """
+        request = self._inputs(fields(scenes, {"index": index, **options}))
+        # The client chooses the id, so that a request that is repeated is the same job.
+        job = uuid.uuid4().hex
+        self.ask("/processes/mosaic/execution", {"inputs": request, "jobID": job})
+        return Job(self, job)
+
+    def preview(
+        self,
+        scenes: Scenes = (),
+        *,
+        index: Names | None = None,
+        view: str | Iterable[float] | None = None,
+        size: int | tuple[int, int] = 1024,
+        output: str | None = None,
+        period: str | None = None,
+        **options: Unpack[Options],
+    ) -> xarray.DataArray:
+        """Computes one output of a request at screen resolution on a node, without creating a job.
+
+        The scenes and options are the same as for `submit`. The other arguments and the result are the same
+        as for the function `preview`.
+
+        Raises:
+            ArbutusError: The request is invalid, a scene cannot be read, or the view is empty or too large.
+        """
+        from ._preview_array import preview_array
+
         request = fields(scenes, {"index": index, **options})
+        return preview_array(self._preview(request, view_fields(view, size, output, period)))
+
+    def _preview(self, request: dict[str, Any], view: dict[str, Any]) -> dict[str, Any]:
+        """Returns a node's response with the values of a preview."""
+        # A thread's next preview cancels one that was interrupted, but not those of other threads.
+        session = f"{self._session}-{os.getpid():x}-{threading.get_ident():x}"
+        inputs = self._inputs(request, view.get("bbox"))
+        body = {"inputs": inputs, "view": view | {"values": True, "session": session}}
+        content = self._send("/processes/mosaic/preview", body, None, 900, refusals=(400, 404, 500, 502))
+        answer = dict(json.loads(content))
+        for text in answer["warnings"]:
+            warnings.warn(text, stacklevel=3)
+        return answer
+
+    def _inputs(self, request: dict[str, Any], view: list[float] | None = None) -> dict[str, Any]:
+        """Prepares a request for the nodes, which cannot read the files and objects of this process."""
         if any(hasattr(one, "isel") for one in [*request["scenes"], *request.get("layers", {}).values()]):
             raise ArbutusError(
                 "cannot submit in-memory arrays to a cluster; "
@@ -175,12 +228,11 @@ class Client:
         if "function" in request:
             embed(request)
             inputs = {name: value for name, value in request.items() if not name.startswith("function")}
+            if view and "search" in inputs and not inputs.keys() & {"bbox", "clip", "like"}:
+                inputs["bbox"] = view
             sample = self.read("/processes/mosaic/sample", {"inputs": inputs}, timeout=900)
             request["function_probe"] = probed(request, sample)
-        # The client chooses the id, so that a request that is repeated is the same job.
-        job = uuid.uuid4().hex
-        self.ask("/processes/mosaic/execution", {"inputs": request, "jobID": job})
-        return Job(self, job)
+        return request
 
     def _shapes(self, name: str, path: str, request: dict[str, Any]) -> dict[str, str]:
         """Returns the request fields that replace a local vector file. A node converts it to GeoJSON."""
@@ -202,7 +254,7 @@ class Client:
                 raise ArbutusError(str(error).replace("the file", path, 1)) from None
             return {name: os.path.abspath(path)}  # the nodes may find the file on their own disks
         for warning in answer["warnings"]:
-            warnings.warn(warning, stacklevel=3)
+            warnings.warn(warning, stacklevel=4)
         if "notes" in answer:  # only an answer about fields has notes
             print(*answer["notes"], sep="\n", file=sys.stderr)
             for key in choices:

@@ -42,7 +42,7 @@ def write_cube(data: Any, folder: Path) -> str:
                 f"ignoring the attributes scale_factor and add_offset of {name}, because its values look "
                 "scaled already; if they are not, apply the scale and offset yourself. "
                 "Delete the attributes to silence this warning",
-                stacklevel=5,
+                stacklevel=6,
             )
         _write(
             folder / name.replace("/", "_").lstrip("."),

@@ -16,7 +16,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from ._errors import ArbutusError
+from ._errors import ArbutusError, missing_package
 from ._function_chunks import receive, send
 from ._function_probe import is_library
 
@@ -59,10 +59,8 @@ def _pickled(function: Any) -> bytes:
     """Pickles a function together with the user's own modules, which no other process can import."""
     try:
         import cloudpickle
-    except ImportError:
-        raise ImportError(
-            "the package cloudpickle is missing; run pip install 'arbutus_eo[xarray]'"
-        ) from None
+    except ImportError as error:
+        raise missing_package(error) from None
     registered = cloudpickle.list_registry_pickle_by_value()
     modules = [
         module
@@ -124,7 +122,7 @@ def probed(request: dict[str, Any], sample: bytes) -> dict[str, Any]:
     if failure := answer.get("failure"):
         raise ArbutusError(f"the function failed: {failure['summary']}\n{failure['traceback']}".strip())
     for text in answer["warnings"]:
-        warnings.warn(text.replace("`", ""), stacklevel=3)
+        warnings.warn(text.replace("`", ""), stacklevel=4)
     return dict(answer["description"])
 
 

@@ -1,4 +1,4 @@
-"""Builds the colour bars and the grid description that a notebook shows with a mosaic."""
+"""Builds the colour bars and the grid description that a notebook shows with a mosaic or a preview."""
 
 from __future__ import annotations
 
@@ -11,12 +11,30 @@ from typing import Any
 def colour_bar(style: str) -> str:
     """Returns the legend of a QGIS style as HTML, or an empty string for true colour."""
     if classes := re.findall(r'<paletteEntry .*label="([^"<]*)" color="(#\w+)"', style):
-        return "".join(f'<div><span style="color:{colour}">■</span> {name}</div>' for name, colour in classes)
+        return _class_list(classes)
     stops = [(float(at), colour) for at, colour in re.findall(r'value="(\S+)" .*color="(#\w+)"', style)]
     if len(stops) < 2:
         return ""
     low, high = stops[0][0], stops[-1][0]
     ramp = ",".join(f"{colour} {100 * (at - low) / (high - low):.1f}%" for at, colour in stops)
+    return _gradient(ramp, low, high)
+
+
+def legend_html(legend: Mapping[str, Any]) -> str:
+    """Returns a legend of the HTTP API as HTML, or an empty string for true colour."""
+    if classes := legend.get("classes"):
+        return _class_list(
+            [(escape(f"{one['value']} {one.get('name') or ''}"), escape(one["colour"])) for one in classes]
+        )
+    ramp = escape(",".join(legend["colours"]))
+    return _gradient(ramp, legend["low"], legend["high"]) if ramp else ""
+
+
+def _class_list(classes: list[tuple[str, str]]) -> str:
+    return "".join(f'<div><span style="color:{colour}">■</span> {name}</div>' for name, colour in classes)
+
+
+def _gradient(ramp: str, low: float, high: float) -> str:
     values = "".join(f"<span>{value:.4g}</span>" for value in (low, (low + high) / 2, high))
     return (
         f'<div role="img" aria-label="Colour bar from {low:.4g} to {high:.4g}" '

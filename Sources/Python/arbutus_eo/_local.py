@@ -137,20 +137,26 @@ def written(scenes: Scenes, options: Mapping[str, Any]) -> Iterator[str]:
     """Yields a request as JSON. STAC items, arrays, models and grids are written to temporary files."""
     request = fields(scenes, options)
     with TemporaryDirectory(prefix="arbutus-") as folder:
+        write_arrays(request, folder)
         for number, scene in enumerate(request["scenes"]):
-            if hasattr(scene, "isel"):
-                request["scenes"][number] = write_cube(scene, Path(folder, f"array{number}.zarr"))
-            elif not isinstance(scene, str):
+            if not isinstance(scene, str):
                 request["scenes"][number] = f"{folder}/item-{number}.json"
                 Path(request["scenes"][number]).write_text(dumps(scene), encoding="utf-8")
-        for number, (name, layer) in enumerate(request.get("layers", {}).items()):
-            if not isinstance(layer, str):
-                request["layers"][name] = write_cube(layer, Path(folder, f"layer{number}.zarr"))
         for number, (name, model) in enumerate(request.get("models", {}).items()):
             if isinstance(model, bytes):
                 request["models"][name] = f"{folder}/model{number}.onnx"
                 Path(request["models"][name]).write_bytes(model)
-        if not isinstance(request.get("like", ""), str):
-            Path(folder, "like.vrt").write_text(empty_raster(request["like"]), encoding="utf-8")
-            request["like"] = f"{folder}/like.vrt"
         yield dumps(request)
+
+
+def write_arrays(request: dict[str, Any], folder: str) -> None:
+    """Replaces the arrays and the grid object of a request with files in a folder."""
+    for number, scene in enumerate(request["scenes"]):
+        if hasattr(scene, "isel"):
+            request["scenes"][number] = write_cube(scene, Path(folder, f"array{number}.zarr"))
+    for number, (name, layer) in enumerate(request.get("layers", {}).items()):
+        if not isinstance(layer, str):
+            request["layers"][name] = write_cube(layer, Path(folder, f"layer{number}.zarr"))
+    if not isinstance(request.get("like", ""), str):
+        Path(folder, "like.vrt").write_text(empty_raster(request["like"]), encoding="utf-8")
+        request["like"] = f"{folder}/like.vrt"

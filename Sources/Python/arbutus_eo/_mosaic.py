@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 from ._arrays import dataset
-from ._errors import ArbutusError
+from ._errors import ArbutusError, missing_package
 from ._grids import aligned
 from ._kept import KeptFiles
 from ._legend import colour_bar, grid_words
@@ -126,9 +126,7 @@ class Mosaic:
             import odc.stac  # noqa: F401
             import rasterio
         except ImportError as error:
-            raise ImportError(
-                f"the package {error.name} is missing; run pip install 'arbutus_eo[xarray]'"
-            ) from None
+            raise missing_package(error) from None
         options, rasters = self._options(), self._files("image")
         if not rasters:
             raise ArbutusError(

@@ -35,13 +35,13 @@ def program() -> str:
     return found
 
 
-def _environment() -> dict[str, str]:
+def environment() -> dict[str, str]:
     # The data of this Python's GDAL and PROJ, as conda names them, may be too new for those of the program.
     foreign = [name for name in _DATA if os.environ.get(name, "").startswith(sys.prefix + os.sep)]
     return {name: value for name, value in os.environ.items() if name not in foreign}
 
 
-def _failure(lines: list[str], code: int) -> ArbutusError:
+def failure(lines: list[str], code: int) -> ArbutusError:
     reason = "\n".join(line.rstrip().removeprefix("arbutus: ") for line in lines)
     return ArbutusError(
         reason.replace("cannot read request from stdin: ", "") or f"arbutus exited with code {code}"
@@ -50,10 +50,10 @@ def _failure(lines: list[str], code: int) -> ArbutusError:
 
 def answer(*words: str, text: str = "", variables: Mapping[str, str] | None = None) -> Any:
     """Runs a command of the program and returns its parsed JSON output."""
-    command, own = [program(), *words, "--json"], {**_environment(), **(variables or {})}
+    command, own = [program(), *words, "--json"], {**environment(), **(variables or {})}
     done = subprocess.run(command, input=text, capture_output=True, encoding="utf-8", env=own)
     if done.returncode not in (0, 3):
-        raise _failure(done.stderr.splitlines(), done.returncode)
+        raise failure(done.stderr.splitlines(), done.returncode)
     for line in done.stderr.splitlines():
         if done.returncode == 3 or line.startswith("arbutus: warning: "):
             warnings.warn(line.removeprefix("arbutus: ").removeprefix("warning: "), stacklevel=3)
@@ -66,7 +66,7 @@ def call(
     """Runs a command of the program with `text` as its input, and shows its progress and warnings."""
     bar, doubts = Progress(progress), list[str]()
     with TemporaryFile("w+", encoding="utf-8") as said:
-        command, own = [program(), *words, "--json-lines"], {**_environment(), **(variables or {})}
+        command, own = [program(), *words, "--json-lines"], {**environment(), **(variables or {})}
         child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=own)
         assert child.stdin and child.stdout
         try:
@@ -88,7 +88,7 @@ def call(
             child.stdout.close()
         if code not in (0, 3):
             said.seek(0)
-            raise _failure([*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()], code)
+            raise failure([*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()], code)
         said.seek(0)
         for line in said:
             if line.startswith("function: "):

@@ -79,6 +79,15 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
     return searched | request
 
 
+def view_fields(
+    view: str | Iterable[float] | None, size: int | tuple[int, int], output: str | None, period: str | None
+) -> dict[str, Any]:
+    """Returns the view of a preview in the form of the HTTP API."""
+    width, height = size if isinstance(size, Iterable) else (size, size)
+    names = {key: str(name) for key, name in (("output", output), ("period", period)) if name is not None}
+    return {"width": width, "height": height, **names, **({} if view is None else {"bbox": _numbers(view)})}
+
+
 def _searched(scenes: Any, request: dict[str, Any]) -> dict[str, Any]:
     """Returns request fields that keep search results tied to their catalogue, which signs their URLs."""
     if "item" not in getattr(scenes, "columns", ()) or "request" not in scenes.attrs:
