@@ -78,6 +78,17 @@ class Server:
                     self.counts["bytes"] += file.tell() - first
 
 
+def certificates(folder):
+    """Writes a certificate for `FileServer` and a bundle that trusts it, and returns both paths."""
+    own, trusted = folder / "own.pem", folder / "trusted.pem"
+    order = "openssl req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=bench"
+    order += " -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE"
+    own.write_bytes(subprocess.run(order.split(), capture_output=True, check=True).stdout)
+    # Clients pay for the system's authorities, as with a real server.
+    trusted.write_text(pathlib.Path(ssl.get_default_verify_paths().cafile).read_text() + own.read_text())
+    return own, trusted
+
+
 class FileServer:
     """The same in a process of its own, as long as the `with` lasts."""
 

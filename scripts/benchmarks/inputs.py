@@ -26,6 +26,7 @@ PACKAGES = [
     "distributed",
     "imagecodecs==2026.3.6",
     "rio-cogeo==7.0.4",
+    "rio-tiler==9.4.12",
     "rioxarray",
     "netCDF4==1.7.6",
     "scikit-learn==1.9.1",

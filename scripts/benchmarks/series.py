@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import json
 import random
-import ssl
 import statistics
 import subprocess
 import tempfile
@@ -13,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster import is_complete
-from files import FileServer
+from files import FileServer, certificates
 from inputs import PEERS, Inputs
 from measuring import Figures, Verdicts, contest, touch_memory
 from nodes import Cluster
@@ -215,12 +214,7 @@ class SeriesBench:
     ) -> tuple[Figures, Figures]:
         """Us and async-geotiff, over HTTPS from a server that answers after 80 ms."""
         stack, items = self.inputs.stack(73), self.scratch / "far.json"
-        own, trusted = self.scratch / "own.pem", self.scratch / "trusted.pem"
-        order = "openssl req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=bench"
-        order += " -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE"
-        own.write_bytes(subprocess.run(order.split(), capture_output=True, check=True).stdout)
-        # Both pay for the system's authorities, as with a real server.
-        trusted.write_text(Path(ssl.get_default_verify_paths().cafile).read_text() + own.read_text())
+        own, trusted = certificates(self.scratch)
         before = ("env", f"SSL_CERT_FILE={trusted}")
 
         def remote(folder: Path) -> Command:
