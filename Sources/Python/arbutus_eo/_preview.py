@@ -46,7 +46,7 @@ def preview(
         view: The bounding box to show, as (west, south, east, north) in degrees (default: the whole area).
             Unlike `bbox`, it does not change the job's area or pixel grid.
         size: The size of the screen in pixels, as one number or as (width, height), up to 2048. The job's
-            pixel grid is coarsened by a power of two to suit it.
+            pixel grid is coarsened by a power of two, so the array has only roughly this size.
         output: The output to show (default: the first). `attrs["outputs"]` lists the names.
         period: The period of a time series to show (default: the last). `attrs["periods"]` lists the names.
         memory: The memory limit, such as `"8GB"` or `"60%"`.
