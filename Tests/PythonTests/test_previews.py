@@ -1,0 +1,292 @@
+"""Previews on a node: their equality with jobs, their labels, caches, errors and permissions."""
+
+import random
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import arbutus_eo as ab
+import numpy as np
+import pytest
+import rasterio
+import series
+import shapely
+from administration import ADMIN, succeed, token_options
+from cluster import PATIENCE, Cluster
+from cube_case import cube
+from function_jobs import HAS_SANDBOX, METHODS, PYTHON, install_python
+from harness import WORK
+from previews import assert_part_of, pixels, post, shown
+from rasterio.transform import from_origin
+from rasterio.warp import transform, transform_bounds
+from server_case import Ask, Server
+from small_jobs import LEFT, TOP, granule, write
+
+DAYS = ["2024-05-03", "2024-05-18", "2024-06-07", "2024-08-11", "2024-08-26"]
+# The scenes are wider than a task, so that views cross the border between two tasks.
+SHAPE = 48, 560
+NDVI = {"scenes": [WORK / "scenes"], "indices": ["ndvi"], "select": "median"}
+PART = (15.01, 46.950, 15.02, 46.952)
+CLIP = shapely.Polygon([(15.003, 46.9531), (15.071, 46.9533), (15.066, 46.9496), (15.008, 46.9499)])
+REQUESTS = {
+    "first": {},
+    "median": {"select": "median", "index": ["ndwi", "evi"], "output": "evi"},
+    "best pixel": {"select": "max:ndvi", "index": "green"},
+    "medoid": {"select": "medoid", "index": ["red", "nir"]},
+    "geomedian": {"select": "geomedian", "index": ["ndvi", "green"]},
+    "mask with a buffer": {"select": "mean", "mask_buffer": 40},
+    "another CRS": {"crs": 3035, "resampling": "bilinear", "select": "mean"},
+    "degrees": {"crs": 4326},
+    "larger pixels": {"resolution": 30},
+    "clip": {"clip": CLIP},
+    "change": {"expression": "d = median(ndvi[2024-08]) - median(ndvi[2024-05])"},
+    "day of the peak": {"expression": "d = earliest(season_day where ndvi == max(ndvi))"},
+    "filled steps": {"expression": "s = max(moving(ndvi, 2))", "step": "month", "fill": "linear:100"},
+    "period": {"each": "month", "select": "mean", "period": "2024-05"},
+    "filled period": {"each": "month", "fill": "linear:100", "period": "2024-07"},
+    "period with a reference": {"each": "month", "expression": "a = mean(ndvi) - mean(ndvi[2024-05])"},
+    "layer": {"layer": {"height": "height.tif"}, "expression": "h = max(ndvi) * height"},
+    "true colour": {"index": "truecolor"},
+    "cube": {"scenes": "cube.nc", "expression": "s = sum(v)"},
+}
+
+
+@pytest.fixture(scope="module")
+def lab(work_folder):
+    """A client of a private node. Every second scene lies further east, so that the footprints differ."""
+    draw = np.random.default_rng(110)
+    for number, day in enumerate(DAYS):
+        bands = {name: draw.integers(1100, 5000, SHAPE) for name in ("B02", "B03", "B04", "B08")}
+        classes = np.where(draw.random(np.array(SHAPE) // 2) < 0.05, 9, 4)
+        granule(day.replace("-", ""), classes, at=(LEFT + number % 2 * 600, TOP), **bands)
+    write("height.tif", draw.random((20, 250), "float32"), pixel=25)
+    cube(rows=20, columns=30).isel(lat=slice(None, None, -1)).to_netcdf("cube.nc")
+    (WORK / "methods.py").write_text(METHODS)
+    install_python()
+    options = [*token_options(WORK / "token"), *(PYTHON if HAS_SANDBOX else ())]
+    with Cluster(WORK / "nodes", 1, WORK, options=options) as nodes:
+        yield ab.Client(nodes.address(0), token=ADMIN)
+
+
+def user(lab, *words):
+    return ab.Client(lab.nodes[0], token=succeed("token", "new", *words, node=lab.nodes[0]))
+
+
+def raster_of(job, preview):
+    name = f"{preview.name}_{preview.period.item()}" if "period" in preview.coords else preview.name
+    job.wait(progress=False)
+    return rasterio.MemoryFile(job.client.read(f"/artifacts/{job.id}/{name}.tif"))
+
+
+def compare(lab, seed, scenes="scenes", output=None, period=None, windows=2, **request):
+    """Compares the whole area and some random windows with the job."""
+    draw, job = random.Random(seed), lab.submit(scenes, png=False, **request)
+    whole = lab.preview(scenes, output=output, period=period, **request)
+    with raster_of(job, whole) as file, file.open() as raster:
+        assert (whole.approximate, whole.shape[-2:]) == ([], raster.shape)
+        assert_part_of(whole, raster)
+        for _ in range(windows):
+            row, column = draw.choice(np.argwhere(raster.read_masks(1)).tolist())
+            rows, columns = (
+                (at - draw.uniform(0, size / 3), at + draw.uniform(1, size / 3))
+                for at, size in zip((row, column), raster.shape)
+            )
+            corners = (*raster.transform * (columns[0], rows[1]), *raster.transform * (columns[1], rows[0]))
+            view = transform_bounds(raster.crs, 4326, *corners)
+            part = lab.preview(scenes, view=view, output=output, period=period, **request)
+            assert part.approximate == [] and part.size < whole.size, view
+            assert part.odc.geobox.extent.geom.contains(shapely.Point(raster.xy(row, column))), view
+            assert_part_of(part, raster)
+    return whole
+
+
+@pytest.mark.parametrize("name", REQUESTS)
+def test_a_window_at_full_resolution_equals_the_job(lab, name):
+    compare(lab, name, **REQUESTS[name])
+
+
+def test_a_model_equals_the_job(lab):
+    from sklearn.tree import DecisionTreeClassifier
+
+    tree = DecisionTreeClassifier(random_state=0).fit([[-0.2], [0], [0.2]], ["water", "<soil>", "crop"])
+    ab.save_model(tree, "tree.onnx", features=["level"])
+    whole = compare(lab, 1, model={"cover": "tree.onnx"}, expression="c = cover(median(ndvi))")
+    assert "&lt;soil&gt;" in whole._repr_html_()
+
+
+@pytest.mark.skipif(not HAS_SANDBOX, reason="this system allows no user namespaces")
+def test_a_function_with_a_margin_equals_the_job_and_needs_permission(lab, monkeypatch):
+    monkeypatch.setattr("sys.executable", str(PYTHON[1]))
+    request = {"index": "rain = nir", "each": "month", "function": "methods.py:blur", "margin": 2}
+    compare(user(lab, "trusted", "--functions"), 2, windows=1, **request)
+    with pytest.raises(ab.ArbutusError, match="--functions"):
+        lab.preview("scenes", **request)
+
+
+def test_the_result_of_a_job_is_an_input(lab):
+    base = lab.submit("scenes", select="median")
+    base.wait(progress=False)
+    compare(lab, 3, layer={"base": base}, expression="anomaly = max(ndvi) - base")
+    compare(lab, 4, base, expression="twice = 2 * ndvi")
+    with pytest.raises(ab.ArbutusError, match=r"use Client\.preview"):
+        ab.preview(base)
+
+
+def test_area_statistics_are_exact_only_for_the_whole_area(lab):
+    formula = "z = (median(ndvi) - area_mean(median(ndvi))) / area_std(median(ndvi))"
+    compare(lab, 5, windows=0, expression=formula)
+    part = lab.preview("scenes", expression=formula, view=PART)
+    assert part.coarsening == 1 and "statistics" in " ".join(part.approximate)
+
+
+def test_a_coarser_image_is_labelled_and_on_the_grid_of_the_job(lab):
+    small = lab.preview("scenes", select="median", size=(155, 12))
+    assert (small.coarsening, small.dates) == (4, DAYS)
+    assert small.odc.geobox.transform[:6] == (40, 0, LEFT, 0, -40, TOP)
+    assert small.approximate[0] in repr(small) and "Approximate" in small._repr_html_()
+    assert shown(lab, NDVI, coarse=True, width=640)["approximate"]
+
+
+def test_a_point_has_the_value_of_its_pixel_and_of_each_scene(lab):
+    pixel = lab.preview("scenes", select="median")[17, 530]
+    place = np.ravel(transform(32633, 4326, [pixel.x], [pixel.y])).tolist()
+    point = shown(lab, NDVI, point=place)["point"]
+    assert np.float32(point["mosaics"][0]["value"]) == pixel.item()
+    assert [scene["date"][:10] for scene in point["scenes"]] == DAYS
+    values = [scene["values"][0].get("value", np.nan) for scene in point["scenes"]]
+    assert np.nanmedian(values) == pytest.approx(pixel.item(), abs=1e-6)
+    months = shown(lab, NDVI | {"each": "month"}, point=place)["point"]["mosaics"]
+    assert [month["period"] for month in months] == ["2024-05", "2024-06", "2024-08"]
+    assert months[1]["value"] == pytest.approx(values[2])
+
+
+def test_a_stretch_changes_the_image_and_no_job_is_listed(lab):
+    before = len(lab.jobs())
+    plain, stretched = shown(lab, NDVI), shown(lab, NDVI, range=[0, 0.25], colormap="viridis")
+    assert [stretched["legend"][key] for key in ("low", "high", "colormap")] == [0, 0.25, "viridis"]
+    assert (pixels(plain) != pixels(stretched)).any()
+    assert len(lab.jobs()) == before
+
+
+@pytest.mark.parametrize(
+    ("inputs", "view", "status", "text"),
+    [
+        ({"indices": ["x = nir + * red"]}, {}, 400, "at character"),
+        ({"indices": ["x = nirr"]}, {}, 400, "nirr"),
+        ({"fields": shapely.to_geojson(CLIP)}, {}, 400, "table"),
+        ({}, {"output": "evi"}, 400, "evi"),
+        ({"each": "month"}, {"period": "1999-01"}, 400, "1999-01"),
+        ({}, {"width": 0}, 400, "1 to 2048"),
+        ({}, {"height": 2049}, 400, "1 to 2048"),
+        ({}, {"bbox": [15, 47, 16]}, 400, "bbox"),
+        ({}, {"bbox": [15, 47, 16, 46]}, 400, "south is not below north"),
+        ({}, {"range": [1, 1]}, 400, "range"),
+        ({}, {"colormap": "plaid"}, 400, "colormap"),
+        ({}, {"session": "s" * 65}, 400, "session"),
+        ({}, {"point": [15]}, 400, "point"),
+        ({}, {"bbox": [16, 40, 17, 41]}, 404, ""),
+        ({}, {"point": [16, 40]}, 404, ""),
+    ],
+)
+def test_a_mistake_is_explained(lab, inputs, view, status, text):
+    found, problem = post(lab, NDVI | inputs, **view)
+    assert found == status and text in problem["detail"], problem
+
+
+def test_a_preview_needs_the_right_to_submit(lab):
+    reader = user(lab, "reader", "--role", "read")
+    assert post(reader, NDVI)[0] == 403
+    reader.token = None
+    assert post(reader, NDVI)[0] == 401
+    assert post(user(lab, "submitter", "--role", "submit"), NDVI)[0] == 200
+
+
+def test_files_outside_the_scene_roots_are_refused(lab, tmp_path):
+    outside = write(tmp_path / "rain_2024-07-01.tif", np.ones(SHAPE, "uint8"))
+    (link := WORK / "rain_2024-07-01.tif").symlink_to(outside)
+    for request in (
+        {"scenes": outside, "index": "rain"},
+        {"scenes": link, "index": "rain"},
+        {"scenes": "scenes", "layer": {"other": outside}, "expression": "x = max(ndvi) + other"},
+        {"scenes": "scenes", "like": outside},
+    ):
+        with pytest.raises(ab.ArbutusError, match=r"scene.root"):
+            lab.preview(**request)
+
+
+@pytest.mark.parametrize(
+    ("crs", "corner", "pixel", "view"),
+    [
+        ("EPSG:32660", (720e3, 1100e3), 5e3, [179.5, 9.2, -179.5, 9.8]),
+        ("EPSG:3413", (-1500e3, 1500e3), 75e3, [-180, 78, 180, 85]),
+        ("EPSG:4326", (200, 40), 1, [-150, 10, -140, 20]),
+        ("+proj=geos +lon_0=-137 +h=35786023", (-4500e3, 4500e3), 225e3, [-180, -80, 0, 80]),
+    ],
+    ids=["antimeridian", "pole", "longitudes beyond 180", "geostationary"],
+)
+def test_a_view_at_the_edge_of_a_crs_has_an_image(lab, crs, corner, pixel, view):
+    path, grid = WORK / f"edge{pixel:.0f}/rain_2024-07-01.tif", from_origin(*corner, pixel, pixel)
+    series.write(path, np.ones((40, 40), "float32"), crs=crs, transform=grid)
+    answer = shown(lab, {"scenes": [path], "indices": ["rain"]}, bbox=view, width=64, height=64)
+    assert pixels(answer)[32, 16, 3] == 255
+
+
+def test_a_small_node_previews_the_scenes_of_another_node(lab, tmp_path):
+    (empty := tmp_path / "empty").mkdir()
+    with Cluster(tmp_path, 2, [empty, WORK / "scenes"], options=["--memory", "192MB"]) as nodes:
+        preview = ab.Client(nodes.address(0)).preview("scenes", select="median", view=PART)
+    assert preview.identical(lab.preview("scenes", select="median", view=PART))
+
+
+def test_a_changed_file_and_a_new_file_are_noticed(lab):
+    for day, value, total in (1, 1, 1), (1, 2, 2), (2, 5, 7):
+        write(f"changing/rain_2024-07-0{day}.tif", np.full((8, 8), value, "float32"))
+        assert (lab.preview("changing", expression="s = sum(rain)") == total).all()
+
+
+@pytest.fixture
+def server(tmp_path):
+    """Serves one scene, whose URL is `scene` and whose pixels are `values`."""
+    with Server(tmp_path) as server:
+        server.values = np.random.default_rng(1).random((256, 256), "float32")
+        write(tmp_path / "rain_2024-07-01.tif", server.values, tiled=True, compress="deflate")
+        server.scene = f"{server.url}/rain_2024-07-01.tif"
+        yield server
+        server.shutdown()
+
+
+def test_an_edit_downloads_nothing(lab, server):
+    lab.preview(server.scene, index="rain")
+    assert server.bytes() > 0
+    np.testing.assert_array_equal(
+        lab.preview(server.scene, expression="x = 2 * max(rain)"), 2 * server.values
+    )
+    assert server.bytes() == 0
+
+
+def test_a_failure_of_a_server_is_reported_and_not_kept(lab, server):
+    server.answer = lambda ask: ask.file() if "bytes=0-" in str(ask.headers) else ask.say(404)
+    assert post(lab, {"scenes": [server.scene], "indices": ["rain"]})[0] == 502
+    with pytest.raises(ab.ArbutusError, match="rain_2024-07-01"):
+        ab.Client(lab.nodes[0], token=ADMIN, patience=float("inf")).preview(server.scene, index="rain")
+    server.answer = Ask.file
+    np.testing.assert_array_equal(lab.preview(server.scene, index="rain"), server.values)
+
+
+@pytest.mark.parametrize(("is_same_user", "status"), [(True, 409), (False, 200)])
+def test_a_newer_request_cancels_the_older_one_of_the_same_user(lab, server, is_same_user, status):
+    asked, released = threading.Event(), threading.Event()
+
+    def hold(ask):
+        asked.set()
+        released.wait(PATIENCE)
+        ask.file()
+
+    server.answer = hold
+    with ThreadPoolExecutor() as pool:
+        older = pool.submit(post, lab, {"scenes": [server.scene], "indices": ["rain"]}, session="tab")
+        try:
+            assert asked.wait(PATIENCE)
+            shown(lab if is_same_user else user(lab, "other"), NDVI, session="tab")
+        finally:
+            released.set()
+        assert older.result()[0] == status
