@@ -143,7 +143,10 @@ def test_a_coarser_image_is_labelled_and_on_the_grid_of_the_job(lab):
     assert (small.coarsening, small.dates) == (4, DAYS)
     assert small.odc.geobox.transform[:6] == (40, 0, LEFT, 0, -40, TOP)
     assert small.approximate[0] in repr(small) and "Approximate" in small._repr_html_()
-    assert shown(lab, NDVI, coarse=True, width=640)["approximate"]
+    assert shown(lab, NDVI, coarse=True, width=620, height=48)["approximate"]
+    # A view that magnifies a few pixels needs no coarser image.
+    quick = shown(lab, NDVI, coarse=True, values=True)
+    assert quick["approximate"] or quick["values"] == shown(lab, NDVI, values=True)["values"]
 
 
 def test_a_point_has_the_value_of_its_pixel_and_of_each_scene(lab):
