@@ -39,6 +39,7 @@ REQUESTS = {
     "larger pixels": {"resolution": 30},
     "clip": {"clip": CLIP},
     "change": {"expression": "d = median(ndvi[2024-08]) - median(ndvi[2024-05])"},
+    "one of two kinds of output": {"index": "ndwi", "expression": "d = max(ndvi[2024-05])", "output": "d"},
     "day of the peak": {"expression": "d = earliest(season_day where ndvi == max(ndvi))"},
     "filled steps": {"expression": "s = max(moving(ndvi, 2))", "step": "month", "fill": "linear:100"},
     "period": {"each": "month", "select": "mean", "period": "2024-05"},
@@ -102,6 +103,29 @@ def compare(lab, seed, scenes="scenes", output=None, period=None, windows=2, **r
 @pytest.mark.parametrize("name", REQUESTS)
 def test_a_window_at_full_resolution_equals_the_job(lab, name):
     compare(lab, name, **REQUESTS[name])
+
+
+@pytest.mark.parametrize("grid", [{}, {"crs": 3035}], ids=["copied", "reprojected"])
+def test_a_long_series_equals_the_job(lab, grid):
+    """Over 16 dates are read in one sweep, and are reprojected in strips."""
+    draw = np.random.default_rng(18)
+    (WORK / "long").mkdir(exist_ok=True)
+    for day in range(10, 28):
+        write(f"long/nir_2024-07-{day}.tif", draw.random((8, 1100), "float32"))
+    compare(lab, 6, "long", expression="m = median(nir)", **grid)
+
+
+@pytest.mark.parametrize("dtype", ["uint16", "float32"])
+def test_a_coarser_image_comes_from_overviews(lab, dtype):
+    """The overviews are older than the pixels, which shows what was read."""
+    path = WORK / f"pyramid-{dtype}.tif"
+    write(path, np.full((256, 256), 3, dtype))
+    with rasterio.open(path, "r+") as raster:
+        raster.build_overviews([2, 4])
+    with rasterio.open(path, "r+") as raster:
+        raster.write(np.full((256, 256), 5, dtype), 1)
+    request = {"bands": {"nir": 1}, "expression": "v = nir", "scale": 1, "offset": 0}
+    assert [np.unique(lab.preview(path, size=size, **request)).item() for size in (256, 64)] == [5, 3]
 
 
 def test_a_model_equals_the_job(lab):
