@@ -67,6 +67,11 @@ export function seriesOf(answer) {
           isChosen: value.isChosen,
         });
       }
+    // The median of an odd number of observations is one of them.
+    for (const { index, value } of answer.select === 'median' ? answer.mosaics : []) {
+      const equal = all.get(index)?.filter((row) => value !== undefined && row.value === value);
+      if (equal?.length === 1) equal[0].isChosen = true;
+    }
   } else {
     for (const value of answer.mosaics)
       if (value.period) {
