@@ -216,6 +216,9 @@ export class PolygonPicker {
         if (name) shape.bindTooltip(h('span', {}, name), nameOptions);
       }
       if (this.#isUsed) this.#layer = layer.addTo(this.map);
+      // Leaflet finds the centre in screen pixels, which misplaces a name while the map is zoomed out.
+      for (const shape of shapes)
+        if (shape.getBounds) shape.getTooltip()?.setLatLng(shape.getBounds().getCenter());
       return bounds;
     } catch {
       // The node says what is wrong with it.

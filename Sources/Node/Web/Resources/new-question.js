@@ -304,6 +304,10 @@ export class Questions {
       if (part instanceof HTMLDetailsElement) part.open = true;
       return [/** @type {[Element, Comment]} */ ([part, mark])];
     });
+    // The section that the formula has left would only push it out of view.
+    if (asksFormula(this.form) && !this.#field('lets').value) {
+      this.form.querySelector('.formulas')?.removeAttribute('open');
+    }
     this.place.hidden = !this.#moved.length;
     say(this.form.querySelector('#help-question'), this.question.hint(this.#subject()));
   }
