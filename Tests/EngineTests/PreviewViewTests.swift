@@ -1,4 +1,5 @@
 import Basics
+import Projection
 import Testing
 
 @testable import Previews
