@@ -45,6 +45,12 @@ test('a period that no longer exists gives way to the default', async () => {
   deepEqual(log, ['send 1 sharp', 'send 1 sharp', 'show 1 final']);
 });
 
+test('the sharp image is requested even if the coarse one has no scene in view', async () => {
+  const { loader, log } = recorded(({ coarse }) => coarse && 404);
+  await loader.load(query(1), true);
+  deepEqual(log, ['send 1 coarse', 'send 1 sharp', 'show 1 final']);
+});
+
 test('a busy node gets four attempts', async () => {
   const { loader, log } = recorded(() => 503);
   await loader.load(query(1), false);

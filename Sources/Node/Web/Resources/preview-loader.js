@@ -55,8 +55,13 @@ export class PreviewLoader {
     try {
       await wait(pause);
       for (const coarse of startsCoarse ? [true, false] : [false]) {
-        const preview = await this.#send({ ...query, view: { ...query.view, coarse } }, signal, retryDelays);
+        const sent = this.#send({ ...query, view: { ...query.view, coarse } }, signal, retryDelays);
+        const preview = await sent.catch((error) => {
+          // The few dates of a coarse image may miss a view that other dates cover.
+          if (!coarse || error.status !== 404) throw error;
+        });
         signal.throwIfAborted();
+        if (!preview) continue;
         // The coarse image of a small area already has the full resolution.
         const isFinal = !coarse || (preview.scale === 1 && !preview.approximate.length);
         show(preview, query, isFinal);
