@@ -207,7 +207,7 @@ def test_a_stretch_changes_the_image_and_no_job_is_listed(lab):
         ({}, {"bbox": [15, 47, 16]}, 400, "bbox"),
         ({}, {"bbox": [15, 47, 16, 46]}, 400, "south is not below north"),
         ({}, {"range": [1, 1]}, 400, "range"),
-        ({}, {"colormap": "plaid"}, 400, "colormap"),
+        ({}, {"colormap": "plaid"}, 400, "use one of rdylgn"),
         ({}, {"session": "s" * 65}, 400, "session"),
         ({}, {"point": [15]}, 400, "point"),
         ({}, {"bbox": [16, 40, 17, 41]}, 404, ""),
