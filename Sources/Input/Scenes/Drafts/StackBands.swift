@@ -104,8 +104,8 @@ struct StackBands {
 
     /// Strips the suffix of an Earth Engine reducer, such as `_median`, whose result is still a reflectance.
     private static func unreduced(_ label: String) -> String {
-        let reducer = compiled(/_(?:median|mean|min|max|mode|first|last|mosaic|p[0-9]{1,2})$/)
-        return label.replacing(reducer.ignoresCase(), with: "")
+        let reducer = compiled(/_(?:median|mean|min|max|mode|first|last|mosaic|p[0-9]{1,2})$/.ignoresCase())
+        return label.replacing(reducer, with: "")
     }
 
     /// Returns the band code at the start of `SR_B4`, `B8_median` or `B4, central wavelength 665 nm`.
