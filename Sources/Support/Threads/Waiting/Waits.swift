@@ -154,18 +154,23 @@ public enum Waits {
     private static func watch() -> Bool {
         Thread.sleep(forTimeInterval: tick)
         let reports = state.withLock { state in
-            for (thread, entry) in state.threads {
+            // The many idle threads of pools belong to no job, and cannot be waiting.
+            let working = state.threads.filter { $1.needsWatching || $1.group != nil }
+            for (thread, entry) in working {
                 let seconds = cpuSeconds(of: thread)
                 // A thread is idle if it used less than 0.5 % of a core.
                 let isIdle = entry.announced != nil || seconds - entry.cpuSeconds < tick / 200
                 state.threads[thread]?.cpuSeconds = seconds
                 state.threads[thread]?.idleTicks = isIdle ? entry.idleTicks + 1 : 0
             }
-            let waiting = state.threads.filter { $1.wait != nil && $1.group != nil }.sorted {
+            let updated = working.keys.compactMap { state.threads.index(forKey: $0) }.map {
+                state.threads[$0]
+            }
+            let waiting = updated.filter { $1.wait != nil && $1.group != nil }.sorted {
                 $0.key < $1.key
             }
             var reports: [Observer] = []
-            for (thread, entry) in state.threads {
+            for (thread, entry) in updated {
                 let cause = entry.wait != nil ? entry : waiting.first { $1.group == entry.group }?.value
                 let wait = entry.idleTicks < minIdleTicks ? nil : cause.flatMap(state.wait)
                 for (index, observer) in entry.observers.enumerated() where observer.reported != wait {
