@@ -1,4 +1,5 @@
 import Basics
+import Foundation
 import Testing
 
 /// Tests the exact text that `JSONValue` writes, on which output files and task keys depend.
@@ -11,6 +12,22 @@ import Testing
         let keys = ["a_b", "a-b", "a:b", "a2", "A3", "a10", "ab", "b", "B", "é", "s:y", "s2:x", "z"]
         let object = JSONValue.object(Dictionary(uniqueKeysWithValues: keys.map { ($0, .flag(true)) }))
         #expect(try Json(Array(object.written().utf8)).fields?.map(\.key) == keys)
+    }
+
+    @Test func asciiKeysAreSortedAsTheRootLocaleSortsThem() throws {
+        let parts = ["", "a", "B", "z", "_", "-", ".", "0", "09", "10", "7"]
+        let keys = Set(
+            parts.flatMap { first in parts.flatMap { second in parts.map { first + second + $0 } } })
+        let options: String.CompareOptions = [.numeric, .caseInsensitive, .forcedOrdering]
+        let sorted = keys.sorted()
+        for (index, key) in sorted.enumerated() {
+            for other in [1, 2, 5, 17, 101].map({ sorted[(index + $0) % sorted.count] }) {
+                let order = key.compare(other, options: options, locale: NSLocale.system)
+                guard order != .orderedSame else { continue }
+                let text = try JSONValue.object([key: .none, other: .none]).written()
+                #expect(text.hasPrefix("{\"\(order == .orderedAscending ? key : other)\":"))
+            }
+        }
     }
 
     @Test func indentedTextHasOneValuePerLine() throws {

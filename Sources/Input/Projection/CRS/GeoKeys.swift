@@ -2,17 +2,21 @@ package import Basics
 import CGDAL
 import Files
 import Foundation
+import Synchronization
 
 /// Converts a CRS to GeoTIFF keys and to WKT for the output files.
 package enum GeoKeys {
     /// The IDs of the TIFF tags GeoKeyDirectory, GeoDoubleParams and GeoAsciiParams.
     private static let ids: Set<UInt16> = [34735, 34736, 34737]
+    /// The thousands of files of a series have the same CRS.
+    private static let latest = Mutex<(crs: CRS, tags: [TiffTag])?>(nil)
 
     /// Returns the GeoTIFF 1.1 keys of a CRS, with PixelIsArea, exactly as GDAL writes them. They are copied
     /// from a one-pixel file that GDAL writes to memory.
     ///
     /// - Throws: `RasterError` when the CRS is unknown or GeoTIFF cannot express it.
     package static func tags(for crs: CRS) throws -> [TiffTag] {
+        if let known = latest.withLock({ $0 }), known.crs == crs { return known.tags }
         let text = try wkt(of: crs)
         if crs.hasRotatedPole, text.utf8.count < 2300 { return citing(text) }
         let path = Location(.memory, "arbutus-geokeys-\(UUID().uuidString).tif").path
@@ -34,6 +38,7 @@ package enum GeoKeys {
             let reason = outcome.message ?? "GDAL cannot describe it"
             throw RasterError("cannot write CRS \(crs) in a GeoTIFF: \(reason); choose another with `crs`")
         }
+        latest.withLock { $0 = (crs, tags) }
         return tags
     }
 

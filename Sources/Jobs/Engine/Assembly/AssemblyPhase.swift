@@ -22,6 +22,8 @@ final class AssemblyPhase: Sendable {
         var drafts: [Draft] = []
         /// The outputs of the current round, with their open files.
         var round: [(draft: Draft, files: DraftFiles)] = []
+        /// The number of files that the current round keeps open.
+        var openFiles = 0
         /// The index of the first draft that no round has taken yet.
         var nextDraft = 0
         /// The number of outputs in the current round whose COG has been started.
@@ -55,6 +57,8 @@ final class AssemblyPhase: Sendable {
         var band: OutputLayer { part.job.plan.layers[number].variable }
 
         var period: MosaicPeriod? { part.job.plan.period(of: layer) }
+        /// An output needs three files (COG, PNG and spool file), and the blob of each task.
+        var fileCount: Int { 3 + part.results.count }
     }
 
     private struct DraftFiles: Sendable {
@@ -107,17 +111,18 @@ final class AssemblyPhase: Sendable {
         while let draft = state.withLock({ Self.next(&$0) }) {
             guard !draft.isLeftOut else { continue }
             let files = try files(of: draft, folder)
-            state.withLock { $0.round.append((draft, files)) }
+            state.withLock {
+                $0.round.append((draft, files))
+                $0.openFiles += draft.fileCount
+            }
         }
     }
 
     private static func next(_ state: inout State) -> Draft? {
         guard state.nextDraft < state.drafts.count else { return nil }
         let draft = state.drafts[state.nextDraft]
-        // An output needs three files (COG, PNG and spool file), and the blob of each task.
-        let openFiles = state.round.reduce(0) { $0 + 3 + $1.draft.part.results.count }
         // Each thread needs a COG to write, also where mosaics are large.
-        let hasRoom = openFiles + 3 + draft.part.results.count <= maxOpenFiles || state.round.count < 8
+        let hasRoom = state.openFiles + draft.fileCount <= maxOpenFiles || state.round.count < 8
         // The outputs of one mosaic share its open blobs, but a function may have thousands.
         let sharesBlobs = state.round.last?.draft.part.blobs === draft.part.blobs
         guard hasRoom || sharesBlobs && state.round.count < maxOpenFiles / 3 else { return nil }
@@ -261,6 +266,7 @@ final class AssemblyPhase: Sendable {
         }
         state.withLock {
             $0.round = []
+            $0.openFiles = 0
             $0.startedCogs = 0
         }
     }

@@ -1,3 +1,4 @@
+import Basics
 import Blobs
 import Plans
 import Synchronization
@@ -25,6 +26,11 @@ public final class RemoteResults: Sendable {
     private let spareBuffers = Mutex<[[UInt8]]>([])
     private let queues = Mutex<[Int: WorkThreads<@Sendable () -> Void>]>([:])
     private static let maxQueues = 8
+    /// The results of small tasks are read whole, with their directories, which saves a request for each part.
+    private let smallResults = Mutex((byTask: [Int: [UInt8]](), bytes: 0))
+    private static let maxSmallPixels = 128 * 128
+    private static let maxSmallBytes = 64 << 10
+    private static let smallResultsMemory = 8 << 20
 
     /// - Parameters:
     ///   - memory: the bytes that each file may use for reading ahead.
@@ -53,6 +59,10 @@ public final class RemoteResults: Sendable {
 
     fileprivate func request(_ task: Int, _ range: Range<Int>) -> BlockingFuture<[UInt8]> {
         let future = BlockingFuture<[UInt8]>()
+        if let whole = smallResults.withLock({ $0.byTask[task] }) {
+            future.resolve(.success(Array(whole[range.clamped(to: whole.indices)])))
+            return future
+        }
         queue(for: task).add { [weak self, read] in
             var buffer = self?.spareBuffers.withLock { $0.popLast() } ?? []
             buffer.removeAll(keepingCapacity: true)
@@ -71,7 +81,12 @@ public final class RemoteResults: Sendable {
     func directories(of tasks: [Int], of job: RenderPlan) throws -> [Int: StoredTask] {
         let end = BlobHead.byteCount + Blob.maxDirectoryBytes(of: job.plan)
         var results: [Int: StoredTask] = [:]
-        for (task, future) in tasks.map({ ($0, request($0, 0..<end)) }) {
+        let spare = (Self.smallResultsMemory - smallResults.withLock { $0.bytes }) / max(1, tasks.count)
+        let reads = tasks.map { task in
+            let isSmall = job.plan.tasks[task].window.count <= Self.maxSmallPixels
+            return (task, request(task, 0..<max(end, isSmall ? min(spare, Self.maxSmallBytes) : 0)))
+        }
+        for (task, future) in reads {
             let bytes: [UInt8]
             do { bytes = try future.wait() } catch is MissingBlobs { continue }
             guard let head = BlobHead(bytes) else { continue }
@@ -79,6 +94,14 @@ public final class RemoteResults: Sendable {
                 try Blob(parsing: $0, byteCount: head.length)
             }
             guard blob.fits(job.plan.tasks[task], of: job.plan) else { continue }
+            if bytes.count == BlobHead.byteCount + head.length, bytes.count <= spare {
+                // The copy has none of the buffer's unused capacity.
+                let whole = bytes.withUnsafeBufferPointer { Array($0) }
+                smallResults.withLock {
+                    $0.byTask[task] = whole
+                    $0.bytes += whole.count
+                }
+            }
             results[task] = StoredTask(
                 entry: nil, blob: blob, facts: TaskFacts(digest: "\(head.digest)", counters: head.counters))
         }

@@ -76,6 +76,8 @@ public struct CogImage: Sendable {
 enum XML {
     /// `text` with the five markup characters as entities and without the characters that XML cannot hold.
     static func escaped(_ text: String) -> String {
+        let isPlain = text.utf8.allSatisfy { (0x20..<0x7F).contains($0) && !"&<>\"'".utf8.contains($0) }
+        if isPlain { return text }
         var out = ""
         for scalar in text.unicodeScalars {
             switch scalar {

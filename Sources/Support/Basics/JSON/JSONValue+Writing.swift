@@ -62,8 +62,31 @@ extension JSONValue {
 
         /// Compares keys in the root locale, which is the same on every machine.
         private static func precedes(_ first: String, _ second: String) -> Bool {
+            if let order = plainOrder(first.utf8, second.utf8) { return order }
             let options: String.CompareOptions = [.numeric, .caseInsensitive, .forcedOrdering]
             return first.compare(second, options: options, locale: NSLocale.system) == .orderedAscending
+        }
+
+        /// Compares ASCII keys that first differ in a lowercase letter or in numbers of one length, and returns nil for
+        /// others. The locale takes a hundred times as long, which matters for the assets of a long series.
+        private static func plainOrder(_ first: String.UTF8View, _ second: String.UTF8View) -> Bool? {
+            let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
+            let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
+            guard first.allSatisfy({ $0 < 0x80 }), second.allSatisfy({ $0 < 0x80 }) else { return nil }
+            var numberStart = 0
+            for (offset, (left, right)) in zip(first, second).enumerated() {
+                if left == right {
+                    if !digits.contains(left) { numberStart = offset + 1 }
+                    continue
+                }
+                if letters.contains(left), letters.contains(right) { return left < right }
+                guard digits.contains(left), digits.contains(right) else { return nil }
+                func length(_ key: String.UTF8View) -> Int {
+                    key.dropFirst(numberStart).prefix { digits.contains($0) }.count
+                }
+                return length(first) == length(second) && length(first) < 10 ? left < right : nil
+            }
+            return nil
         }
 
         private mutating func startLine(depth: Int) {
