@@ -1,5 +1,6 @@
 // This extension tells other nodes of changed headers. The progress of a running job's children goes through
-// that job's coordinator, and everything else through gossip (Jobs.md, Child jobs).
+// that job's coordinator, as does the job's own in a large cluster. Everything else is gossiped (Jobs.md,
+// Child jobs).
 
 extension NodeJobs {
     /// Announces a changed header.
@@ -20,6 +21,11 @@ extension NodeJobs {
         // Idle nodes do not poll a sheet in most other phases, so they must hear when it returns to work.
         let isAtWork = [.running, .assembling].contains(header.termState.phase)
         if !isAtWork { headerRelay.forget(header.id) }
+        if view.isLarge, header.origin == nil {
+            headerRelay.add(header.id, now: now)
+            // All nodes wait for the job to start, so that does not wait for the next batch.
+            return isAtWork && headerRelay.isMilestone(header) ? relayHeaders(now) : []
+        }
         let isDetail = view.isLarge && header.origin != nil && isAtWork && !headerRelay.isMilestone(header)
         if !isStarting, !isDetail { headerRelay.add(header.id, now: now) }
         return []
@@ -56,9 +62,9 @@ extension NodeJobs {
     /// nothing on, and in a faulty network a coordinator may not reach every node.
     func relayNode(of header: JobHeader) -> NodeID? {
         let countsSheets =
-            header.waitsForSheets && header.termState.phase == .running
-            && (view.isLarge || header.termState.sheets?.ended != 0)
-        guard let parent = countsSheets ? header : jobTable.parent(of: header), parent.isLive,
+            header.waitsForSheets && header.termState.phase == .running && header.termState.sheets?.ended != 0
+        let relaysItself = countsSheets || view.isLarge && header.origin == nil
+        guard let parent = relaysItself ? header : jobTable.parent(of: header), parent.isLive,
             !header.isDeleted, let relay = view[parent.term.node],
             relay.status.isPresent, relay.start == parent.term.start, relay.disks != nil,
             // A large cluster nearly always has some fault, and would drown in the gossip.
