@@ -40,6 +40,15 @@ func beat(
         #expect(claims.free == plan.all)
     }
 
+    @Test func aClaimLastsLongerByTheSlackOfItsHeartbeats() {
+        var claims = Claims(open: plan.all, count: 10)
+        _ = claims.handleHeartbeat(beat(1, plan.all), from: a, of: plan, slack: .seconds(4), now: at(0))
+        claims.advance(now: at(6.9))
+        #expect(claims.free.isEmpty)
+        claims.advance(now: at(7))
+        #expect(claims.free == plan.all)
+    }
+
     @Test func staleAndDuplicateHeartbeatsAreIgnored() {
         var claims = Claims(open: plan.all, count: 10)
         _ = claims.handleHeartbeat(beat(2, set(0..<2)), from: a, of: plan, now: at(0))

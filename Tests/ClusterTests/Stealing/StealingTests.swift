@@ -305,6 +305,18 @@ import Testing
         #expect(worker.claimedTasks(of: job(1)) == set(0..<1, 2..<4))
     }
 
+    @Test func onlyAHeartbeatWithoutNewsIsDelayed() {
+        var worker = Worker(of: node(1), slots: 1, memory: .max)
+        _ = worker.granted(grant(set(0..<4)), of: job(1), run: .first, plan: plan, held: nil, now: at(0))
+        _ = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, slack: .seconds(4), now: at(0))
+        #expect(worker.advance(now: at(4.9)) == [])
+        #expect(worker.advance(now: at(5)) == [.beat(job(1))])
+        _ = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, slack: .seconds(4), now: at(5))
+        #expect(worker.nextDeadline == at(10))
+        _ = worker.finished(result(1), of: job(1), now: at(5.5))
+        #expect(worker.nextDeadline == at(6))
+    }
+
     /// Costs 5 and 4 count as equal, as do 2 and 1.5. Such tasks run in plan order, to reuse their
     /// neighbours' blocks.
     @Test func tasksOfSimilarCostRunInPlanOrder() {

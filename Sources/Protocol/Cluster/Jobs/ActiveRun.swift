@@ -174,7 +174,9 @@ struct ActiveRun: Sendable {
                 result, took: nil, from: node, start: beat.start, sequence: nil, &record, view, now: now)
         }
         let slots = view[node]?.slots ?? 1
-        guard stage != .over, let answer = scheduler.handleHeartbeat(beat, from: node, slots: slots, now: now)
+        guard stage != .over,
+            let answer = scheduler.handleHeartbeat(
+                beat, from: node, slots: slots, slack: view.heartbeatSlack, now: now)
         else { return actions }
         let reply = results.reply(to: beat, of: node, over: answer.over, elsewhere: answer.elsewhere)
         // Replies are a large part of what many workers cost their coordinator, and most say nothing.

@@ -401,8 +401,12 @@ public struct NodeJobs: Sendable {
                     .fetchPlan(id, digest, from: jobTable[id].map(planSources) ?? []))
             case .beat(let id):
                 let sequence = records[id]?.holdings?.sequence ?? 0
-                guard let header = jobTable[id], let share = worker.claimedWork[id],
-                    let beat = worker.heartbeat(of: id, start: start, holdSequence: sequence, now: now)
+                guard let header = jobTable[id], let share = worker.claimedWork[id] else { continue }
+                // A coordinator of release 0.6.0, which reports no disks, allows no slack.
+                let slack = view[header.term.node]?.disks == nil ? .zero : view.heartbeatSlack
+                guard
+                    let beat = worker.heartbeat(
+                        of: id, start: start, holdSequence: sequence, slack: slack, now: now)
                 else { continue }
                 actions.append(
                     .send(

@@ -1,10 +1,10 @@
-/// The coordinator's table of which node has claimed which task. A claim is a lease that ends three seconds
+/// The coordinator's table of which node has claimed which task. A claim is a lease that ends some seconds
 /// after the last heartbeat, regardless of membership, so no task is ever lost (Stealing.md, Claims).
 ///
 /// A task is *open* while it has to be done; an open task without any claim is *free*, the coordinator's to
 /// grant.
 public struct Claims: Sendable {
-    /// How long a claim lasts from the receipt of its heartbeat.
+    /// How long a claim lasts from the receipt of its heartbeat, without `PeerView.heartbeatSlack`.
     public static let lifetime = Span.seconds(3)
     /// How long a node that had no tasks for an idle node (a thief) ranks last for that thief.
     static let triedFor = Span.seconds(2)
@@ -15,6 +15,8 @@ public struct Claims: Sendable {
         var sequence: UInt64
         var heard: Instant
         var expires: Instant
+        /// The node may report the progress of its tasks this much later than usual.
+        var slack = Span.zero
         var claimedTasks = TaskSet()
         var running: [TaskID: Work] = [:]
         var secondsPerCost = 0.0
@@ -129,7 +131,7 @@ public struct Claims: Sendable {
     /// Handles a heartbeat, and returns the listed tasks that are no longer open (`over`) and those that
     /// another node keeps (`elsewhere`). Returns nil if a later heartbeat has already arrived.
     mutating func handleHeartbeat(
-        _ beat: Heartbeat, from node: NodeID, of plan: JobPlan, now: Instant
+        _ beat: Heartbeat, from node: NodeID, of plan: JobPlan, slack: Span = .zero, now: Instant
     ) -> (over: TaskSet, elsewhere: TaskSet)? {
         if isOutdated(beat, from: node), !fault.isInjected.oldHeartbeatObeyed { return nil }
         let before = nodes[node]?.claimedTasks ?? TaskSet()
@@ -141,7 +143,8 @@ public struct Claims: Sendable {
         entry.sequence = beat.sequence
         entry.wait = beat.wait
         entry.heard = now
-        entry.expires = now + (fault.isInjected.claimNeverExpires ? Span.seconds(1e6) : Self.lifetime)
+        entry.expires = now + (fault.isInjected.claimNeverExpires ? Span.seconds(1e6) : Self.lifetime + slack)
+        entry.slack = slack
         entry.claimedTasks = beat.claimedTasks
         entry.secondsPerCost = beat.secondsPerCost
         entry.isSaturated = beat.isSaturated

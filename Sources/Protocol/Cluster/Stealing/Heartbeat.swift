@@ -32,7 +32,7 @@ public struct Transfer: Hashable, Sendable {
     }
 }
 
-/// A node's claimed tasks of a job. It is sent every second, and at once when tasks change hands.
+/// A node's claimed tasks of a job. It is sent periodically, and at once when tasks change hands.
 public struct Heartbeat: Hashable, Sendable {
     /// The sender's start id.
     public var start: UInt64

@@ -85,13 +85,17 @@ struct Scheduler: Sendable {
 
     /// Handles a worker's heartbeat, and returns its tasks that are over or that another node keeps. Returns
     /// nil if a later heartbeat has already arrived.
-    mutating func handleHeartbeat(_ beat: Heartbeat, from node: NodeID, slots: Int, now: Instant) -> (
+    mutating func handleHeartbeat(
+        _ beat: Heartbeat, from node: NodeID, slots: Int, slack: Span = .zero, now: Instant
+    ) -> (
         over: TaskSet, elsewhere: TaskSet
     )? {
         if beat.secondsPerCost > 0 { speeds.model.adopt(secondsPerCost: beat.secondsPerCost) }
         speeds.median.note(node, beat.secondsPerCost)
         let isNew = claims.nodes[node] == nil
-        guard let answer = claims.handleHeartbeat(beat, from: node, of: plan, now: now) else { return nil }
+        guard let answer = claims.handleHeartbeat(beat, from: node, of: plan, slack: slack, now: now) else {
+            return nil
+        }
         if isNew { emit(.joined(node, slots: slots)) }
         let stopped = taskCopies.handleHeartbeat(beat, from: node, claims, now: now)
         return (answer.over.union(stopped), answer.elsewhere)

@@ -163,13 +163,14 @@ public struct TaskCopies: Equatable, Sendable {
         now: Instant
     ) -> TaskID? {
         var stuck: [TaskID: Int] = [:]
-        for (id, node) in claims.nodes.sorted(by: { $0.key < $1.key }) {
+        // The order of the nodes does not affect the counts.
+        for (id, node) in claims.nodes {
             // A copy would wait for the same permits, and delay the original.
             if node.wait.code == .waitingForConnection { continue }
             let rate = node.secondsPerCost > 0 ? node.secondsPerCost : model.secondsPerCost
             for (task, work) in node.running {
                 let predicted = Span.seconds(min(plan.cost(task) * rate, 1e6))
-                let limit = max(Self.stuckAtLeast, predicted * Self.stuckFactor)
+                let limit = max(Self.stuckAtLeast + node.slack, predicted * Self.stuckFactor)
                 guard now - work.changed >= limit else { continue }
                 // The task may be waiting for a link that all nodes share, which a copy would load further.
                 let sharesLink = [id, thief].allSatisfy {

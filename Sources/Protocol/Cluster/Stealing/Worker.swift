@@ -1,7 +1,10 @@
 /// Runs a node's claimed tasks of all jobs, within its slots (concurrent tasks) and memory. It reports its
-/// claims to each coordinator every second (Stealing.md, Claims).
+/// claims to each coordinator in heartbeats (Stealing.md, Claims).
 public struct Worker: Sendable {
     static let heartbeatEvery = Span.seconds(1)
+    /// In a large cluster, a heartbeat without news waits this much longer for each further node.
+    static let slackPerNode = Span.milliseconds(100)
+    static let maxSlack = Span.seconds(4)
     /// A job that has had no slot for this long reports the reason.
     static let starvedAfter = Span.seconds(3)
     /// Each waiting task keeps a thread, so one user may have only this many for each slot.
@@ -21,6 +24,15 @@ public struct Worker: Sendable {
         case fetchPlan(JobID, Digest)
     }
 
+    /// The time of a job's next heartbeat.
+    private struct NextHeartbeat: Sendable {
+        let earliest: Instant
+        /// The further delay, which ends when there is something to report.
+        var slack = Span.zero
+
+        var due: Instant { earliest + slack }
+    }
+
     private let me: NodeID
     private(set) var claimedWork: [JobID: ClaimedWork] = [:]
     private var slots: Int
@@ -29,7 +41,7 @@ public struct Worker: Sendable {
     private var isSaturated = false
     private var sequence: UInt64 = 0
     var slotTime = SlotTime()
-    private var nextHeartbeats: [JobID: Instant] = [:]
+    private var nextHeartbeats: [JobID: NextHeartbeat] = [:]
     /// The tasks that crashed earlier processes of this node, by plan.
     private var crashingTasks: [Digest: TaskSet] = [:]
 
@@ -42,7 +54,7 @@ public struct Worker: Sendable {
 
     /// When the next heartbeat is due, or a task has hung for too long.
     public var nextDeadline: Instant? {
-        (Array(nextHeartbeats.values) + claimedWork.values.compactMap(\.hangDeadline)).min()
+        (nextHeartbeats.values.map(\.due) + claimedWork.values.compactMap(\.hangDeadline)).min()
     }
 
     /// Slots without a task.
@@ -139,6 +151,7 @@ public struct Worker: Sendable {
         took: Span?, actions: [Action]
     ) {
         let took = claimedWork[job]?.finished(result, now: now)
+        noteNews(of: job)
         return (took ?? nil, startTasks(now))
     }
 
@@ -156,11 +169,13 @@ public struct Worker: Sendable {
     /// The blob of a finished task is gone here.
     mutating func lostBlob(_ task: TaskID, of job: JobID, plan: Digest) {
         if claimedWork[job]?.digest == plan { claimedWork[job]?.lostBlob(task) }
+        noteNews(of: job)
     }
 
     /// The coordinator answered.
     mutating func replied(_ reply: HeartbeatReply, of job: JobID, now: Instant) -> [Action] {
         let stopped = claimedWork[job]?.replied(reply) ?? []
+        if !stopped.isEmpty || !reply.elsewhere.isEmpty { noteNews(of: job) }
         if claimedWork[job]?.isEmpty == true { nextHeartbeats[job] = nil }
         return stopped.map { .stop(job, $0) } + startTasks(now)
     }
@@ -173,6 +188,8 @@ public struct Worker: Sendable {
         let given =
             claimedWork[job]?.asked(
                 ask, by: thief, slots: slots, over: link, assemblesHere: assemblesHere, now: now) ?? TaskSet()
+        // After a refusal, the coordinator must learn that the thief has taken nothing.
+        noteNews(of: job)
         return (given, given.isEmpty ? [] : beat(job, now))
     }
 
@@ -232,7 +249,7 @@ public struct Worker: Sendable {
             }
             actions += startTasks(now) + beat(job, now)
         }
-        let due = nextHeartbeats.filter { $0.value <= now }.keys.sorted()
+        let due = nextHeartbeats.filter { $0.value.due <= now }.keys.sorted()
         return actions + due.flatMap { beat($0, now) }
     }
 
@@ -241,8 +258,13 @@ public struct Worker: Sendable {
         for job in claimedWork.keys.sorted() { claimedWork[job]?.stalled(length) }
     }
 
-    /// The heartbeat that `.beat` asks for.
-    mutating func heartbeat(of job: JobID, start: UInt64, holdSequence: UInt64, now: Instant) -> Heartbeat? {
+    /// Returns the heartbeat that `.beat` asks for.
+    ///
+    /// - Parameter slack: delays the next one, unless a task starts, ends or changes hands.
+    mutating func heartbeat(
+        of job: JobID, start: UInt64, holdSequence: UInt64, slack: Span = .zero, now: Instant
+    ) -> Heartbeat? {
+        nextHeartbeats[job]?.slack = slack
         sequence += 1
         var beat = claimedWork[job]?.heartbeat(
             start: start, sequence: sequence, holdSequence: holdSequence, now: now)
@@ -310,6 +332,7 @@ public struct Worker: Sendable {
                 break
             }
             actions.append(.start(job, task, plan: digest, isolated: isolated))
+            noteNews(of: job)
         }
         return actions
     }
@@ -326,9 +349,11 @@ public struct Worker: Sendable {
         slotTime.update(uses, now: now)
     }
 
+    private mutating func noteNews(of job: JobID) { nextHeartbeats[job]?.slack = .zero }
+
     private mutating func beat(_ job: JobID, _ now: Instant) -> [Action] {
         guard let share = claimedWork[job] else { return [] }
-        nextHeartbeats[job] = share.isEmpty ? nil : now + Self.heartbeatEvery
+        nextHeartbeats[job] = share.isEmpty ? nil : NextHeartbeat(earliest: now + Self.heartbeatEvery)
         return [.beat(job)]
     }
 }
