@@ -41,10 +41,12 @@ struct JobLayer: Sendable {
         due = min(due, now)
     }
 
-    /// Records that the jobs have advanced.
-    mutating func didAdvance() {
+    /// Fires the jobs' timers.
+    mutating func advance(_ now: Instant) -> [JobAction] {
+        let outcome = jobs?.advanceWithDeadline(now: now, using: &generator)
         firstPendingEvent = nil
-        refreshDue()
+        due = outcome?.deadline ?? .never
+        return outcome?.actions ?? []
     }
 }
 
@@ -90,8 +92,7 @@ extension Node {
         if isTimer, jobLayer.due <= now {
             jobLayer.jobs?.backoff.healthScore = membership.health.score
             jobLayer.jobs?.backoff.overload = membership.falseSuspicions.level
-            actions += jobLayer.jobs?.advance(now: now, using: &jobLayer.generator) ?? []
-            jobLayer.didAdvance()
+            actions += jobLayer.advance(now)
         }
         for action in actions { perform(action, now) }
         if isTimer { gossipAndCompareTables(now) }
@@ -157,13 +158,9 @@ extension Node {
     }
 
     private mutating func dispatch(_ event: JobEvent, _ now: Instant) -> [JobAction] {
-        // The value is moved out while it changes, so that its tables are not copied.
-        guard var jobs = jobLayer.jobs else { return [] }
-        jobLayer.jobs = nil
-        defer { jobLayer.jobs = jobs }
         // Late events of a deleted job are ignored.
-        if let id = event.workedOn, jobs.jobTable[id]?.isDeleted == true { return [] }
-        return jobs.handle(event, now: now)
+        if let id = event.workedOn, jobLayer.jobs?.jobTable[id]?.isDeleted == true { return [] }
+        return jobLayer.jobs?.handle(event, now: now) ?? []
     }
 
     private mutating func perform(_ action: JobAction, _ now: Instant) {

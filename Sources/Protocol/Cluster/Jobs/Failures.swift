@@ -204,6 +204,9 @@ public struct Failures: Equatable, Sendable {
         return (retry, poisoned)
     }
 
+    /// Whether any task has a history of failures.
+    var hasHistories: Bool { !histories.isEmpty }
+
     /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         for task in waiting.tasks { histories[task]?.waiting?.stalled(length) }

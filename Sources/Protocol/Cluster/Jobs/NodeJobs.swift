@@ -107,15 +107,26 @@ public struct NodeJobs: Sendable {
 
     /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? {
-        var times: [Instant?] = [
-            worker.nextDeadline, jobTable.nextDeadline, thief.nextDeadline, reconciler.nextDeadline,
-            contentReplicator.nextDeadline, drain?.nextCheck, headerRelay.nextDeadline,
-        ]
-        times += coordinators.values.map(\.nextDeadline)
-        times += jobsWithTimers.map { records[$0]?.nextDeadline }
-        times += requests.values.map(\.next)
-        times += attendedJobs.map(watchDeadline)
-        return times.compactMap { $0 }.min()
+        var copy = self
+        return copy.findDeadline()
+    }
+
+    /// Computes `nextDeadline`. It changes nothing, but only a mutating method reads the state without copying it.
+    private mutating func findDeadline() -> Instant? {
+        var earliest: Instant?
+        func note(_ time: Instant?) { if let time { earliest = min(earliest ?? time, time) } }
+        note(worker.nextDeadline)
+        note(jobTable.nextDeadline)
+        note(thief.nextDeadline)
+        note(reconciler.nextDeadline)
+        note(contentReplicator.nextDeadline)
+        note(drain?.nextCheck)
+        note(headerRelay.nextDeadline)
+        for (_, time) in coordinators.readInPlace({ $0.nextDeadline }) { note(time) }
+        for id in jobsWithTimers { note(records[id]?.nextDeadline) }
+        for request in requests.values { note(request.next) }
+        for id in attendedJobs { note(watchDeadline(id)) }
+        return earliest
     }
 
     /// The running jobs. The many ended jobs are left out to keep each step cheap.
@@ -138,13 +149,22 @@ public struct NodeJobs: Sendable {
     public mutating func advance(now: Instant, using generator: inout some RandomNumberGenerator)
         -> [JobAction]
     {
+        advanceWithDeadline(now: now, using: &generator).actions
+    }
+
+    /// Does the work of `advance`, and also returns `nextDeadline`, which is costly to compute again.
+    mutating func advanceWithDeadline(now: Instant, using generator: inout some RandomNumberGenerator) -> (
+        actions: [JobAction], deadline: Instant?
+    ) {
         var actions: [JobAction] = []
+        var deadline: Instant?
         // A timer may set another that is due at once, because messages to this node itself take no time.
         for _ in 0..<Self.roundLimit {
             actions += advanceOnce(now, using: &generator)
-            guard isDue(nextDeadline, now) else { break }
+            deadline = findDeadline()
+            guard isDue(deadline, now) else { break }
         }
-        return actions
+        return (actions, deadline)
     }
 
     private mutating func advanceOnce(
@@ -157,7 +177,8 @@ public struct NodeJobs: Sendable {
         let changedJobs = changedJobIDs
         self.isViewNew = false
         self.changedJobIDs = []
-        for id in coordinators.filter({ isViewNew || isDue($0.value.nextDeadline, now) }).keys.sorted() {
+        for (id, deadline) in coordinators.readInPlace({ $0.nextDeadline })
+        where isViewNew || isDue(deadline, now) {
             actions += coordinate(id, now) { $0.advance($1, now: now) }
         }
         if isViewNew { attendedJobs.formUnion(takeoverMonitors.keys) }

@@ -63,9 +63,12 @@ struct ReplicatedRecord: Sendable {
 
     /// The live nodes whose engine can do this job, and to which this one is connected.
     func nodesWithEngine(_ view: PeerView) -> [NodeID] {
-        view.peers.filter {
-            view.isAlive($0.id) && $0.fingerprint == header.termState.fingerprint && view.isConnected($0.id)
-        }.map(\.id)
+        view.peers.filter { hasEngine($0, view) }.map(\.id)
+    }
+
+    /// Returns whether a node is one of `nodesWithEngine`.
+    func hasEngine(_ peer: Peer, _ view: PeerView) -> Bool {
+        view.isAlive(peer.id) && peer.fingerprint == header.termState.fingerprint && view.isConnected(peer.id)
     }
 
     // MARK: Messages

@@ -73,11 +73,13 @@ public struct ClaimedWork: Sendable {
     /// The running tasks that hold slots.
     var active: [TaskID: Running] { running.filter { $0.value.wait == nil } }
 
+    var activeCount: Int { running.values.count { $0.wait == nil } }
+
     /// The memory that these tasks need, without what all tasks of the job share.
     var memory: Int { active.keys.reduce(0) { $0 + (plan?.unsharedMemory(of: $1) ?? 0) } }
 
     /// What the tasks wait for, if all that run are waiting.
-    var wait: JobReason? { active.isEmpty ? running.min { $0.key < $1.key }?.value.wait : nil }
+    var wait: JobReason? { activeCount == 0 ? running.min { $0.key < $1.key }?.value.wait : nil }
 
     /// A task began to wait, or continues if the reason is empty.
     mutating func waits(_ task: TaskID, for reason: JobReason, now: Instant) {
@@ -148,17 +150,14 @@ public struct ClaimedWork: Sendable {
         running[task] = work
     }
 
-    /// When the first running task counts as hanging.
-    var hangDeadline: Instant? { running.map { $0.value.changed + timeout(with: $0.key) }.min() }
-
     /// The tasks that hang.
     func hanging(now: Instant) -> [TaskID] {
-        running.filter { $0.value.changed + timeout(with: $0.key) <= now }.keys.sorted()
+        running.filter { $0.value.changed + timeout(of: $0.key, $0.value) <= now }.keys.sorted()
     }
 
-    private func timeout(with task: TaskID) -> Span {
+    private func timeout(of task: TaskID, _ work: Running) -> Span {
         max(
-            running[task]?.wait == nil ? Self.hangsAfter : BackOff.timeout,
+            work.wait == nil ? Self.hangsAfter : BackOff.timeout,
             model.time(for: plan?.cost(task) ?? 0) * Self.hangsFactor)
     }
 

@@ -141,10 +141,13 @@ struct Scheduler: Sendable {
     mutating func advance(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         claims.advance(now: now)
         claims.keepSilent(only: view.peers)
-        speeds.median.keep(only: workers(record, view))
+        speeds.median.keep { [plan] in
+            view[$0].map { record.hasEngine($0, view) && plan.canRun(on: $0) } ?? false
+        }
         let reassignments = reassign(probes.expired(now: now), record, view, now: now)
         taskCopies.advance(claims, now: now)
-        let eligibleNodes = eligibleNodes(record, view)
+        // Every node may coordinate a sheet, so none can afford to list all nodes at each step.
+        let eligibleNodes = failures.hasHistories ? eligibleNodes(record, view) : []
         let (retry, poisoned) = failures.advance(
             live: eligibleNodes, providers: providersAmong(eligibleNodes), now: now)
         if !retry.isEmpty { claims.reopen(retry) }
@@ -156,6 +159,7 @@ struct Scheduler: Sendable {
 
     /// A task that needs more memory than any live node has waits for one that has it, as for an input.
     private mutating func holdBackTooLarge(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) {
+        guard !claims.free.isEmpty else { return }
         let able = workers(record, view)
         if plan.python != nil, able.isEmpty {
             let reason = JobReason(

@@ -91,10 +91,9 @@ struct MedianSpeed: Equatable, Sendable {
     }
 
     /// Forgets all other nodes, since the speeds of dead nodes must not decide which nodes are slow.
-    mutating func keep(only nodes: [NodeID]) {
-        let kept = Set(nodes)
+    mutating func keep(where isKept: (NodeID) -> Bool) {
         let count = rates.count
-        rates = rates.filter { kept.contains($0.key) }
+        rates = rates.filter { isKept($0.key) }
         if rates.count != count { computedAt = nil }
     }
 

@@ -52,17 +52,15 @@ public struct Worker: Sendable {
         self.memory = max(0, memory)
     }
 
-    /// When the next heartbeat is due, or a task has hung for too long.
-    public var nextDeadline: Instant? {
-        (nextHeartbeats.values.map(\.due) + claimedWork.values.compactMap(\.hangDeadline)).min()
-    }
+    /// When the next heartbeat is due.
+    public var nextDeadline: Instant? { nextHeartbeats.values.lazy.map(\.due).min() }
 
     /// Slots without a task.
-    public var idleSlots: Int { max(0, slots - claimedWork.values.reduce(0) { $0 + $1.active.count }) }
+    public var idleSlots: Int { max(0, slots - claimedWork.values.reduce(0) { $0 + $1.activeCount }) }
 
     /// The numbers of running and queued tasks on this node, over all jobs.
     public var load: (running: Int, queued: Int) {
-        claimedWork.values.reduce((0, 0)) { ($0.0 + $1.active.count, $0.1 + $1.queue.count) }
+        claimedWork.values.reduce((0, 0)) { ($0.0 + $1.activeCount, $0.1 + $1.queue.count) }
     }
 
     /// Whether a slot is free, and no job has a queued task that could start or that waits for its plan.
@@ -89,7 +87,7 @@ public struct Worker: Sendable {
 
     /// The number of tasks by their owners.
     private var running: [String: Int] {
-        claimedWork.values.reduce(into: [:]) { $0[$1.owner, default: 0] += $1.active.count }
+        claimedWork.values.reduce(into: [:]) { $0[$1.owner, default: 0] += $1.activeCount }
     }
 
     /// Returns the tasks of a job that this node has claimed.
@@ -234,9 +232,11 @@ public struct Worker: Sendable {
     /// elsewhere by now, and a task that hangs everywhere must not keep its job from ending.
     mutating func advance(now: Instant) -> [Action] {
         var actions: [Action] = []
-        for job in claimedWork.keys.sorted() {
-            guard let share = claimedWork[job], let due = share.hangDeadline, due <= now else { continue }
-            for task in share.hanging(now: now) {
+        // A job with running tasks always has a next heartbeat, so hangs need no timer of their own.
+        for job in nextHeartbeats.filter({ $0.value.due <= now }).keys.sorted() {
+            guard let share = claimedWork[job] else { continue }
+            let hanging = share.hanging(now: now)
+            for task in hanging {
                 claimedWork[job]?.lose(task)
                 actions.append(.stop(job, task))
                 let wait = share.running[task]?.wait
@@ -247,10 +247,10 @@ public struct Worker: Sendable {
                     ?? "it made no progress for over \(Int(ClaimedWork.hangsAfter.seconds)) s"
                 actions.append(.failed(job, task, plan: share.digest, reason: JobReason(text, code: .hung)))
             }
-            actions += startTasks(now) + beat(job, now)
+            if !hanging.isEmpty { actions += startTasks(now) }
+            actions += beat(job, now)
         }
-        let due = nextHeartbeats.filter { $0.value.due <= now }.keys.sorted()
-        return actions + due.flatMap { beat($0, now) }
+        return actions
     }
 
     /// Extends the deadlines by the time for which this process was paused.
