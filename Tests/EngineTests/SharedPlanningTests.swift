@@ -161,6 +161,27 @@ private final class LocalPeers: PlanningPeers {
         #expect(isSame)
     }
 
+    @Test(arguments: [nil, PeriodRule.date]) func packedTasksGiveTheSamePlan(each: PeriodRule?) throws {
+        let trial = try trial()
+        trial.request.each = each
+        let plan = try plan(trial)
+        let whole = JobContent(
+            request: trial.request, plan: plan, fingerprint: "test",
+            owners: plan.files.reduce(into: [:]) { $0[$1] = 1 }
+        ).compacted()
+        let (plain, packed) = try (whole.bytes(), whole.bytes(packsTasks: true))
+        let isSame = try JobContent(reading: packed).bytes() == plain
+        #expect(isSame && packed.count < plain.count)
+
+        let start = try #require(packed.firstRange(of: Array("\"packed\":".utf8))).upperBound
+        let rows = try #require(packed[start...].firstRange(of: Array("\"rows\":\"".utf8))).upperBound
+        for place in rows..<rows + 12 where packed[place] != UInt8(ascii: "/") {
+            var damaged = packed
+            damaged[place] = UInt8(ascii: "/")
+            #expect(throws: EngineError.self) { try JobContent(reading: damaged) }
+        }
+    }
+
     @Test func searchResultsSurviveTheCompactForm() throws {
         let trial = try trial()
         var request = trial.request

@@ -63,7 +63,7 @@ package struct FieldCoder {
     fileprivate var written: [UInt8] = []
     fileprivate var isDamaged = false
 
-    mutating func move(_ number: inout Int) {
+    package mutating func move(_ number: inout Int) {
         var bits = UInt(bitPattern: exchange(&number, with: 1))
         var shift = 0
         guard unread != nil else {
@@ -82,7 +82,7 @@ package struct FieldCoder {
         number = Int(bitPattern: bits)
     }
 
-    mutating func move(_ number: inout Double) {
+    package mutating func move(_ number: inout Double) {
         // Round numbers end in zero bytes. Swapping makes them leading zeros, which take no space.
         var bits = Int(truncatingIfNeeded: number.bitPattern.byteSwapped)
         move(&bits)
@@ -90,7 +90,7 @@ package struct FieldCoder {
     }
 
     /// - Parameter blank: returns what the template keeps of the text.
-    mutating func move(_ text: inout String, leaving blank: (String) -> String = { _ in "" }) {
+    package mutating func move(_ text: inout String, leaving blank: (String) -> String = { _ in "" }) {
         var count = text.utf8.count
         move(&count)
         if unread == nil {
@@ -103,13 +103,30 @@ package struct FieldCoder {
 
     // The template says whether an optional field is there.
 
-    mutating func move(_ number: inout Int?) { if number != nil { move(&number!) } }
+    package mutating func move(_ number: inout Int?) { if number != nil { move(&number!) } }
 
-    mutating func move(_ number: inout Double?) { if number != nil { move(&number!) } }
+    package mutating func move(_ number: inout Double?) { if number != nil { move(&number!) } }
 
-    mutating func move(_ text: inout String?) { if text != nil { move(&text!) } }
+    package mutating func move(_ text: inout String?) { if text != nil { move(&text!) } }
 
-    mutating func move(_ texts: inout [String]) { for index in texts.indices { move(&texts[index]) } }
+    package mutating func move(_ texts: inout [String]) { for index in texts.indices { move(&texts[index]) } }
+
+    /// Moves a list of any length, and leaves an empty one. Each element must take at least one byte.
+    package mutating func move<Item>(
+        _ list: inout [Item], blank: Item, by moveItem: (inout Item, inout FieldCoder) -> Void
+    ) {
+        var count = list.count
+        move(&count)
+        if let unread {
+            isDamaged = isDamaged || !(0...unread.count).contains(count)
+            list = Array(repeating: blank, count: isDamaged ? 0 : count)
+        }
+        for index in list.indices { moveItem(&list[index], &self) }
+        if unread == nil { list = [] }
+    }
+
+    package mutating func move(list numbers: inout [Int]) { move(&numbers, blank: 0) { $1.move(&$0) } }
+    package mutating func move(list texts: inout [String]) { move(&texts, blank: "") { $1.move(&$0) } }
 
     private mutating func take(_ count: Int) -> UnsafeRawBufferPointer? {
         guard let rest = unread, (0...rest.count).contains(count) else {

@@ -49,13 +49,36 @@ public struct JobContent: Codable, Sendable {
     /// precomputed, because they depend on all scenes.
     private struct Compact: Codable {
         let scenes: CompactList<Scene>
-        let extents: CompactList<Bounds>
+        /// Is filled only for encoding, when the plan has no extents.
+        var extents: CompactList<Bounds>
         /// The search results of the request.
         let found: CompactList<FoundScene>?
-        let keys: [String]
-        let estimates: [TaskEstimate]
+        var keys: [String]
+        var estimates: [TaskEstimate]
         /// Is nil if no tasks share downloads, and in the plans of releases up to 0.6.0.
         let downloads: [DownloadEstimate]?
+    }
+
+    /// The encoded content, with the packed lists as one more key.
+    private struct Stored: Codable {
+        var content: JobContent
+        var packed: CompactList<PackedTasks>?
+
+        private enum CodingKeys: CodingKey { case packed }
+
+        init(_ content: JobContent) { self.content = content }
+
+        init(from decoder: any Decoder) throws {
+            content = try JobContent(from: decoder)
+            packed = try decoder.container(keyedBy: CodingKeys.self).decodeIfPresent(
+                CompactList<PackedTasks>.self, forKey: .packed)
+        }
+
+        func encode(to encoder: any Encoder) throws {
+            try content.encode(to: encoder)
+            var keys = encoder.container(keyedBy: CodingKeys.self)
+            try keys.encodeIfPresent(packed, forKey: .packed)
+        }
     }
 
     /// The size limit of a plan. A compact plan takes about 600 bytes for a scene of three files.
@@ -64,6 +87,8 @@ public struct JobContent: Codable, Sendable {
     public static let memoryPerByte = 5
     /// With fewer scenes, decoding all of them takes only milliseconds.
     public static let minCompactScenes = 128
+    /// With fewer tasks, packing them saves only milliseconds.
+    public static let minPackedTasks = 256
 
     /// - Parameter signed: the signed paths of files on servers, by their addresses.
     public init(
@@ -100,7 +125,7 @@ public struct JobContent: Codable, Sendable {
         let downloads = downloads
         content.inputs = inputLocality
         content.compact = Compact(
-            scenes: CompactList(plan.scenes), extents: CompactList(plan.extents),
+            scenes: CompactList(plan.scenes), extents: CompactList([]),
             found: request.found.map(CompactList.init),
             keys: job.keys.map(\.description), estimates: estimates(of: job),
             downloads: downloads.isEmpty ? nil : downloads)
@@ -156,14 +181,31 @@ public struct JobContent: Codable, Sendable {
     /// Encodes the content canonically, so that equal contents have equal bytes.
     ///
     /// - Throws: when a number is not finite; no valid plan has one.
-    public func bytes() throws -> [UInt8] {
+    public func bytes() throws -> [UInt8] { try bytes(packsTasks: false) }
+
+    /// - Parameter packsTasks: whether a compact plan uses `PackedTasks`, which release 0.6.0 cannot read.
+    public func bytes(packsTasks: Bool) throws -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        var stored = self
-        if compact != nil {
-            stored.plan.scenes = []
-            stored.plan.extents = []
-            stored.request.found = nil
+        var stored = Stored(self)
+        if let compact {
+            stored.content.plan.scenes = []
+            stored.content.plan.extents = []
+            stored.content.request.found = nil
+            stored.content.compact?.extents = CompactList(packsTasks ? [] : plan.extents)
+            if packsTasks {
+                var packed = PackedTasks(
+                    tasks: plan.tasks, keys: compact.keys, estimates: compact.estimates, extents: plan.extents
+                )
+                stored.content.plan.tasks = []
+                stored.content.compact?.keys = []
+                stored.content.compact?.estimates = []
+                if plan.periods.allSatisfy(PackedTasks.canPack) {
+                    packed.periods = plan.periods
+                    stored.content.plan.replacePeriods(with: [])
+                }
+                stored.packed = CompactList([packed])
+            }
         }
         return Array(try encoder.encode(stored))
     }
@@ -177,15 +219,21 @@ public struct JobContent: Codable, Sendable {
                 "the job's plan is too large (\(bytes.count >> 20) MB); the limit is "
                     + "\(Self.byteLimit >> 20) MB")
         }
+        let stored: Stored
         do {
-            self = try JSONDecoder().decode(JobContent.self, from: Data(bytes))
+            stored = try JSONDecoder().decode(Stored.self, from: Data(bytes))
+            self = stored.content
         } catch {
             throw EngineError(
                 "cannot read the job's plan: \(error); the node that planned the job might be running a "
                     + "different version of Arbutus")
         }
         do {
-            if let compact { try restore(compact) } else { try plan.check(answering: request) }
+            if let compact {
+                try restore(compact, packed: stored.packed)
+            } else {
+                try plan.check(answering: request)
+            }
             guard cut?.isValid != false else { throw EngineError("its sheets are invalid") }
         } catch {
             throw EngineError(
@@ -207,10 +255,19 @@ public struct JobContent: Codable, Sendable {
             givenKeys: compact.keys.compactMap { ContentHash(hexadecimal: $0) })
     }
 
-    private mutating func restore(_ compact: Compact) throws {
+    private mutating func restore(_ stored: Compact, packed: CompactList<PackedTasks>?) throws {
+        var compact = stored
+        var extents = exchange(&compact.extents, with: CompactList([])).elements()
+        if let packed {
+            guard let lists = packed.elements()?.first else { throw EngineError("its tasks are damaged") }
+            (compact.keys, compact.estimates) = (lists.keys, lists.estimates)
+            (plan.tasks, extents) = (lists.tasks, lists.extents)
+            if !lists.periods.isEmpty { plan.replacePeriods(with: lists.periods) }
+        }
+        self.compact = compact
         request.found = compact.found?.elements()
         guard let scenes = compact.scenes.deferredScenes(), request.found?.count == compact.found?.count,
-            let extents = compact.extents.elements(),
+            let extents, compact.estimates.allSatisfy(\.cost.isFinite),
             compact.estimates.count == plan.tasks.count, compact.keys.count == plan.tasks.count,
             compact.keys.allSatisfy({ ContentHash(hexadecimal: $0) != nil }),
             (compact.downloads ?? []).allSatisfy({ $0.tasks.allSatisfy(plan.tasks.indices.contains) })

@@ -12,6 +12,11 @@ extension MosaicPlan {
         if case .series(let periods) = computation { periods } else { [] }
     }
 
+    /// Replaces the periods of a series, for a plan that stores them apart from its JSON.
+    package mutating func replacePeriods(with periods: [MosaicPeriod]) {
+        if isSeries { result = result.fromScenes(periods: periods) }
+    }
+
     /// Returns the period of a mosaic, or nil if the plan is no series.
     public func period(ofMosaic number: Int) -> MosaicPeriod? {
         if case .series(let periods) = computation { periods[number] } else { nil }

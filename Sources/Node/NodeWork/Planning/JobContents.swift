@@ -230,7 +230,9 @@ package final class JobContents: Sendable {
         try MemoryAccount.reserve(
             count * (compacts ? 4000 : 20000), for: "storing the plan of \(count) scenes")
         let content = compacts && count >= JobContent.minCompactScenes ? content.compacted() : content
-        let bytes = try content.bytes()
+        let hasManyTasks = compacts && content.plan.tasks.count >= JobContent.minPackedTasks
+        let bytes = try content.bytes(
+            packsTasks: hasManyTasks && scenes?.cluster()?.hasFormerRelease == false)
         guard bytes.count <= JobContent.byteLimit else {
             throw RuntimeError(
                 "the job's plan for \(count) scenes takes \(bytes.count >> 20) MiB, and the limit is "
