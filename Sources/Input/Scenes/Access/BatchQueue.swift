@@ -5,6 +5,8 @@ struct BatchQueue: Sendable {
         let provider: String?
         /// The indices of the batch's items within the planning step.
         let items: [Int]
+        /// The node that opened the files in the previous step.
+        fileprivate let lastHelper: String?
         fileprivate var state = State.waiting
     }
 
@@ -30,7 +32,10 @@ struct BatchQueue: Sendable {
     /// The nodes that could not help with each provider's files.
     private var failedHelpers: [String?: Set<String>] = [:]
 
-    init(_ itemsByProvider: [String?: [Int]], nodes: [String]) {
+    /// Where nodes are plenty, the planning node only hands out batches, for as long as the helpers deliver.
+    private var delegatesAll = false
+
+    init(_ itemsByProvider: [String?: [Int]], nodes: [String], lastHelpers: [Int: String] = [:]) {
         let providers = nodes.filter { itemsByProvider[$0] != nil }
         let wanted = itemsByProvider.values.joined().count / Self.itemsPerHelper
         let maxHelpers = min(max(wanted, Self.helperCounts.lowerBound), Self.helperCounts.upperBound)
@@ -39,16 +44,22 @@ struct BatchQueue: Sendable {
             else {
                 continue
             }
-            let evenSize = items.count / (Self.batchesPerNode * (min(nodes.count, maxHelpers) + 1))
+            // The batches of a node that has their headers cached take about equal times, and so can be larger.
+            let count = lastHelpers.isEmpty ? Self.batchesPerNode : Self.batchesPerNode / 2
+            let evenSize = items.count / (count * (min(nodes.count, maxHelpers) + 1))
             let size =
                 items.count < Self.minItems
                 ? items.count : min(max(evenSize, Self.batchSizes.lowerBound), Self.batchSizes.upperBound)
-            batches += stride(from: 0, to: items.count, by: size).map {
-                Batch(provider: provider, items: Array(items[$0...].prefix(size)))
+            let groups = Dictionary(grouping: items) { lastHelpers[$0] }
+            for (helper, group) in groups.sorted(by: { $0.value[0] < $1.value[0] }) {
+                batches += stride(from: 0, to: group.count, by: size).map {
+                    Batch(provider: provider, items: Array(group[$0...].prefix(size)), lastHelper: helper)
+                }
             }
         }
         let spare = max(0, batches.count - max(1, providers.count))
         helpers = providers + nodes.filter { itemsByProvider[$0] == nil }.prefix(min(spare, maxHelpers))
+        delegatesAll = helpers.count >= maxHelpers && nodes.count >= 2 * maxHelpers
     }
 
     /// Whether no helper will add anything. The planning node reads the files of a failed provider itself.
@@ -64,7 +75,9 @@ struct BatchQueue: Sendable {
         let start = batches.count * ((helpers.firstIndex(of: helper) ?? 0) + 1) / (helpers.count + 1)
         let open = batches.indices.lazy.map { [count = batches.count] in ($0 + start) % count }
             .filter { [self] in batches[$0].state == .waiting && !hasFailed(helper, batches[$0]) }
-        guard let next = open.first(where: { batches[$0].provider == helper }) ?? open.first else {
+        let familiar =
+            open.first { batches[$0].provider == helper } ?? open.first { batches[$0].lastHelper == helper }
+        guard let next = familiar ?? open.first else {
             return nil
         }
         batches[next].state = .running(since: now)
@@ -74,7 +87,7 @@ struct BatchQueue: Sendable {
     /// Returns the next batch for the planning node: a waiting one, or else one that a helper is late with.
     mutating func takeLocal(lateIfBefore deadline: ContinuousClock.Instant) -> Int? {
         let next =
-            batches.firstIndex { $0.provider == nil && $0.state == .waiting }
+            batches.firstIndex { $0.provider == nil && $0.state == .waiting && !delegatesAll }
             ?? batches.firstIndex {
                 if case .running(let since) = $0.state {
                     $0.provider == nil && since < deadline
@@ -82,7 +95,10 @@ struct BatchQueue: Sendable {
                     false
                 }
             }
-        if let next { batches[next].state = .closed }
+        if let next {
+            batches[next].state = .closed
+            delegatesAll = false
+        }
         return next
     }
 
@@ -91,6 +107,9 @@ struct BatchQueue: Sendable {
 
     mutating func fail(_ batch: Int, on helper: String) {
         failedHelpers[batches[batch].provider, default: []].insert(helper)
+        if 2 * failedHelpers[nil, default: []].count > helpers.count || batches[batch].provider != nil {
+            delegatesAll = false
+        }
         if batches[batch].state != .closed { batches[batch].state = .waiting }
     }
 

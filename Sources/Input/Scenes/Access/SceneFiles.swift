@@ -24,6 +24,8 @@ package final class SceneFiles: Codable, Equatable, Sendable {
             var isFreeOfSideCars: [String: Bool] = [:]
             /// The local addresses that were looked at, if they are recorded.
             var recorded: Set<String>?
+            /// The other nodes that have worked on each address, and so have its header in their cache.
+            var helpers: [String: String] = [:]
         }
 
         fileprivate let state: Mutex<State>
@@ -110,6 +112,12 @@ package final class SceneFiles: Codable, Equatable, Sendable {
     ///
     /// - Returns: the file's own address, without a signature.
     func address(of path: String) -> String { registry.state.withLock { $0.sources.locations.take(path) } }
+
+    func lastHelper(of address: String) -> String? { registry.state.withLock { $0.helpers[address] } }
+
+    func noteHelper(_ node: String, of address: String) {
+        registry.state.withLock { $0.helpers[address] = node }
+    }
 
     /// - Throws: `RasterError` if the URL of a search result's file cannot be signed.
     private func access(_ address: String) throws -> SourceAccess {

@@ -23,7 +23,7 @@ extension PlanningBatch {
             cache: planning.cache,
             recordsPaths: probe != nil)
         let files = SceneFiles(on: nil, registry)
-        let watch = ReadWatch()
+        let watch = ReadWatch(began: .now - .seconds(min(max(0, planningSeconds ?? 0), 3600)))
         // Registers the signed URLs, so that the files can be read by their unsigned addresses.
         for path in signed { _ = files.address(of: path) }
         var answer = try watch.watching { try self.answer(files, registry, planning) }

@@ -47,6 +47,8 @@ public struct PlanningBatch: Codable, Sendable {
     var request: MosaicRequest
     let work: Work
     var signed: [String] = []
+    /// How long ago the planning began. A server is not asked again about a file that was checked since then.
+    var planningSeconds: Double?
     /// The stamp of one file on the node that stores it, so that a node without that disk can decline at
     /// once. It is nil if the batch goes to the storing node.
     public internal(set) var probe: DiskStamp?

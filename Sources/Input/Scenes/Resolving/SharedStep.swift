@@ -39,6 +39,7 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
     func run(by work: PlanningWork) throws -> Results {
         guard let helpers = work.helpers else { return try local(items, work) }
         var itemsByProvider: [String?: [Int]] = [:]
+        var lastHelpers: [Int: String] = [:]
         for (index, item) in items.enumerated() {
             // Skip a node's disk that the request names directly, as that node has not confirmed that it
             // shares the path.
@@ -48,8 +49,9 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
                 continue
             }
             itemsByProvider[files.disk?.node, default: []].append(index)
+            lastHelpers[index] = files.lastHelper(of: path)
         }
-        let queue = BatchQueue(itemsByProvider, nodes: helpers.nodes)
+        let queue = BatchQueue(itemsByProvider, nodes: helpers.nodes, lastHelpers: lastHelpers)
         guard !queue.batches.isEmpty else { return try local(items, work) }
         let state = Monitor(State(queue: queue, results: items.map { _ in nil }))
         defer { state.change { $0.isOver = true } }
@@ -131,6 +133,7 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         let items = queued.items.map { self.items[$0] }
         guard let first = location(items[0]) else { return nil }
         var batch = batch(items)
+        batch.planningSeconds = watch.map { (.now - $0.began) / .seconds(1) }
         if node != queued.provider {
             batch.probe = helpers.stamp(
                 of: Location(fileOf: first.address).localFile.map { [$0] } ?? [], on: queued.provider)
@@ -147,6 +150,11 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         }
         for path in answer.signed { _ = first.files.address(of: path) }
         if answer.isBlind { watch?.noteUnmonitoredRead() }
+        if step == .finding {
+            for (files, path) in items.compactMap(location) where !Location(path).isOnDisk {
+                files.noteHelper(node, of: files.address(of: path))
+            }
+        }
         return values(answer, items)
     }
 }
