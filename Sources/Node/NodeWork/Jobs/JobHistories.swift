@@ -31,7 +31,7 @@ package final class JobHistories: @unchecked Sendable {
     private static let sheetWriteInterval = Duration.seconds(30)
     private static let urgentDelay = Duration.milliseconds(200)
     /// The average rate at which one history may be rewritten, which sets the interval for large ones.
-    private static let bytesPerSecond = 50_000.0
+    private static let bytesPerSecond = 10_000.0
     /// Sending to an unreachable node is retried this often, which takes two minutes.
     private static let maxTries = 24
     private static let retryAfter = Duration.seconds(5)

@@ -264,8 +264,15 @@ struct ActiveRun: Sendable {
         if outcome == .new {
             scheduler.emit(.finished(task, on: node, took: took))
             actions.append(.persistResults(record.header.id, plan: plan.digest, [result]))
-            actions += record.recordReplicas.confirmed.filter { $0.plan == plan.digest && $0.id != node }
-                .map { record.send(.peer(.results(plan: plan.digest, [result])), to: $0.id) }
+            if !view.isLarge {
+                actions += record.recordReplicas.confirmed.filter { $0.plan == plan.digest && $0.id != node }
+                    .map { record.send(.peer(.results(plan: plan.digest, [result])), to: $0.id) }
+            } else if scheduler.claims.open.isEmpty {
+                // In a large cluster, results travel with the record's heartbeats, and the job may end before the next.
+                actions += record.recordReplicas.confirmed.flatMap {
+                    record.missingResults(of: $0.id, in: results.done)
+                }
+            }
         }
         return stage == .granting ? actions + results.copy(task, record, view, now: now) : actions
     }

@@ -225,14 +225,17 @@ struct ReplicatedRecord: Sendable {
             + recordReplicas.confirmed.flatMap { replica -> [JobAction] in
                 var actions = [send(.order(.beat(revision: header.termState.revision)), to: replica.id)]
                 if behind.contains(replica.id) { actions.append(send(.order(.keep(header)), to: replica.id)) }
-                guard let done else { return actions }
-                let missing = done.done.subtracting(replica.done)
-                if replica.plan == done.plan, !missing.isEmpty {
-                    let results = done.results(of: missing, limit: JobMessage.resultLimit)
-                    actions.append(send(.peer(.results(plan: done.plan, results)), to: replica.id))
-                }
-                return actions
+                return actions + (done.map { missingResults(of: replica.id, in: $0) } ?? [])
             }
+    }
+
+    /// Sends a record replica the results that it has not confirmed.
+    func missingResults(of node: NodeID, in done: DoneLog) -> [JobAction] {
+        guard let replica = recordReplicas.confirmed.first(where: { $0.id == node }),
+            replica.plan == done.plan
+        else { return [] }
+        let results = done.results(of: done.done.subtracting(replica.done), limit: JobMessage.resultLimit)
+        return results.isEmpty ? [] : [send(.peer(.results(plan: done.plan, results)), to: node)]
     }
 
     /// Extends the deadlines by the time for which this process was paused.
