@@ -3,9 +3,11 @@
 import re
 import subprocess
 
+import arbutus_eo as ab
 import pytest
 from cluster import until
 from harness import ROOT
+from previews import post
 from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, silent_server, write_rain
 
 pytestmark = pytest.mark.short
@@ -49,6 +51,22 @@ def test_a_hung_disk_holds_one_thread_and_no_slot(tmp_path, hung_disk):
 
         nodes.processes[0].terminate()
         assert nodes.processes[0].wait() == 0
+
+
+def test_a_preview_names_a_hung_disk_and_works_when_it_returns(tmp_path, hung_disk):
+    hanging, healthy = (
+        {"scenes": [write_rain(tmp_path / name, 1, 64)], "indices": ["rain"]} for name in ("share", "local")
+    )
+    with Nodes(tmp_path, 1, tmp_path, {0: hung_disk}) as nodes:
+        client = ab.Client(nodes.address(0))
+        (tmp_path / "hangs").touch()
+        # These are more previews than the node has threads for.
+        for _ in range(5):
+            status, problem = post(client, hanging)
+            assert status == 502 and re.search(r"/share\S* does not answer a read", problem["detail"])
+        assert post(client, healthy)[0] == 200
+        (tmp_path / "hangs").unlink()
+        until("the preview works", lambda: post(client, hanging)[0] == 200)
 
 
 def test_a_job_continues_when_the_disk_of_a_peer_returns(tmp_path, hung_disk):

@@ -1,6 +1,7 @@
 """Previews on a node: their equality with jobs, their labels, caches, errors and permissions."""
 
 import random
+import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -11,7 +12,7 @@ import rasterio
 import series
 import shapely
 from administration import ADMIN, succeed, token_options
-from cluster import PATIENCE, Cluster
+from cluster import PATIENCE, Cluster, until
 from cube_case import cube
 from function_jobs import HAS_SANDBOX, METHODS, PYTHON, install_python
 from harness import WORK
@@ -262,6 +263,27 @@ def test_a_small_node_previews_the_scenes_of_another_node(lab, tmp_path):
     with Cluster(tmp_path, 2, [empty, WORK / "scenes"], options=["--memory", "192MB"]) as nodes:
         preview = ab.Client(nodes.address(0)).preview("scenes", select="median", view=PART)
     assert preview.identical(lab.preview("scenes", select="median", view=PART))
+
+
+def test_a_view_that_exceeds_the_memory_gets_larger_pixels(tmp_path):
+    write(scene := tmp_path / "rain_2024-07-01.tif", np.full((2800, 2800), 3, "uint8"), tiled=True)
+    with Cluster(tmp_path, 1, tmp_path, options=["--memory", "192MB"]) as nodes:
+        request = {"scenes": [scene], "indices": ["rain"]}
+        answer = shown(ab.Client(nodes.address(0)), request, width=2048, height=2048)
+    assert answer["scale"] > 1 and "times as wide" in answer["approximate"][0]
+
+
+def test_a_search_says_that_it_misses_the_scenes_of_a_dead_node(lab, tmp_path):
+    roots = [tmp_path / "near", tmp_path / "far"]
+    for root, scene in zip(roots, sorted((WORK / "scenes").iterdir())):
+        shutil.copytree(scene, root / scene.name)
+    request = {"search": {"stac": "nodes", "datetime": "2024"}, "bbox": PART, "select": "mean"}
+    with Cluster(tmp_path, 2, roots) as nodes:
+        client = ab.Client(nodes.address(0))
+        until("both scenes are listed", lambda: post(client, request)[1].get("dates") == DAYS[:2])
+        nodes.kill(1)
+        until("one scene is left", lambda: post(client, request)[1].get("dates") == DAYS[:1])
+        assert "Scenes may be missing" in shown(client, request)["approximate"][0]
 
 
 def test_a_changed_file_and_a_new_file_are_noticed(lab):

@@ -45,10 +45,9 @@ package struct Preview: Sendable {
                 "a preview shows rasters, and this request makes a table; leave out `fields` and the other "
                     + "options of tables")
         }
-        try HungReads.wait(toRead: (try? SceneProviders.paths(of: submitted).map(\.file)) ?? []) {
-            stop.isSet
-        }
+        try Self.checkDisks(of: submitted)
         let search = try PreviewSearch(submitted, view, host: host, cache: cache)
+        try Self.checkDisks(of: search.request)
         var work = PlanningWork(threads: cache.limits.threads) { progress in
             guard !stop.isSet else { throw JobCancelled() }
             guard progress.total <= PreviewLimits.maxFiles else {
@@ -72,6 +71,13 @@ package struct Preview: Sendable {
         renderer = PreviewRenderer(
             sources: CachingSourceOpener(draft.sources), cache: cache, blocks: cache.blocks(for: job),
             python: host.python, stop: stop)
+    }
+
+    /// Keeps each further preview from losing a thread to a disk that is known to hang.
+    private static func checkDisks(of request: MosaicRequest) throws {
+        // Planning reports invalid paths.
+        let hung = HungReads.now.blocker(of: (try? SceneProviders.paths(of: request).map(\.file)) ?? [])
+        if let hung { throw PreviewRefusal.hangs(hung.source) }
     }
 
     private static func applyFunction(of request: MosaicRequest, to plan: MosaicPlan, _ host: PreviewHost)

@@ -7,18 +7,22 @@ package import Scenes
 package struct PreviewHost: Sendable {
     let find: SceneSearching
     let providers: @Sendable (MosaicRequest) throws -> SceneProviders
+    let gapsInLists: @Sendable () -> [String]
     let signer: (any FileSigner)?
     /// Is nil if the node runs no functions.
     let python: PythonPool?
 
-    /// - Parameter providers: finds the nodes that have a request's files, within their scene roots.
+    /// - Parameters:
+    ///   - providers: finds the nodes that have a request's files, within their scene roots.
+    ///   - gapsInLists: says why a search of the nodes may miss scenes.
     package init(
         find: @escaping SceneSearching,
         providers: @escaping @Sendable (MosaicRequest) throws -> SceneProviders,
-        signer: (any FileSigner)?, python: PythonPool?
+        gapsInLists: @escaping @Sendable () -> [String], signer: (any FileSigner)?, python: PythonPool?
     ) {
         self.find = find
         self.providers = providers
+        self.gapsInLists = gapsInLists
         self.signer = signer
         self.python = python
     }

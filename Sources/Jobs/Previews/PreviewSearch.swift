@@ -24,7 +24,7 @@ struct PreviewSearch {
             guard !visible.isEmpty else { throw PreviewRefusal.outside }
             if 2 * visible.count <= found.count {
                 request.found = visible
-                approximations = [Self.narrowingNote]
+                if !approximations.contains(Self.narrowingNote) { approximations.append(Self.narrowingNote) }
             }
         }
         try thin(isCoarse: view.isCoarse)
@@ -44,6 +44,8 @@ struct PreviewSearch {
         let bands = try request.neededBands()
         let key = try SearchKey(request, in: area, bands: bands)
         let names = try request.bandIdentifiers().subtracting(bands)
+        let gaps = request.search?.searchesNodes == true ? host.gapsInLists().joined(separator: "; ") : ""
+        if !gaps.isEmpty { approximations.append("Scenes may be missing: \(gaps).") }
         do {
             let known = cache.searches[key].flatMap { $0.serves(names) ? $0.result : nil }
             let result = try known ?? host.find(request, area, bands)
@@ -55,6 +57,8 @@ struct PreviewSearch {
             request.found = result.request.found
         } catch let excess as TooManyScenes {
             throw PreviewRefusal.tooCostly(excess.finding)
+        } catch let error where !gaps.isEmpty {
+            throw PreviewRefusal.unreadable("\(gaps). The other nodes were searched: \(error)")
         }
     }
 

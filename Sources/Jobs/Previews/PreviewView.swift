@@ -61,6 +61,14 @@ package struct PreviewView: Decodable, Sendable {
         try validate()
     }
 
+    /// The same view with half the width and height, or nil if that would save little memory.
+    package var halved: PreviewView? {
+        guard point == nil, width * height > 256 * 256 else { return nil }
+        var view = self
+        (view.width, view.height) = ((width + 1) / 2, (height + 1) / 2)
+        return view
+    }
+
     private func validate() throws {
         try area?.validate()
         try range?.validate()
@@ -85,13 +93,19 @@ package struct PreviewView: Decodable, Sendable {
 package enum PreviewRefusal: Error, CustomStringConvertible {
     case nothingInView(String)
     case tooCostly(String)
+    case unreadable(String)
     case busy
 
     static let outside = nothingInView("the view is outside the job's area and scenes; move it there")
 
+    /// - Parameter source: a path, a host or another node.
+    package static func hangs(_ source: String) -> PreviewRefusal {
+        .unreadable("\(source) does not answer a read; check its disk or its connection, and try again")
+    }
+
     package var description: String {
         switch self {
-        case .nothingInView(let message): message
+        case .nothingInView(let message), .unreadable(let message): message
         case .tooCostly(let reason): "\(reason); zoom in, or choose fewer dates"
         case .busy: "this node has too many previews waiting; try again, or use another node"
         }

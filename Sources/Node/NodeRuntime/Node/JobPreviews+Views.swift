@@ -32,9 +32,10 @@ extension JobPreviews {
         let locator = node.resources.scenes
         let host = PreviewHost(
             find: locator.services.find, providers: { try locator.fileProviders(of: $0) },
-            signer: locator.services, python: node.resources.functions?.pool)
+            gapsInLists: { locator.gapsInLists() }, signer: locator.services,
+            python: node.resources.functions?.pool)
         let owner = CurrentClient.token?.name ?? ""
-        return try await node.previewQueue.run(for: owner, session: view.session) { [request] cache, stop in
+        return try await node.previewQueue.run(for: owner, view: view) { [request] view, cache, stop in
             locator.files.forgetStatuses()
             var preview = try Preview(request, view, host: host, cache: cache, stop: stop)
             if let point = view.point {

@@ -18,6 +18,10 @@ final class PreviewQueue: Sendable {
     private static let maxCacheAge = Duration.seconds(600)
     private static let maxIdleTime = Duration.seconds(300)
 
+    /// A preview fails if a read has been blocked for this long. Servers and other nodes may just be slow.
+    private static let diskTimeout = Duration.seconds(10)
+    private static let networkTimeout = Duration.seconds(60)
+
     private struct Pending {
         let owner: String
         let session: String?
@@ -38,12 +42,13 @@ final class PreviewQueue: Sendable {
 
     /// Runs a preview, after cancelling the user's earlier ones of the same session.
     ///
-    /// - Throws: `JobCancelled`, `PreviewRefusal.busy`, and what `work` throws.
+    /// - Parameter work: is called again with a smaller view if the node's memory is too small.
+    /// - Throws: `JobCancelled`, `PreviewRefusal`, and what `work` throws.
     func run<Value: Sendable>(
-        for owner: String, session: String?,
-        _ work: @escaping @Sendable (PreviewCache, StopSignal) throws -> Value
+        for owner: String, view: PreviewView,
+        _ work: @escaping @Sendable (PreviewView, PreviewCache, StopSignal) throws -> Value
     ) async throws -> Value {
-        let pending = Pending(owner: owner, session: session)
+        let pending = Pending(owner: owner, session: view.session)
         let stop = pending.stop
         let cache = try begin(pending)
         let meter = TaskMeter()
@@ -52,23 +57,40 @@ final class PreviewQueue: Sendable {
             shell.post(.previewed(owner: owner, .milliseconds(Int(meter.cpuSeconds * 1000))))
         }
         let isStopped = { @Sendable in stop.isSet }
-        @Sendable func compute() throws -> Value {
+        @Sendable func compute(_ view: PreviewView) throws -> Value {
             guard !stop.isSet else { throw JobCancelled() }
             do {
                 return try MemoryAccount.run(.preparation, isStopped: isStopped) {
-                    try meter.measuring { try work(cache, stop) }
+                    try meter.measuring { try work(view, cache, stop) }
                 }
+            } catch let shortage as MemoryShortage where shortage.kind != .contended {
+                guard let smaller = view.halved else { throw shortage }
+                return try compute(smaller)
             } catch { throw stop.isSet ? JobCancelled() : error }
         }
-        return try await withTaskCancellationHandler {
-            try await withCheckedThrowingContinuation { continuation in
-                let isQueued = threads.add { continuation.resume(with: Result(catching: compute)) }
-                if !isQueued {
-                    continuation.resume(throwing: JobCancelled())
-                }
+        // The first outcome counts, because a thread in a hung read may never deliver its own.
+        let (outcomes, sink) = AsyncStream<Result<Value, any Error>>.makeStream()
+        let watch = watchReads { sink.yield(.failure(PreviewRefusal.hangs($0))) }
+        let isQueued = threads.add {
+            sink.yield(Result { try Waits.observing(job: stop, watch) { try compute(view) } })
+        }
+        defer { stop.set() }
+        guard isQueued, let outcome = await outcomes.first(where: { _ in true }) else { throw JobCancelled() }
+        return try outcome.get()
+    }
+
+    /// Returns an observer of a thread's waits, which calls `giveUp` with the source of a read that hangs.
+    private func watchReads(giveUp: @escaping @Sendable (String) -> Void) -> @Sendable (Wait?) -> Void {
+        let reports = Monitor(0)
+        return { [clock = shell.resources.clock] wait in
+            let number = reports.withLock {
+                $0 += 1
+                return $0
             }
-        } onCancel: {
-            stop.set()
+            guard case .read(let source)? = wait else { return }
+            clock.after(source.hasPrefix("/") ? Self.diskTimeout : Self.networkTimeout) {
+                if reports.withLock({ $0 }) == number { giveUp(source) }
+            }
         }
     }
 

@@ -234,6 +234,13 @@ package struct SceneLocator: Sendable {
         return offline.map(\.id).sorted()
     }
 
+    /// Says whose scenes a search of the nodes would miss now, for callers that cannot wait for them.
+    package func gapsInLists() -> [String] {
+        do {
+            return try checkLists(since: nil).map { "node \($0) is offline" }
+        } catch { return ["\(error)"] }
+    }
+
     /// Logs a warning if other nodes can read some local scenes neither from this node nor from their disks.
     func warnOfUnshared(_ inputs: InputLocality, logger: Logger) {
         let others = members().count

@@ -37,6 +37,7 @@ extension WebServer {
             switch refusal {
             case .nothingInView: return .notFound
             case .tooCostly: return .contentTooLarge
+            case .unreadable: return .badGateway
             case .busy: return .serviceUnavailable
             }
         }
