@@ -46,10 +46,11 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
     /// Reads 64 hexadecimal digits; nil for anything else.
     public init?(hexadecimal text: some StringProtocol) {
         // Going through the bytes of a generic string is many times slower.
-        let letters = String(text).utf8
+        let letters = Array(String(text).utf8)
         guard letters.count == 2 * Self.byteCount else { return nil }
         var bytes = [UInt8](repeating: 0, count: Self.byteCount)
-        for (index, letter) in letters.enumerated() {
+        for index in 0..<letters.count {
+            let letter = letters[index]
             let isDigit = (0x30...0x39).contains(letter)
             guard isDigit || (0x61...0x66).contains(letter | 0x20) else { return nil }
             bytes[index / 2] = bytes[index / 2] << 4 | (isDigit ? letter - 0x30 : (letter | 0x20) - 0x57)

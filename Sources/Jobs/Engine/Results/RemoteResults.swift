@@ -26,10 +26,11 @@ public final class RemoteResults: Sendable {
     private let spareBuffers = Mutex<[[UInt8]]>([])
     private let queues = Mutex<[Int: WorkThreads<@Sendable () -> Void>]>([:])
     private static let maxQueues = 8
-    /// The results of small tasks are read whole, with their directories, which saves a request for each part.
+    /// The results of small tasks are read beyond their directories, which often saves the request for their
+    /// only block.
     private let smallResults = Mutex((byTask: [Int: [UInt8]](), bytes: 0))
     private static let maxSmallPixels = 128 * 128
-    private static let maxSmallBytes = 64 << 10
+    private static let maxSmallBytes = 8 << 10
     private static let smallResultsMemory = 8 << 20
 
     /// - Parameters:
@@ -59,8 +60,8 @@ public final class RemoteResults: Sendable {
 
     fileprivate func request(_ task: Int, _ range: Range<Int>) -> BlockingFuture<[UInt8]> {
         let future = BlockingFuture<[UInt8]>()
-        if let whole = smallResults.withLock({ $0.byTask[task] }) {
-            future.resolve(.success(Array(whole[range.clamped(to: whole.indices)])))
+        if let start = smallResults.withLock({ $0.byTask[task] }), range.upperBound <= start.count {
+            future.resolve(.success(Array(start[range])))
             return future
         }
         queue(for: task).add { [weak self, read] in
@@ -94,12 +95,12 @@ public final class RemoteResults: Sendable {
                 try Blob(parsing: $0, byteCount: head.length)
             }
             guard blob.fits(job.plan.tasks[task], of: job.plan) else { continue }
-            if bytes.count == BlobHead.byteCount + head.length, bytes.count <= spare {
+            if bytes.count > end {
                 // The copy has none of the buffer's unused capacity.
-                let whole = bytes.withUnsafeBufferPointer { Array($0) }
+                let start = bytes.withUnsafeBufferPointer { Array($0) }
                 smallResults.withLock {
-                    $0.byTask[task] = whole
-                    $0.bytes += whole.count
+                    $0.byTask[task] = start
+                    $0.bytes += start.count
                 }
             }
             results[task] = StoredTask(

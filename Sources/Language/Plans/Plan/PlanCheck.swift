@@ -23,8 +23,8 @@ extension MosaicPlan {
                 grid: grid, scenes: scenes, extents: extents, layers: layers, rules: rules,
                 taskEdge: taskEdge, result: result.fromScenes(periods: periods),
                 isByPeriod: self.periods.first?.taskNumbers == nil)
-            return inAnyOrder
-                ? hasTasks(of: remade) : remade.tasks == tasks && remade.computation == computation
+            return remade.tasks == tasks && remade.computation == computation
+                || inAnyOrder && hasTasks(of: remade)
         }
         // A sheet may have no scene in a period that an expression names.
         try checkCost()
