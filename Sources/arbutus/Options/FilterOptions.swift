@@ -17,7 +17,8 @@ struct FilterOptions: ParsableArguments {
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp(
-            "Use only scenes of these dates: 2024-07, 2024-07-01/2024-07-31 or 2024-07-01/.. (default: "
+            "Use only scenes of these dates: 2024-07, 2024-07-01/2024-07-31, 2024-07-01/.. or, for the "
+                + "last 30 days, P30D/now (default: "
                 + "all; a catalogue search uses the dates in the formulas, or else the last 12 months).",
             valueName: "period"))
     var datetime: String?
@@ -69,7 +70,9 @@ struct FilterOptions: ParsableArguments {
     /// - Throws: `RequestError` for a value that cannot be understood.
     func apply(to query: inout SceneQuery) throws {
         if !collections.isEmpty { query.collections = collections.flatMap(ArgumentText.list) }
-        do { query.datetime = try datetime.map { try DateRange($0) } ?? query.datetime } catch {
+        do {
+            query.datetime = try datetime.map { try DateRange(possiblyRelative: $0) } ?? query.datetime
+        } catch {
             throw RequestError("--datetime: \(error)")
         }
         if let maxCloud {

@@ -99,7 +99,10 @@ extension RequestOptions {
     /// The request that the flags and the request file make together; not yet validated.
     ///
     /// - Throws: `RequestError` for values that cannot be understood and for a file that cannot be read.
-    func request() throws -> MosaicRequest {
+    func request() throws -> MosaicRequest { try template().resolvingDates(at: Date().timeIntervalSince1970) }
+
+    /// The request with its dates as the user wrote them, which may be relative.
+    func template() throws -> MosaicRequest {
         var request = try requestFile.map(RequestFile.read) ?? MosaicRequest()
         let filter = request.filter
         try general.apply(to: &request)
@@ -150,8 +153,9 @@ extension RequestOptions {
     /// source.
     ///
     /// - Throws: `RequestError`, also if a request file names a function that the user has not allowed.
-    func runnable() throws -> MosaicRequest {
-        var request = try validated()
+    func runnable(_ template: MosaicRequest? = nil) throws -> MosaicRequest {
+        var request = try (template ?? self.template()).resolvingDates(at: Date().timeIntervalSince1970)
+        try request.validateNew()
         if let name = request.function, function.given["function"] == nil, !interpreter.allowFunction {
             throw RequestError(
                 "the request file runs the Python function \(RequestError.quoted(name)) with your "
@@ -172,9 +176,9 @@ extension RequestOptions {
             return true
         }
         guard printRequest else { return false }
-        let request = try request()
+        let request = try template()
         // A request without scenes is a template, whose other values must still be valid.
-        var complete = request
+        var complete = try request.resolvingDates(at: Date().timeIntervalSince1970)
         if complete.scenes.isEmpty { complete.scenes = ["SCENE"] }
         try complete.validateNew()
         try Terminal.print(try JSONText.of(request))

@@ -30,6 +30,7 @@ struct ScenesCommand: ParsableCommand {
     mutating func run() throws {
         var query = SceneQuery(stac: SceneQuery.nodes)
         try filter.apply(to: &query)
+        query.datetime = try query.datetime?.resolved(at: Date().timeIntervalSince1970)
         var request = MosaicRequest()
         // This request is never run. It only serves to validate the area and the query.
         request.area = try box.area()

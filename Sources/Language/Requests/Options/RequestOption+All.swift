@@ -108,7 +108,7 @@ extension RequestOption {
         Self(
             "datetime", \.datetime,
             .json("string", limits: #""examples": ["2024-07", "2024-07-01/2024-07-31"]"#),
-            help: "Use only the scenes of these dates."),
+            help: "Use only the scenes of these dates. P30D/now means the last 30 days."),
         Self(
             "max_cloud", \.maxCloud, .json("number", limits: #""minimum": 0, "maximum": 100"#),
             help: "Exclude scenes whose cloud cover is above this percentage."),

@@ -9,6 +9,9 @@ extension MosaicRequest {
         if let title { try checkTitle(title) }
         try checkScenes()
         try checkResultInputs()
+        guard !hasRelativeDates else {
+            throw RequestError("`datetime` cannot end now here; give fixed dates")
+        }
         try checkSearch()
         try checkBands()
         try area?.validate()

@@ -19,8 +19,11 @@ extension WebServer {
             let body = try await self.jobBody(PreviewBody.self, of: request)
             if body.inputs.function != nil { try self.checkFunctionPermission() }
             let view = body.view ?? PreviewView()
+            // Whole minutes let the next edit reuse the search.
+            let now = (self.node.clock.unixTime / 60).rounded(.up) * 60
             do {
-                return try await self.node.previews.preview(of: body.inputs, in: view) {
+                return try await self.node.previews.preview(of: body.inputs.resolvingDates(at: now), in: view)
+                {
                     try Self.json(PreviewAnswer($0, $1, withValues: view.wantsValues))
                 }
             } catch is JobCancelled {

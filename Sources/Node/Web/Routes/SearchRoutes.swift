@@ -6,6 +6,7 @@ import HTTPTypes
 import Hummingbird
 import NodeRuntime
 import Requests
+import Threads
 
 // The routes for searching and previewing scenes before a job. They make the node contact other servers, so
 // they use POST, which requires the same permission as submitting a job.
@@ -50,7 +51,10 @@ extension WebServer {
     /// The request in a body: `{"inputs": {…}}`.
     func inputs(_ request: Request) async throws -> MosaicRequest {
         struct Body: Decodable { let inputs: MosaicRequest }
-        return try await jobBody(Body.self, of: request).inputs
+        let inputs = try await jobBody(Body.self, of: request).inputs
+        do { return try inputs.resolvingDates(at: node.clock.unixTime) } catch {
+            throw Problem(.badRequest, "\(error)")
+        }
     }
 
     /// Runs a catalogue query, and reports an invalid request as 400 and a failing service as 502.

@@ -36,7 +36,53 @@ public struct DateRange: Codable, Hashable, Sendable {
         self.text = plain
     }
 
-    public init(from decoder: any Decoder) throws { try self.init(String(from: decoder)) }
+    /// Also reads the periods that end now, `2024-07-01/now` and `P30D/now` with a duration of ISO 8601. They have
+    /// no `start` and `end` until they are `resolved`.
+    public init(possiblyRelative text: String) throws {
+        let plain = text[...].withoutOuterSpaces
+        guard plain.hasSuffix("/now") else {
+            guard !plain.lowercased().contains("now"), CalendarDuration(plain[...]) == nil else {
+                throw Self.invalidRelativeError(text)
+            }
+            try self.init(text)
+            return
+        }
+        guard Self.period(plain.dropLast(4)) != nil || CalendarDuration(plain.dropLast(4)) != nil else {
+            throw Self.invalidRelativeError(text)
+        }
+        self.init(relative: plain)
+    }
+
+    private init(relative text: String) {
+        self.text = text
+        (start, end) = (nil, nil)
+    }
+
+    /// Whether the period ends `now`.
+    public var isRelative: Bool { text.hasSuffix("/now") }
+
+    /// Returns the dates that the period means at a time in seconds since 1970.
+    ///
+    /// - Throws: `RequestError` if it has not begun by then.
+    public func resolved(at now: Double) throws -> DateRange {
+        guard isRelative else { return self }
+        let (first, end) = (text.dropLast(4), now.rounded(.down))
+        let start = Self.period(first)?.lowerBound ?? CalendarDuration(first)?.start(endingAt: end) ?? end
+        guard start <= end else {
+            throw RequestError(
+                "the period \(RequestError.quoted(text)) begins after today, \(Timestamp.day(end)); use an earlier date"
+            )
+        }
+        return DateRange(from: start, to: end)
+    }
+
+    private static func invalidRelativeError(_ text: String) -> RequestError {
+        RequestError(
+            "\(RequestError.quoted(text)) is not a date or period; for the time until now, use a duration of up to 500 "
+                + "years or a date, as in P30D/now, P6M/now or 2024-07-01/now")
+    }
+
+    public init(from decoder: any Decoder) throws { try self.init(possiblyRelative: String(from: decoder)) }
 
     public func encode(to encoder: any Encoder) throws { try text.encode(to: encoder) }
 
