@@ -211,7 +211,7 @@ let package = Package(
             name: "Services",
             dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),
         .target(name: "API"),
-        .target(name: "Client", dependencies: ["API", "Blobs", "HTTP", "Requests", "Threads"]),
+        .target(name: "Client", dependencies: ["API", "Basics", "Blobs", "HTTP", "Requests", "Threads"]),
         .target(name: "Entries", dependencies: ["Basics", "Features"]),
         .target(
             name: "ShareNode",

@@ -43,6 +43,7 @@ struct Arbutus: ParsableCommand {
                     LogCommand.self,
                     FetchCommand.self,
                     CancelCommand.self, ResumeCommand.self, VerifyCommand.self, RemoveCommand.self,
+                    ScheduleCommand.self,
                 ]),
             CommandGroup(
                 name: "Cluster",

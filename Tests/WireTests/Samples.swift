@@ -177,8 +177,29 @@ struct Samples {
         frames += bodies().map { body in
             .job(JobMessage(job: job(), run: run(), term: term(), body: body))
         }
-        frames += permitMessages().map(Frame.permits)
+        frames += permitMessages().map(Frame.permits) + nameMessages().map(Frame.names)
         return frames + [.dialling(.dialBack), .dialling(.reached(at: Address("[fd00::7]:7480")))]
+    }
+
+    mutating func nameMessages() -> [NameMessage] {
+        var record = NameRecord(name: "kelp", generation: Int(word() % 9), owner: "ada")
+        record.versions = some(4) {
+            NameVersion(
+                job: JobID(high: $0.word(), low: 1), order: 1_800_000_001, due: 1_800_000_000,
+                inputs: $0.word(), isScheduled: $0.flag(), wasComplete: $0.flag())
+        }
+        record.schedule = Schedule(
+            salt: JobID(high: word(), low: 2), request: Digest(word(), 1, 2, 3), interval: 3600, anchor: -5,
+            user: "bo", token: flag() ? nil : Digest(4, 5, 6, 7))
+        record.schedule?.revision = 3
+        record.schedule?.isPaused = flag()
+        record.trigger = UpdateTrigger(number: 2, time: 7)
+        record.check = UpdateCheck(order: 9, due: 8, trigger: 1, failures: 4, error: "no catalogue")
+        let tombstone = NameRecord(name: "snow", isRemoved: true, owner: "")
+        return [
+            .summary(clock: 1_800_000_000, root: word(), answer: flag()), .digests(some(8) { $0.word() }),
+            .records([record, tombstone]),
+        ]
     }
 
     mutating func permitMessages() -> [PermitMessage] {

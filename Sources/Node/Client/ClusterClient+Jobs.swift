@@ -1,4 +1,5 @@
 public import API
+import Basics
 public import Foundation
 
 // The client's calls for jobs: submitting, listing, cancelling, resuming and deleting them.
@@ -20,15 +21,21 @@ extension ClusterClient {
     /// - Parameters:
     ///   - request: the mosaic's request as JSON.
     ///   - id: 32 hexadecimal digits; a repetition under the same id is the same job.
+    ///   - name: makes the job the newest version of this name.
+    ///   - interval: makes the request the name's schedule.
     /// - Returns: how many disks hold the job's record.
-    public func submit(_ request: Data, id: String) async throws -> Int {
+    public func submit(_ request: Data, id: String, name: String? = nil, every interval: String? = nil)
+        async throws -> Int
+    {
         struct Accepted: Decodable {
             let jobID: String
             let copies: Int
+            let warnings: [String]?
         }
-        var call = Call("/processes/mosaic/execution")
+        var call = Call(name.map { "/names/\($0)" } ?? "/processes/mosaic/execution")
         call.method = "POST"
-        call.body = Data("{\"inputs\":".utf8) + request + Data(",\"jobID\":\"\(id)\"}".utf8)
+        let every = try interval.map { try Data(",\"every\":".utf8) + JSONEncoder().encode($0) } ?? Data()
+        call.body = Data("{\"inputs\":".utf8) + request + every + Data(",\"jobID\":\"\(id)\"}".utf8)
         call.fields["Prefer"] = "respond-async"
         call.isSlow = true
         call.retriesUntilConfirmed = true
@@ -36,11 +43,15 @@ extension ClusterClient {
         let (body, node): (Data, NodeURL)
         do { (body, node) = try await data(call) } catch ClientError.refused(400, let detail) {
             throw ClientError.refused(status: 400, detail: detail + (await otherVersions() ?? ""))
+        } catch ClientError.refused(404, _) where name != nil {
+            throw ClientError.refused(
+                status: 404, detail: "\(self.node) runs a release without names; upgrade all nodes")
         }
         let accepted = try Self.read(Accepted.self, body, of: node)
         guard accepted.jobID == id else {
             throw ClientError.notUnderstood("\(node)", reason: "it accepted job \(id) as \(accepted.jobID)")
         }
+        for warning in accepted.warnings ?? [] { warn(warning) }
         return accepted.copies
     }
 
@@ -148,11 +159,13 @@ extension ClusterClient {
         return (job, json)
     }
 
-    /// Resolves a full job id, or a unique prefix of at least four digits.
+    /// Resolves a full job id, a unique prefix of at least four digits, or a name.
     ///
+    /// - Parameter newest: whether a name stands for its newest job, even if that is not complete.
     /// - Throws: `ClientError.refused` with status 404 or 409.
-    public func jobID(from text: String) async throws -> String {
+    public func jobID(from text: String, newest: Bool = false) async throws -> String {
         let text = text.lowercased()
+        if ResultName.isValid(text) { return try await jobID(named: text, newest: newest) }
         guard text.utf8.count >= 4, text.utf8.count <= 32, text.allSatisfy({ $0.isASCII && $0.isHexDigit })
         else {
             throw ClientError.refused(

@@ -161,6 +161,11 @@ public final class Journal: Sendable {
         }
     }
 
+    /// Returns the name of the value that holds a schedule's request. Unlike other content, it belongs to no job.
+    public static func nameOfScheduledRequest(_ digest: [UInt8]) -> String {
+        "schedule-" + Data(digest).base64EncodedString()
+    }
+
     /// Deletes the value with this name.
     public func removeValue(_ name: String) throws {
         try write { try $0.execute(sql: "DELETE FROM value WHERE name = ?", arguments: [name]) }

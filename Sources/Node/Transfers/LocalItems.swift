@@ -53,7 +53,10 @@ package struct LocalItems: Sendable {
     /// - Throws: `JournalError` when the journal cannot be read; `SceneRefusal`; `SharedDownloads.Pending`.
     func open(_ request: BulkRequest) throws -> Source? {
         switch request {
-        case .content(let digest): return try journal.content(digest.bytes).map(Source.bytes)
+        case .content(let digest):
+            return try
+                (journal.content(digest.bytes) ?? journal.value(Journal.nameOfScheduledRequest(digest.bytes)))
+                .map(Source.bytes)
         case .manifest(let digest):
             return outputs.manifestBytes(digest.hash).map { Source.bytes(Array($0)) }
         case .result(let key):

@@ -96,6 +96,7 @@ extension Frame {
         case .job: "job"
         case .jobTable: "headers"
         case .permits: "permits"
+        case .names: "names"
         }
     }
 }

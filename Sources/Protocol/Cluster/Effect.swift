@@ -103,6 +103,7 @@ public enum Input: Equatable, Sendable {
     case keys(KeyRequest)
     case job(JobEvent)
     case permit(PermitEvent)
+    case name(NameEvent)
     /// An operator says that this dead member will not come back.
     case remove(NodeID)
     /// Replaces the discovered seeds, which supplement the configured ones. They are the addresses of a DNS
@@ -142,6 +143,8 @@ public enum Effect: Equatable, Sendable {
     case job(JobAction)
     /// Perform an action for the requests to hosts that have a limit for the whole cluster.
     case permit(PermitAction)
+    /// Perform an action for the name of a result.
+    case name(NameAction)
     /// Every seed was tried once.
     case ready
     /// This node may not join, because its release is older than `Release.oldestAllowed`. It is reported once

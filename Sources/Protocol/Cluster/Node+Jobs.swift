@@ -116,6 +116,16 @@ extension Node {
         }
     }
 
+    /// Deletes the old versions of a schedule, except those that a running job reads or another name points to.
+    mutating func deleteUnlessInUse(_ ids: [JobID], _ now: Instant) {
+        let inUse = jobTable.namedJobs.union(jobLayer.jobs?.runningJobs.flatMap(\.inputs) ?? [])
+        for id in ids where !inUse.contains(id) {
+            let steps = jobLayer.jobs?.jobTable.delete(id, now: now) ?? []
+            for action in jobLayer.jobs?.applyTableActions(steps, now) ?? [] { perform(action, now) }
+            jobLayer.scheduleAdvance(now)
+        }
+    }
+
     /// Whether an operator is draining this node.
     public var isDraining: Bool { jobLayer.jobs?.drain != nil }
 

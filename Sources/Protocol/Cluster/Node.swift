@@ -13,6 +13,7 @@
 public struct Node: Sendable {
     public internal(set) var membership: Membership
     var jobLayer: JobLayer
+    var nameLayer = NameLayer()
     private var permitLayer: PermitLayer
     private var lastStep: Instant?
     /// The time at which the timer became or becomes due.
@@ -73,8 +74,9 @@ public struct Node: Sendable {
         case .seedsFound(let seeds): membership.found(seeds)
         case .shutDown(let farewell): membership.shutDown(farewell)
         case .timer: membership.timer()
-        case .job, .permit: break
+        case .job, .permit, .name: break
         }
+        stepNames(input, at: now)
         permitLayer.step(input, &membership, at: now)
         // A task whose requests wait for permits makes no progress, but it does not hang.
         if let waited = permitLayer.waitedTime(at: now) { jobLayer.jobs?.worker.stalled(waited) }
@@ -85,7 +87,8 @@ public struct Node: Sendable {
         }
         if let tally = jobLayer.jobs?.thief.tally { workTally = tally }
         membership.drain(into: &effects)
-        let due = min(membership.nextDeadline, jobLayer.nextDeadline, permitLayer.nextDeadline)
+        let due = min(
+            membership.nextDeadline, jobLayer.nextDeadline, permitLayer.nextDeadline, nameLayer.nextReview)
         let next = membership.hasEnded ? .never : due
         nextDeadline = next == .never ? nil : next
         // A deadline that an input sets in the past counts from now.

@@ -28,6 +28,7 @@ public enum WireFrame {
             case .job(let message): .job(ProtoJobMessage(message))
             case .jobTable(let message): .book(ProtoJobTableMessage(message))
             case .permits(let message): .permits(ProtoPermitMessage(message))
+            case .names(let message): .names(ProtoNameMessage(message))
             case .dialling(.dialBack): .dialBack(true)
             case .dialling(.reached(let address)): .reachedAt(address.text)
             }
@@ -54,6 +55,7 @@ public enum WireFrame {
         case .job(let message): return .job(try JobMessage(message))
         case .book(let message): return .jobTable(try JobTableMessage(message))
         case .permits(let message): return .permits(try PermitMessage(message))
+        case .names(let message): return .names(try NameMessage(message))
         case .dialBack: return .dialling(.dialBack)
         case .reachedAt(let text):
             return .dialling(.reached(at: Address(try Field.text(text, most: 255, "reachedAt"))))
@@ -67,7 +69,7 @@ public enum WireFrame {
         case .hello(let record, _, _, let rumour, _): [record] + records(in: rumour.map { [$0] } ?? [])
         case .packet(_, let rumours): records(in: rumours)
         case .entries(let entries, _): entries.map(\.record)
-        case .buckets, .keys, .job, .jobTable, .permits, .dialling: []
+        case .buckets, .keys, .job, .jobTable, .permits, .names, .dialling: []
         }
     }
 

@@ -55,14 +55,14 @@ struct ClientOptions: ParsableArguments {
         let client = ClusterClient(
             try addresses(environment), clock: .system, token: try token(environment),
             version: ArbutusVersion.string,
-            warn: { Terminal.say("warning: " + Terminal.printable($0)) })
+            warn: { Terminal.say("warning: " + Terminal.userMessage($0)) })
         return try AsyncWork.run(stopping: stopping) { try await body(client) }
     }
 }
 
 /// The job id argument of a client command.
 struct JobArgument: ParsableArguments {
-    @Argument(help: "Job id, or at least its first four digits.")
+    @Argument(help: "Job id, at least its first four digits, or a name.")
     var id: String
 }
 

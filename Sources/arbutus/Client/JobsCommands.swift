@@ -112,7 +112,7 @@ extension ClientOptions {
     ) throws {
         let text = job.id
         let answer = try run { client in
-            let (job, bytes) = try await change(client, try await client.jobID(from: text))
+            let (job, bytes) = try await change(client, try await client.jobID(from: text, newest: true))
             return json
                 ? try JSONText.indented(bytes) : JobListing.text(job, await NodeNames(using: client))
         }
@@ -225,7 +225,7 @@ enum JobListing {
     private static func size(_ job: JobReport) -> String { job.size.map(Quantity.bytes) ?? "–" }
 
     /// Formats a timestamp in the local time zone, such as `2026-07-15 14:05`.
-    private static func time(_ text: String?) -> String? {
+    static func time(_ text: String?) -> String? {
         guard let text, let date = try? Date(text, strategy: .iso8601) else { return nil }
         let style = Date.ISO8601FormatStyle(dateTimeSeparator: .space, timeZone: .current)
         let seconds = date.formatted(style.year().month().day().time(includingFractionalSeconds: false))

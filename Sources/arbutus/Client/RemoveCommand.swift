@@ -8,10 +8,12 @@ struct RemoveCommand: ParsableCommand {
         commandName: "rm", abstract: "Deletes jobs and their mosaics in the whole cluster.",
         discussion: """
             The command does not ask for confirmation and cannot be undone. Nodes that are offline delete \
-            their replicas when they return. Copies in object storage are kept.
+            their replicas when they return. Copies in object storage are kept. A name stands for its \
+            current version, and then points to the one before.
             """)
 
-    @Argument(help: ArgumentHelp("Job ids, or at least the first four digits of each.", valueName: "id"))
+    @Argument(
+        help: ArgumentHelp("Job ids, at least the first four digits of each, or names.", valueName: "id"))
     var ids: [String]
 
     @OptionGroup(title: "Cluster") var cluster: ClientOptions

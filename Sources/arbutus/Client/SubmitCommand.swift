@@ -24,26 +24,45 @@ struct SubmitCommand: RequestCommand {
     @OptionGroup(title: "Cluster")
     var cluster: ClientOptions
 
+    @Option(help: "Give the result a name, which then stands for the newest complete job of that name.")
+    var name: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Keep the named result up to date: look for changed inputs at this interval, such as 6h, 1d "
+                + "or 2w. See arbutus schedule.", valueName: "interval"))
+    var every: String?
+
     @Flag(help: "Wait for the job to end.")
     var watch = false
 
     mutating func run() throws {
         guard try !request.printIfRequested() else { return }
-        var wanted = try request.runnable()
+        try name.map(ResultName.check)
+        guard every == nil || name != nil else {
+            throw RequestError("--every needs a name for the result; add --name NAME")
+        }
+        let template = try request.template()
+        var wanted = try request.runnable(template)
         let workingDirectory = FileManager.default.currentDirectoryPath
         wanted.makePathsAbsolute(from: workingDirectory)
         wanted.embedClip()
         try wanted.embedModels()
         for note in try wanted.embedFields() { Terminal.say("arbutus: " + Terminal.userMessage(note)) }
         if wanted.function != nil { wanted = try probed(wanted) }
+        if every != nil { wanted = wanted.withDates(of: template) }
         let body = Data(try JSONText.of(wanted).utf8)
         let id = ClusterClient.newJobID()
         let printer = WatchPrinter(.automatic(json: false))
         let follows = watch
         defer { printer.finish() }
-        let endedJob = try cluster.run(stopping: printer.finish) { client -> JobReport? in
-            let replicaCount = try await client.submit(body, id: id)
+        let endedJob = try cluster.run(stopping: printer.finish) { [name, every] client -> JobReport? in
+            let replicaCount = try await client.submit(body, id: id, name: name, every: every)
             try Terminal.print(id)
+            if let name, let seconds = every.flatMap(IntervalText.seconds) {
+                Terminal.say(
+                    "arbutus: \(name) is checked for changes every \(Quantity.duration(Double(seconds)))")
+            }
             if replicaCount < 2 {
                 Terminal.say(
                     "arbutus: so far, the job is stored on only one node (\(client.node))")

@@ -26,7 +26,7 @@ struct WatchCommand: ParsableCommand {
         let printer = WatchPrinter(.automatic(json: json))
         defer { printer.finish() }
         let last = try cluster.run(stopping: printer.finish) { client in
-            let id = try await client.jobID(from: text)
+            let id = try await client.jobID(from: text, newest: true)
             return try await printer.follow(id, on: client)
         }
         printer.finish()

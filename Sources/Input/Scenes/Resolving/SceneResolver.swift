@@ -89,28 +89,7 @@ public struct SceneResolver: Sendable {
     public func resolved(checkingRadiometry: Bool = false) throws -> Resolution {
         var skipped = SkippedScenes()
         let readOptions = try ReadOptions(request)
-        let catalogueDrafts = try FoundDrafts.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
-        let listed = try SceneSelector.applyFilter(
-            readOptions.filter,
-            ListedDrafts(request: request, providers: providers, registry: registry, readOptions: readOptions)
-                .drafts(
-                    &skipped, by: work), besides: request.scenes.count)
-        let cubes = ItemCubes(readOptions: readOptions, needed: needed)
-        let foundDrafts = try cubes.opened(catalogueDrafts + listed.kept, &skipped, by: work)
-        guard !request.scenes.isEmpty || request.items != nil || !foundDrafts.isEmpty else {
-            _ = try skipped.warning(besides: 0)
-            throw SceneError("the job has no scenes; add one with `scenes=PATH`")
-        }
-        try rejectDuplicatePaths()
-        let found = try drafts(readOptions)
-        let filtered = try SceneSelector.applyFilter(
-            readOptions.filter, found.drafts, besides: foundDrafts.count)
-        work.willRead?(filtered.kept.flatMap(\.addresses))
-        let chosen = try SceneSelector(request).choose(
-            SceneSelector.datedByPass(cubes.opened(filtered.kept, &skipped, by: work)),
-            besides: foundDrafts.count)
-        var drafts = try SceneSelector.inRequestedPeriods(
-            chosen.kept + SceneSelector.datedByPass(foundDrafts), by: request)
+        var (drafts, selectionNotes) = try selectedDrafts(readOptions, &skipped)
         for index in drafts.indices where !drafts[index].agrees(with: request.bands) {
             drafts[index].warnings.append(
                 "`bands` has no effect here, because it applies only to single rasters; the bands are "
@@ -137,19 +116,54 @@ public struct SceneResolver: Sendable {
         let describer = try SceneDescriber(resolved, rules, providers, registry)
         let scenes = SceneDuplicates.withoutCopies(
             try scenes(of: drafts, by: describer, &skipped))
-        let notes: [(JobWarning.Code, String?)] = [
-            (.scenesUnusable, try skipped.warning(besides: scenes.count)), (.scenesLeftOut, chosen.note),
-            (.notScenes, NotAScene.warning(about: found.strays)),
-            (.scenesLeftOut, filtered.note ?? listed.note),
-            (.time, SceneDuplicates.warning(about: scenes)),
-            (.time, rules.groups.flatMap { Self.warning(about: scenes, in: $0) }),
-        ]
+        let notes: [Note] =
+            [(.scenesUnusable, try skipped.warning(besides: scenes.count))] + selectionNotes + [
+                (.time, SceneDuplicates.warning(about: scenes)),
+                (.time, rules.groups.flatMap { Self.warning(about: scenes, in: $0) }),
+            ]
         // The request is untrusted, so its warnings are limited in number and length.
         let searched = (request.found ?? []).lazy.flatMap { $0.warnings ?? [] }.prefix(3)
         return (
             scenes, resolved,
             searched.map { JobWarning(.search, String($0.prefix(500)).onOneLine) }
                 + notes.compactMap { code, text in text.map { JobWarning(code, $0) } }
+        )
+    }
+
+    /// A warning about the job as a whole, if it has a text.
+    typealias Note = (JobWarning.Code, String?)
+
+    /// Returns the scenes that pass the request's filters, before their bands are opened.
+    func selectedDrafts(_ readOptions: ReadOptions, _ skipped: inout SkippedScenes) throws -> (
+        drafts: [SceneDraft], notes: [Note]
+    ) {
+        let catalogueDrafts = try FoundDrafts.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
+        let listed = try SceneSelector.applyFilter(
+            readOptions.filter,
+            ListedDrafts(request: request, providers: providers, registry: registry, readOptions: readOptions)
+                .drafts(&skipped, by: work), besides: request.scenes.count)
+        let cubes = ItemCubes(readOptions: readOptions, needed: needed)
+        let foundDrafts = try cubes.opened(catalogueDrafts + listed.kept, &skipped, by: work)
+        guard !request.scenes.isEmpty || request.items != nil || !foundDrafts.isEmpty else {
+            _ = try skipped.warning(besides: 0)
+            throw SceneError("the job has no scenes; add one with `scenes=PATH`")
+        }
+        try rejectDuplicatePaths()
+        let found = try drafts(readOptions)
+        let filtered = try SceneSelector.applyFilter(
+            readOptions.filter, found.drafts, besides: foundDrafts.count)
+        work.willRead?(filtered.kept.flatMap(\.addresses))
+        let chosen = try SceneSelector(request).choose(
+            SceneSelector.datedByPass(cubes.opened(filtered.kept, &skipped, by: work)),
+            besides: foundDrafts.count)
+        let drafts = try SceneSelector.inRequestedPeriods(
+            chosen.kept + SceneSelector.datedByPass(foundDrafts), by: request)
+        return (
+            drafts,
+            [
+                (.scenesLeftOut, chosen.note), (.notScenes, NotAScene.warning(about: found.strays)),
+                (.scenesLeftOut, filtered.note ?? listed.note),
+            ]
         )
     }
 

@@ -141,6 +141,16 @@ public struct JobPlanner {
         package let request: MosaicRequest
     }
 
+    /// Lists the scenes and files that the job would read now, with their versions.
+    package func inventory(work: PlanningWork) throws -> [String] {
+        try PlanningAttempts.retryUntilStable(key: \.self) {
+            try SceneResolver(
+                request: request, needed: request.neededBands(), providers: providers, found: found,
+                work: work
+            ).inventory()
+        }
+    }
+
     /// Plans without rendering any sample, for a preview.
     package func draft(work: PlanningWork) throws -> Draft {
         try stableDraft(checkRadiometry: true, work: work) { draft in

@@ -24,7 +24,7 @@ extension MosaicRequest {
     func checkResultInputs() throws {
         guard let invalid = resultInputs.first(where: { !$0.isValid }) else { return }
         throw RequestError(
-            "\(RequestError.quoted(invalid.text)) names no job; write job:ID or job:ID/OUTPUT with at least "
-                + "four digits of an id from arbutus jobs, or begin the name of a file with ./")
+            "\(RequestError.quoted(invalid.text)) names no job; write job:ID or job:ID/OUTPUT with a name or "
+                + "at least four digits of an id from arbutus jobs, or begin the name of a file with ./")
     }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Cluster
 import Foundation
 import NodeState
@@ -36,8 +37,12 @@ struct JobDirectory: Sendable {
         await jobIncludingDeleted(id).flatMap { $0.header.isDeleted ? nil : $0 }
     }
 
-    /// Returns the ids that begin with these digits. A sheet is found only by its whole id.
+    /// Returns the ids that begin with these digits, or the id that a name stands for. A sheet is found only by its
+    /// whole id.
     func ids(beginning digits: String) async -> [JobID] {
+        if ResultName.isValid(digits) {
+            return await loop.readState { $0.status(ofName: digits)?.target }.map { [$0] } ?? []
+        }
         if let id = JobID(digits) { return await job(id) == nil ? [] : [id] }
         return await jobs(matching: JobQuery()).jobs.map(\.id).filter { $0.description.hasPrefix(digits) }
     }

@@ -122,7 +122,9 @@ public struct JobResults: Sendable {
     }
 
     private static func unknown(_ id: String) -> String {
-        "there is no job \(id); to list the jobs, run arbutus jobs"
+        ResultName.isValid(id)
+            ? "no job has the name \(id); to list the names, run arbutus schedule list"
+            : "there is no job \(id); to list the jobs, run arbutus jobs"
     }
 
     private func finishedJob(_ address: ResultAddress) async throws -> JobView {

@@ -25,11 +25,36 @@ struct JobSubmitter: Sendable {
     let histories: JobHistories
     let peerQueries: PeerQuestions
     let results: JobResults
+    let plans: JobPlans
 
     /// Submits a job, and uses `town` in the default title if the request has no title.
     func submit(
         _ request: MosaicRequest, id: JobID?, reading scenes: ReadableScenes, near town: String?
     ) async throws(SubmitError) -> (id: JobID, copies: Int) {
+        let job = id ?? .new()
+        let dated: MosaicRequest
+        do { dated = try await resolvingDates(of: request, at: resources.clock.unixTime, as: job) } catch {
+            throw SubmitError(error)
+        }
+        let copies = try await submit(
+            dated, id: job, owner: CurrentClient.token?.name ?? "", reading: scenes, near: town)
+        return (job, copies)
+    }
+
+    /// Replaces relative dates. A repeated submission gets those of its job, so that it is the same request.
+    func resolvingDates(of request: MosaicRequest, at now: Double, as id: JobID) async throws -> MosaicRequest
+    {
+        guard request.hasRelativeDates else { return request }
+        guard let job = await results.directory.job(id) else { return try request.resolvingDates(at: now) }
+        let known = try await plans.request(of: job)
+        return try request.resolvingDates(at: (known.search?.datetime ?? known.datetime)?.end ?? now)
+    }
+
+    /// Submits a request with fixed dates, and returns the number of replicas of the job's record.
+    func submit(
+        _ request: MosaicRequest, id job: JobID, owner: String, title: String? = nil,
+        reading scenes: ReadableScenes = .all, near town: String? = nil
+    ) async throws(SubmitError) -> Int {
         do {
             try request.validateNew()
             if request.function != nil, resources.delegate == nil {
@@ -42,11 +67,10 @@ struct JobSubmitter: Sendable {
             var request = request
             // The results that a command's embedded node reads are those of another cluster.
             let inputs = resources.delegate == nil ? try await results.completeIDs(in: &request) : []
-            let job = id ?? .new()
             let client = CurrentClient.client ?? (scenes == .shared ? "the data share" : nil)
             let headers: [JobHeader] = await loop.readState { node in node.jobs?.jobTable.headers ?? [] }
-            let title = request.jobTitle(near: town, avoiding: headers.map(\.title))
-            return (job, try await register(request, as: job, called: title, reading: inputs, client))
+            let title = title ?? request.jobTitle(near: town, avoiding: headers.map(\.title))
+            return try await register(request, as: job, of: owner, called: title, reading: inputs, client)
         } catch { throw SubmitError(error) }
     }
 
@@ -91,7 +115,8 @@ struct JobSubmitter: Sendable {
     /// - Returns: the number of replicas of the job's record.
     /// - Throws: `JobRefusal`, also when the disk is full: another node may have free space.
     private func register(
-        _ request: MosaicRequest, as job: JobID, called title: String, reading inputs: [JobID],
+        _ request: MosaicRequest, as job: JobID, of owner: String, called title: String,
+        reading inputs: [JobID],
         _ client: String?
     )
         async throws -> Int
@@ -99,7 +124,6 @@ struct JobSubmitter: Sendable {
         let time = resources.clock.timestamp
         let start = resources.clock.now
         let content = try request.jobContent()
-        let owner = CurrentClient.token?.name ?? ""
         // A known job's request is already stored, and a different request with its id is refused.
         let isKnown = await loop.readState { node in node.jobs?.jobTable[job] != nil }
         let digest = try isKnown ? Digest(of: content) : await records.keep(content, of: job)

@@ -48,6 +48,11 @@ public struct ChangeConfirmations: Sendable {
         return try await onThread { try wait { .job(id: "\(job.id)", run: run, hasEnded: true) } }
     }
 
+    /// Confirms the change of a name that led to this record.
+    func of(_ record: NameRecord) async throws -> [UnconfirmedNode] {
+        try await onThread { try wait { .name(record: Data(WireNames.encode(record))) } }
+    }
+
     /// Makes sure that this node's journal no longer lists a removed member.
     func ofRemoval(_ member: NodeID) async throws {
         try await onThread {

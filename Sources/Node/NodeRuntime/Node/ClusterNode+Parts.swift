@@ -86,6 +86,11 @@ extension ClusterNode {
     /// Finished jobs as the inputs of others.
     public var results: JobResults { JobResults(directory: directory, outputs: files, sheets: sheets) }
 
+    /// The names of results, and their schedules.
+    public var names: ResultNames {
+        ResultNames(runner: schedules, submitter: submitter, confirmations: confirmations)
+    }
+
     /// Times and sizes of jobs.
     public var facts: JobFacts {
         JobFacts(
@@ -120,10 +125,10 @@ extension ClusterNode {
             logger: setup.logger)
     }
 
-    private var submitter: JobSubmitter {
+    var submitter: JobSubmitter {
         JobSubmitter(
             resources: resources, loop: loop, waiters: waiters, records: shell.records,
-            histories: shell.histories, peerQueries: peerQueries, results: results)
+            histories: shell.histories, peerQueries: peerQueries, results: results, plans: plans)
     }
 
     private var commands: JobCommands {

@@ -37,6 +37,7 @@ public final class ClusterNode: Sendable {
     let recomputations: Recomputations
     let scrubber: Scrubber
     let previewQueue: PreviewQueue
+    let schedules: ScheduleRunner
     let caches: QueryCaches
     let waiters: Waiters
     let threads = QueryThreads()
@@ -99,6 +100,7 @@ public final class ClusterNode: Sendable {
         }
         caches = QueryCaches(resources)
         previewQueue = PreviewQueue(shell)
+        schedules = ScheduleRunner(resources, loop: loop, waiters: waiters) { node.target?.submitter }
         let queryHandler = try setup.queryHandler(shell, scenes, endpoints, loop, tally)
         self.queryHandler = queryHandler
         items = LocalItems(
@@ -107,7 +109,7 @@ public final class ClusterNode: Sendable {
         router = EffectRouter(
             loop: loop, network: network,
             permits: NodePermits(setup.clusterConnections, loop: loop, logger: setup.logger),
-            facts: FactWriter(storage: storage, loop: loop, logger: setup.logger),
+            schedules: schedules, facts: FactWriter(storage: storage, loop: loop, logger: setup.logger),
             lifecycle: lifecycle, endpoints: endpoints, waiters: waiters, nodeLog: nodeLog, shell: shell,
             directory: directory, queryHandler: queryHandler, startTimes: startTimes,
             computedTasks: computedTasks, scrubber: scrubber, logger: setup.logger)
@@ -159,7 +161,11 @@ public final class ClusterNode: Sendable {
     /// - Throws: `ListenFailure`.
     public func start() async throws -> Int {
         let owned = storage.owned.withLock { exchange(&$0, with: [:]) }
-        let restored = try inventory.restoredJobs(from: storage.journal, owned: owned).map(Input.job)
+        let restored =
+            try inventory.restoredJobs(from: storage.journal, owned: owned).map(Input.job) + [
+                .name(.restored(schedules.store.records()))
+            ]
+        schedules.reportClock()
         let port = try await network.open()
         ClusterLimit.source = router.permits
         let address = setup.announcedAddress(port: port) ?? Address("")
@@ -202,6 +208,7 @@ public final class ClusterNode: Sendable {
         queryHandler.images.shutDown()
         queryHandler.nodeExtension?.shutDown()
         previewQueue.shutDown()
+        schedules.shutDown()
         threads.shutDown()
         recomputations.shutDown()
         queryHandler.scenes.disk.shutDown()

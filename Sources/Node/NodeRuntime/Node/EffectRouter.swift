@@ -13,6 +13,7 @@ struct EffectRouter: Sendable {
     let loop: NodeLoop
     let network: NodeNetwork
     let permits: NodePermits
+    let schedules: ScheduleRunner
     let facts: FactWriter
     let lifecycle: NodeLifecycle
     let endpoints: NodeEndpoints
@@ -59,6 +60,7 @@ struct EffectRouter: Sendable {
             waiters.keysRefused(refusal)
         case .job(let action): perform(action)
         case .permit(let action): permits.perform(action)
+        case .name(let action): schedules.perform(action)
         case .ready:
             lifecycle.noteReady()
             loop.ask { [nodeLog] _ in nodeLog.timeline.withLock { $0.hasTriedSeeds = true } }

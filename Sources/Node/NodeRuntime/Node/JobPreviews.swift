@@ -73,8 +73,11 @@ public struct JobPreviews: Sendable {
     /// Plans a request without starting it: reads headers and a coarse sample of the scenes, from this node.
     ///
     /// - Throws: `RequestError`, or an error about a scene.
-    public func estimate(_ request: MosaicRequest) async throws -> JobPreview {
-        try request.validate()
+    public func estimate(_ submitted: MosaicRequest) async throws -> JobPreview {
+        try submitted.validate()
+        var completed = submitted
+        _ = try await node.results.completeIDs(in: &completed)
+        let request = completed
         let members = await node.cluster.all()
         let slots = max(
             1, members.filter { $0.status == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })

@@ -4,6 +4,7 @@ import Journals
 import NodeState
 import NodeWork
 import Threads
+import Wire
 
 /// A change of the cluster's state that a user has requested. Nodes ask each other whether they have it.
 enum StateChange: Codable, Sendable {
@@ -11,6 +12,8 @@ enum StateChange: Codable, Sendable {
     case keys(digest: UInt64)
     /// The job has reached this run, and its end if `hasEnded` is set.
     case job(id: String, run: UInt32, hasEnded: Bool)
+    /// A name has the change that led to this encoded record.
+    case name(record: Data)
 
     /// How far a change has come on one node.
     enum Status: Codable, Equatable, Sendable {
@@ -35,6 +38,15 @@ enum StateChange: Codable, Sendable {
             return journal.failure(since: loop.clock.now - .seconds(8)).map {
                 .failed(reason: "\($0)")
             }
+                ?? .pending
+        case .name(let bytes):
+            // A record that cannot be read is never confirmed.
+            guard let record = try? WireNames.decode(Array(bytes)) else { return .pending }
+            let isStored = loop.readStateBlocking {
+                $0.names[record.name]?.includes(record) == true && $0.hasStored(name: record.name)
+            }
+            guard isStored != true else { return .stored }
+            return journal.failure(since: loop.clock.now - .seconds(8)).map { .failed(reason: "\($0)") }
                 ?? .pending
         case .job(let id, let run, let hasEnded):
             guard let job = JobID(id), let header = loop.readStateBlocking({ $0.jobs?.jobTable[job] }) ?? nil,

@@ -69,7 +69,7 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         case "jobs" where route.hasSuffix("/log"): .submit
         case _ where purpose != .write: .read
         case "session": .read
-        case "jobs", "processes", "search", "entries", "uploads": .submit
+        case "jobs", "names", "processes", "search", "entries", "uploads": .submit
         default: .admin
         }
     }

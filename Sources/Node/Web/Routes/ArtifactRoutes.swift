@@ -12,7 +12,8 @@ import NodeState
 extension WebServer {
     func addArtifactRoutes(to router: Router<BasicRequestContext>) {
         router.get("artifacts/:id/:file") { request, context in
-            try await self.artifact(of: try await self.job(context), request, context)
+            if let response = try await self.namedFile(request, context) { return response }
+            return try await self.artifact(of: try await self.job(context), request, context)
         }
     }
 

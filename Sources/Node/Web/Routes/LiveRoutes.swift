@@ -180,7 +180,9 @@ extension WebServer {
         }
         let index = try await findLayer(of: request.uri.queryParameters["index"].map(String.init), job)
         let colours = try await colours(request, index: index, job)
-        let address = "\(Self.origin(request))/jobs/\(job.id)/tiles/{z}/{x}/{y}.png"
+        // A name stays in the URL, so that the tiles follow it.
+        let id = try context.parameters.require("id").lowercased()
+        let address = "\(Self.origin(request))/jobs/\(id)/tiles/{z}/{x}/{y}.png"
         return try Self.json(TileJSON(job, grid, index, colours, tiles: address))
     }
 

@@ -25,7 +25,9 @@ extension WebServer {
                 body: ResponseBody(byteBuffer: ByteBuffer(string: lines.joined(separator: "\n") + "\n")))
         }
         router.get("metrics") { [node] _, _ in
-            let text = Metrics.text(await node.meter.figures(), ProcessFigures())
+            let text =
+                await Metrics.text(node.meter.figures(), ProcessFigures())
+                + Metrics.text(node.names.reports())
             return Response(
                 status: .ok, headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8"],
                 body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
@@ -44,6 +46,25 @@ extension NodeFigures {
 
 /// Formats a node's metrics for Prometheus.
 enum Metrics {
+    static func text(_ names: [NameReport]) -> String {
+        var page = PrometheusText()
+        page.add(
+            "arbutus_result_age_seconds", .gauge, "Time since the current version of a name was finished.",
+            names.compactMap { name in name.ageSeconds.map { ([("name", name.name)], Double($0)) } })
+        page.add(
+            "arbutus_update_failed", .gauge, "Whether the last update of a name has failed, and why.",
+            names.map {
+                (
+                    [("name", $0.name), ("error", String(($0.error ?? "").prefix(200)))],
+                    $0.error == nil ? 0 : 1
+                )
+            })
+        page.add(
+            "arbutus_schedule_paused", .gauge, "Whether a schedule is paused.",
+            names.compactMap { name in name.paused.map { ([("name", name.name)], $0 ? 1 : 0) } })
+        return page.text
+    }
+
     static func text(_ node: NodeFigures, _ process: ProcessFigures) -> String {
         var page = PrometheusText()
         page.add(

@@ -24,6 +24,7 @@ extension WebServer {
                 SheetsReport(sheets: sheets, bounds: whole.map { [$0.left, $0.bottom, $0.right, $0.top] }))
         }
         router.get("artifacts/:id/sheets/:place/:file") { request, context in
+            if let response = try await self.namedFile(request, context) { return response }
             let job = try await self.job(context)
             let cell = try context.parameters.require("place")
             let sheets = try await self.withGatewayErrors { try await self.node.sheets.all(of: job) }

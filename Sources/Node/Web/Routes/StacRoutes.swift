@@ -126,8 +126,9 @@ extension WebServer {
         return items
     }
 
-    /// The item of a job by its id; nil when it has no mosaic.
-    private func mosaic(_ id: String, _ origin: String) async throws -> JSONValue? {
+    /// The item of a job by its id or name; nil when it has no mosaic.
+    private func mosaic(_ text: String, _ origin: String) async throws -> JSONValue? {
+        let id = await node.names.status(text)?.target?.description ?? text
         guard let job = try await jobsWithOutputs().first(where: { "\($0.id)" == id }) else { return nil }
         return try await item(of: job, origin)
     }
@@ -155,6 +156,15 @@ extension WebServer {
         }
     }
 
+    /// Replaces the names of results by the ids of their jobs.
+    private func resolvingNames(_ words: [String]?) async -> [String]? {
+        guard var words else { return nil }
+        for (index, word) in words.enumerated() where ResultName.isValid(word) {
+            words[index] = await node.names.status(word)?.target?.description ?? word
+        }
+        return words
+    }
+
     /// Returns one page of search results, with mosaics before scenes.
     ///
     /// - Parameter collection: the only collection to search. If nil, those that the query names are
@@ -164,6 +174,9 @@ extension WebServer {
         isPost: Bool = false
     ) async throws -> Response {
         let origin = Self.origin(request)
+        var query = query
+        query.collections = await resolvingNames(query.collections)
+        query.ids = await resolvingNames(query.ids.map(Array.init)).map(Set.init)
         let named = query.collections ?? []
         var collections = Set(named.isEmpty ? [StacDocument.mosaics, StacScenes.collection] : named)
         if let collection { collections = named.isEmpty || named.contains(collection) ? [collection] : [] }

@@ -80,17 +80,19 @@ extension WebServer {
     /// Returns the job that a request wants to cancel, resume or delete.
     ///
     /// - Throws: `Problem` unless the client is the job's owner or an admin.
-    func modifiableJob(_ context: some RequestContext, to action: String = "change it") async throws
-        -> JobView
+    func modifiableJob(_ context: some RequestContext, to action: String = "change it", newest: Bool = false)
+        async throws -> JobView
     {
-        let job = try await job(context)
-        if let token = CurrentClient.token, token.role < .admin, token.name != job.owner {
-            throw Problem(
-                .forbidden,
-                "job \(job.id) belongs to \(job.owner ?? WebToken.adminName); "
-                    + "only its owner or an admin can \(action)"
-            )
-        }
+        let job = try await job(context, newest: newest)
+        try Self.checkOwner(job.owner, of: "job \(job.id)", to: action)
         return job
+    }
+
+    /// - Throws: `Problem` unless the client is the owner or an admin.
+    static func checkOwner(_ owner: String?, of subject: String, to action: String) throws {
+        guard let token = CurrentClient.token, token.role < .admin, token.name != owner else { return }
+        throw Problem(
+            .forbidden,
+            "\(subject) belongs to \(owner ?? WebToken.adminName); only its owner or an admin can \(action)")
     }
 }

@@ -1,4 +1,5 @@
 import API
+import Basics
 import Cluster
 import Foundation
 import Gazetteer
@@ -28,6 +29,7 @@ public struct WebServer: Sendable {
     let files: WebFiles
     private let parts: [any WebExtension]
     let stac = StacCache()
+    let openedVersions = OpenedVersions()
     let coast = MapCache<Coastline>()
     let worldImage = MapCache<WorldImage>()
     let fineCoast = MapCache<[UInt8]>()
@@ -108,6 +110,7 @@ public struct WebServer: Sendable {
         let router = Router(options: .autoGenerateHeadEndpoints)
         router.middlewares.add(MethodProbe())
         router.middlewares.add(SafetyMiddleware(access: access))
+        router.middlewares.add(NameMiddleware())
         router.middlewares.add(ProblemMiddleware())
         router.middlewares.add(RequesterMiddleware())
         router.middlewares.add(
@@ -125,6 +128,7 @@ public struct WebServer: Sendable {
         router.post("processes/mosaic/execution") { request, _ in try await self.execute(request) }
         router.delete("jobs/:id") { _, context in try await self.change(.cancel, context) }
         router.post("jobs/:id/resume") { _, context in try await self.change(.resume, context) }
+        addNameRoutes(to: router)
         addSheetRoutes(to: router)
         addArtifactRoutes(to: router)
         addZipRoutes(to: router)
@@ -165,19 +169,26 @@ public struct WebServer: Sendable {
     private func execute(_ request: Request) async throws -> Response {
         let execution = try await jobBody(Execution.self, of: request)
         if execution.inputs.function != nil { try checkFunctionPermission() }
-        let id = try execution.jobID.map { text in
+        return try await submission(execution.jobID) { id in
+            let (job, copies) = try await node.submit(
+                execution.inputs, id: id, near: await town(of: execution.inputs))
+            return Accepted(jobID: "\(job)", copies: copies)
+        }
+    }
+
+    /// Submits a job with the id that the client has chosen, if any, and returns the response.
+    func submission(_ jobID: String?, _ submit: (JobID?) async throws -> Accepted) async throws -> Response {
+        let id = try jobID.map { text in
             guard let id = JobID(text) else {
                 throw Problem(.badRequest, "`jobID` is \(text), but must have 32 hexadecimal digits")
             }
             return id
         }
         do {
-            let (job, copies) = try await node.submit(
-                execution.inputs, id: id, near: await town(of: execution.inputs))
-            var response = try Self.json(
-                Accepted(jobID: "\(job)", type: "process", status: "accepted", copies: copies))
+            let accepted = try await submit(id)
+            var response = try Self.json(accepted)
             response.status = .created
-            response.headers[.location] = "/jobs/\(job)"
+            response.headers[.location] = "/jobs/\(accepted.jobID)"
             return response
         } catch let refusal as SubmitError {
             let status: HTTPResponse.Status =
@@ -194,12 +205,15 @@ public struct WebServer: Sendable {
     }
 
     /// The response to a job submission.
-    private struct Accepted: Codable {
+    struct Accepted: Encodable {
         let jobID: String
-        let type: String
-        let status: String
+        let type = "process"
+        let status = "accepted"
         /// The number of nodes that have stored the job's record.
         let copies: Int
+        /// These two are set only for a job with a name.
+        var warnings: [String]?
+        var unconfirmed: [UnconfirmedNode]?
     }
 
     /// Returns the reports of jobs, with their times, sizes and progress.
@@ -221,9 +235,13 @@ public struct WebServer: Sendable {
         }
     }
 
-    func job(_ context: some RequestContext) async throws -> JobView {
+    /// Returns the job whose id or name is in the URL.
+    ///
+    /// - Parameter newest: whether a name stands for its newest job, even if that is not complete.
+    func job(_ context: some RequestContext, newest: Bool = false) async throws -> JobView {
         let text = try context.parameters.require("id")
-        guard let id = JobID(text) else {
+        guard let id = ResultName.isValid(text) ? try await jobID(named: text, newest: newest) : JobID(text)
+        else {
             throw Problem(.notFound, "there is no job \(text); ids have 32 hexadecimal digits")
         }
         guard let job = await node.job(id) else {
@@ -242,7 +260,7 @@ public struct WebServer: Sendable {
 
     /// Asks the coordinator to cancel or resume a job, and responds with the updated job.
     private func change(_ kind: UserRequest, _ context: some RequestContext) async throws -> Response {
-        let job = try await modifiableJob(context)
+        let job = try await modifiableJob(context, newest: true)
         switch await node.request(kind, job) {
         case .accepted?:
             let unconfirmed = try await node.confirmations.of(kind, job)

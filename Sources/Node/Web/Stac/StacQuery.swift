@@ -8,8 +8,8 @@ import Requests
 struct StacQuery {
     private(set) var bbox: [Double]?
     private(set) var datetime: String?
-    private(set) var ids: Set<String>?
-    private(set) var collections: [String]?
+    var ids: Set<String>?
+    var collections: [String]?
     /// A GeoJSON geometry.
     private(set) var intersects: JSONValue?
     private(set) var limit = 10

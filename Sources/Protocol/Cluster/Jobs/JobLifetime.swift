@@ -51,7 +51,7 @@ struct JobLifetime: Sendable {
     /// Decides from their end times which jobs have expired.
     ///
     /// - Parameters:
-    ///   - inputs: the jobs that running jobs read.
+    ///   - inputs: the jobs that running jobs read, or that names point to.
     ///   - most: the maximum number of jobs that peers are asked about at a time.
     ///   - isAlone: whether no peer could answer, now or later.
     mutating func judge(

@@ -89,6 +89,8 @@ public struct JobTable: Sendable {
     /// The next exchange begins with this bucket, so that each has its turn.
     var nextBucket = 0
     private var lifetime: JobLifetime?
+    /// The jobs that names point to. They never expire.
+    var namedJobs: Set<JobID> = []
     /// The injected protocol bug, for tests only.
     var fault: DeliberateFault?
 
@@ -246,7 +248,7 @@ public struct JobTable: Sendable {
             indexByID[id].map { !headers[$0].isDeleted && parent(of: headers[$0]) == nil } ?? false
         }
         let isAlone = (view?.peers.count ?? 1) == 1
-        let inputs = Set(headers.filter(\.isLive).flatMap(\.inputs))
+        let inputs = namedJobs.union(headers.filter(\.isLive).flatMap(\.inputs))
         guard
             let verdict = lifetime?.judge(ends, sparing: inputs, most: Self.chunk, isAlone: isAlone, now: now)
         else { return [] }

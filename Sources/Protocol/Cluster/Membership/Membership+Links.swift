@@ -188,7 +188,7 @@ extension Membership {
         case .entries(let entries, let wanted): merge(entries, wanted, slot)
         case .keys(let table): receivedKeys(table, from: slot)
         case .dialling(let message): received(message, from: slot)
-        case .job, .jobTable, .permits: notes.append(.frame(frame, from: peer))
+        case .job, .jobTable, .permits, .names: notes.append(.frame(frame, from: peer))
         }
     }
 

@@ -112,6 +112,8 @@ public enum Frame: Equatable, Sendable {
     case jobTable(JobTableMessage)
     /// A message about the permits for requests to limited hosts.
     case permits(PermitMessage)
+    /// A message that synchronises the names of results.
+    case names(NameMessage)
     /// A message about opening connections.
     case dialling(DialMessage)
 
@@ -130,6 +132,7 @@ public enum Frame: Equatable, Sendable {
             case .job(let message): message.encodedSize
             case .jobTable(let message): message.encodedSize
             case .permits(let message): message.encodedSize
+            case .names(let message): message.encodedSize
             case .dialling(.dialBack): 2
             case .dialling(.reached(let address)): 2 + address.text.utf8.count
             }

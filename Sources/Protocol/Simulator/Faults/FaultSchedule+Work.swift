@@ -78,7 +78,7 @@ extension FaultGenerator {
 
     mutating func messages() {
         // Simulated nodes read from no servers, so they ask for no permits.
-        let kinds = MessageKind.allCases.filter { $0 != .permits }.shuffled(using: &chance)
+        let kinds = MessageKind.allCases.filter { $0 != .permits && $0 != .names }.shuffled(using: &chance)
         var at = chance.span(from: .zero, to: .seconds(5))
         for kind in kinds {
             let end = at + chance.span(from: .seconds(2), to: .seconds(12))

@@ -22,6 +22,8 @@ public enum MessageKind: String, CaseIterable, Sendable {
     case outputsNotKept, confirmReplica, replicaConfirmed
     // Frames about the permits for limited hosts.
     case permits
+    // Frames about the names of results.
+    case names
 
     init(_ message: Datagram.Message) {
         self =
@@ -60,6 +62,7 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .entries: .entries
             case .keys: .keys
             case .permits: .permits
+            case .names: .names
             case .jobTable(.root): .bookRoot
             case .jobTable(.buckets), .jobTable(.slices): .bookBuckets
             case .jobTable(.headers): .bookHeaders

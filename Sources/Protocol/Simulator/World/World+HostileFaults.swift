@@ -231,7 +231,7 @@ extension World {
                 return isGenuine(record)
             }
         case .entries(let entries, _): return entries.allSatisfy { isGenuine($0.record) }
-        case .buckets, .keys, .job, .jobTable, .permits, .dialling: return true
+        case .buckets, .keys, .job, .jobTable, .permits, .names, .dialling: return true
         }
     }
 

@@ -41,6 +41,8 @@ final class World {
     var changedSources: Set<JobID> = []
     var bulk: BulkTraffic
     var meter = JobMeter()
+    /// Is set in the runs that have a schedule.
+    var schedules: VirtualSchedules?
     var generator: SeededGenerator
     let configuration: Configuration
     /// See `RunOptions.testsConnections`.
@@ -240,6 +242,7 @@ final class World {
             case .keys: 10
             case .job: 13
             case .permit: 23
+            case .name: 24
             case .remove: 14
             case .seedsFound: 15
             case .shutDown: 11
@@ -277,6 +280,7 @@ final class World {
             machine.keys = keys
             checks.recordBans(keys.denied, self)
         case .job(let action): perform(action, of: machine)
+        case .name(let action): schedules?.perform(action, of: machine, self)
         case .testAddress(let address, let peer): test(address, of: peer, from: machine)
         case .dialBack(let peer, let address): dialBack(peer, at: address, from: machine)
         case .rateLink(let peer): rateLink(to: peer, from: machine)
@@ -337,6 +341,7 @@ final class World {
         checks.diskCameUp(machine)
         deliver(machine, .start)
         restoreJobs(machine)
+        schedules?.restore(machine, self)
         for folder in DiskFolder.allCases where machine.diskFaults[folder] != nil {
             noticeDiskFault(in: folder, of: machine)
         }

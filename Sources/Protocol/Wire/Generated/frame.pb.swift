@@ -126,6 +126,15 @@ nonisolated struct ProtoFrame: Sendable {
     set {says = .permits(newValue)}
   }
 
+  /// Only to nodes whose record has the states of their disks.
+  var names: ProtoNameMessage {
+    get {
+      if case .names(let v)? = says {return v}
+      return ProtoNameMessage()
+    }
+    set {says = .names(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Says: Equatable, Sendable {
@@ -147,6 +156,8 @@ nonisolated struct ProtoFrame: Sendable {
     case reachedAt(String)
     /// Only to nodes whose record has connection limits.
     case permits(ProtoPermitMessage)
+    /// Only to nodes whose record has the states of their disks.
+    case names(ProtoNameMessage)
 
   }
 
@@ -159,7 +170,7 @@ fileprivate nonisolated let _protobuf_package = "arbutus.wire"
 
 nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Frame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}packet\0\u{1}buckets\0\u{1}entries\0\u{1}keys\0\u{1}job\0\u{1}book\0\u{3}dial_back\0\u{3}reached_at\0\u{2}\u{2}permits\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}packet\0\u{1}buckets\0\u{1}entries\0\u{1}keys\0\u{1}job\0\u{1}book\0\u{3}dial_back\0\u{3}reached_at\0\u{2}\u{2}permits\0\u{1}names\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -287,6 +298,19 @@ nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageI
           self.says = .permits(v)
         }
       }()
+      case 12: try {
+        var v: ProtoNameMessage?
+        var hadOneofValue = false
+        if let current = self.says {
+          hadOneofValue = true
+          if case .names(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.says = .names(v)
+        }
+      }()
       default: break
       }
     }
@@ -337,6 +361,10 @@ nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     case .permits?: try {
       guard case .permits(let v)? = self.says else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
+    case .names?: try {
+      guard case .names(let v)? = self.says else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
     }()
     case nil: break
     }

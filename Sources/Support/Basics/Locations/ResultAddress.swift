@@ -3,7 +3,7 @@ public struct ResultAddress: Hashable, Sendable {
     /// Follows the id if the user accepts a result with gaps.
     private static let consent = "+partial"
 
-    /// The job's id, or its first digits.
+    /// The job's id, its first digits, or a name.
     public var job: String
     public let acceptsGaps: Bool
     /// The name of an output or the path of a file. It is empty for the whole result.
@@ -26,9 +26,10 @@ public struct ResultAddress: Hashable, Sendable {
     /// The address as users write it.
     public var text: String { member.isEmpty ? folder : "\(folder)/\(member)" }
 
-    /// Whether `job` has the form of an id or of its first digits.
+    /// Whether `job` has the form of an id, of its first digits or of a name.
     public var isValid: Bool {
         (4...32).contains(job.utf8.count) && job.allSatisfy { $0.isASCII && $0.isHexDigit }
+            || ResultName.isValid(job)
     }
 
     /// Returns why the result of an ended job cannot be read, or nil if it can.

@@ -1,0 +1,141 @@
+public import API
+import Basics
+public import Cluster
+import Foundation
+import Logging
+import NodeState
+import NodeWork
+public import Requests
+import Threads
+
+/// Lists and changes the names of results and their schedules, for users. The caller checks their rights.
+public struct ResultNames: Sendable {
+    let runner: ScheduleRunner
+    let submitter: JobSubmitter
+    let confirmations: ChangeConfirmations
+
+    private var loop: NodeLoop { submitter.loop }
+
+    /// Returns the state of a name, or nil if there is no such name.
+    public func status(_ name: String) async -> NameStatus? {
+        await loop.readState { $0.status(ofName: name) }
+    }
+
+    /// Returns the reports of all names in alphabetical order, or of only one.
+    public func reports(only name: String? = nil) async -> [NameReport] {
+        let (now, time) = (loop.clock.protocolTime, await time())
+        return await loop.readState { node in
+            (name.map { [$0] } ?? node.names.names).compactMap(node.status(ofName:)).map { status in
+                let age = status.record.current.flatMap { node.jobs?.jobTable.age(ofEnded: $0.job, now: now) }
+                return NameReport(status, age: age, time: time)
+            }
+        }
+    }
+
+    /// Returns the request of a schedule as the user wrote it.
+    public func request(of schedule: Schedule) async throws -> MosaicRequest {
+        try await submitter.peerQueries.blocking { [runner] in try runner.store.request(of: schedule) }
+    }
+
+    /// What a user learns about a job that was submitted under a name.
+    public struct Submission: Sendable {
+        public let job: JobID
+        /// The number of nodes that have stored the job's record.
+        public let copies: Int
+        public let warnings: [String]
+        public let unconfirmed: [UnconfirmedNode]
+    }
+
+    /// Submits a job as the newest version of a name. With an interval, its request becomes the name's schedule.
+    ///
+    /// - Parameter token: the hash of the token whose revocation pauses the schedule.
+    /// - Throws: `SubmitError`, `RequestError`, `ChangeNotStored`; `RuntimeError` if the name takes no such job.
+    public func submit(
+        _ written: MosaicRequest, as name: String, every interval: Int?, id: JobID?, token: Digest?
+    ) async throws -> Submission {
+        if let refusal = await loop.readState({ $0.refusal(toAddTo: name, isScheduled: interval != nil) }) {
+            throw RuntimeError(refusal)
+        }
+        let (job, due, user) = (id ?? .new(), await time(), CurrentClient.token?.name ?? "")
+        var template = written
+        if interval != nil, template.search != nil { template.found = nil }
+        let request = try await submitter.resolvingDates(of: template, at: Double(due), as: job)
+        try request.validateNew()
+        var version = NameVersion(job: job, due: due, inputs: 0, isScheduled: interval != nil)
+        let bytes = try interval.map { _ in try Self.bytes(of: template, firstJob: job, name: name) }
+        if let bytes {
+            version.inputs = await runner.firstHash(
+                of: request, template: Digest(of: bytes), submitter.results)
+        }
+        let copies = try await submitter.submit(
+            request, id: job, owner: user, title: ScheduleRunner.title(of: request, name: name, due: due))
+
+        var schedule: Schedule?
+        if let bytes, let interval {
+            try await submitter.peerQueries.blocking { [runner] in try runner.store.keep(bytes) }
+            schedule = Schedule(
+                salt: job, request: Digest(of: bytes), interval: interval, anchor: due, user: user,
+                token: token)
+        }
+        let unconfirmed = try await change(name, .add(version, schedule, owner: user))
+        guard await status(name)?.record.versions.contains(where: { $0.job == job }) == true else {
+            throw RuntimeError(
+                "job \(job) runs without its name, because \(name) was just removed or taken on another node")
+        }
+        return Submission(
+            job: job, copies: copies,
+            warnings: interval == nil ? [] : written.scheduleWarnings(at: Double(due)),
+            unconfirmed: unconfirmed)
+    }
+
+    /// Changes a name, waits until that is on disk, and returns the nodes that lack the change.
+    ///
+    /// - Throws: `ChangeNotStored`; `RuntimeError` if the change is refused.
+    public func change(_ name: String, _ change: NameChange) async throws -> [UnconfirmedNode] {
+        let answer = await submitter.waiters.answer(within: .seconds(10)) {
+            loop.post(.name(.change(name: name, change, number: $0)))
+        }
+        if case .refused(let reason)? = answer { throw RuntimeError(reason) }
+        guard answer != nil, let record = await loop.readState({ $0.names[name] }) else {
+            throw ChangeNotStored("node \(submitter.resources.localID) is busy; try again")
+        }
+        submitter.resources.logger.notice("name \(name): \(change.summary)\(CurrentClient.logSuffix)")
+        return try await confirmations.of(record)
+    }
+
+    private func time() async -> Int {
+        let now = loop.clock.protocolTime
+        return await loop.readState { $0.clusterTime(now: now) } ?? Int(loop.clock.unixTime)
+    }
+
+    /// - Throws: `RequestError` if the request cannot be that of a schedule.
+    private static func bytes(of template: MosaicRequest, firstJob: JobID, name: String) throws -> [UInt8] {
+        guard !template.resultInputs.contains(where: { $0.job == name }) else {
+            throw RequestError(
+                "the schedule \(name) would read its own result, and so never be up to date; give it another name"
+            )
+        }
+        let bytes = try NameStore.bytes(of: template, firstJob: firstJob)
+        guard bytes.count <= NameStore.maxRequestBytes else {
+            throw RequestError(
+                "the request with its shapes and models takes \(bytes.count >> 20) MiB, and the limit for a "
+                    + "schedule is \(NameStore.maxRequestBytes >> 20) MiB; give the large files by URL")
+        }
+        return bytes
+    }
+}
+
+extension NameChange {
+    /// Describes the change for the log.
+    fileprivate var summary: String {
+        switch self {
+        case .add(let version, let schedule, _):
+            "job \(version.job) added" + (schedule == nil ? "" : " with a schedule")
+        case .pause: "paused"
+        case .resume: "resumed"
+        case .setInterval(let seconds): "interval set to \(IntervalText.text(seconds))"
+        case .runNow: "update requested"
+        case .remove: "removed"
+        }
+    }
+}

@@ -1,0 +1,115 @@
+import Basics
+import Cluster
+import Foundation
+import Logging
+import NodeState
+import NodeWork
+import Requests
+import Threads
+import Transfers
+
+/// Carries out the protocol's actions for names: it looks for changed inputs, and submits updates.
+final class ScheduleRunner: Sendable {
+    private static let clockInterval = Duration.seconds(10)
+
+    let store: NameStore
+    private let resources: NodeResources
+    private let loop: NodeLoop
+    private let waiters: Waiters
+    private let submitter: @Sendable () -> JobSubmitter?
+    /// Searches may take minutes, so they do not share the threads that serve clients.
+    private let threads = TransferQueue(atOnce: 2)
+
+    init(
+        _ resources: NodeResources, loop: NodeLoop, waiters: Waiters,
+        submitter: @escaping @Sendable () -> JobSubmitter?
+    ) {
+        store = NameStore(resources, loop: loop)
+        self.resources = resources
+        self.loop = loop
+        self.waiters = waiters
+        self.submitter = submitter
+    }
+
+    /// Tells the protocol the time of day, now and for as long as the node exists.
+    func reportClock() {
+        loop.post(.name(.clock(Int(resources.clock.unixTime))))
+        resources.clock.after(Self.clockInterval) { [weak self] in self?.reportClock() }
+    }
+
+    func shutDown() {
+        threads.close()
+        store.flush()
+    }
+
+    /// Starts an action. It is called on the protocol's thread.
+    func perform(_ action: NameAction) {
+        switch action {
+        case .persist(let record): store.persist(record)
+        case .answered(let number, let answer): waiters.answered(number, answer)
+        case .check(let update):
+            run(update) { [self] request, submitter in
+                .checked(
+                    update,
+                    inputs: try hashOfInputs(
+                        of: request, template: update.schedule.request, submitter.results))
+            }
+        case .submit(let update):
+            run(update) { request, submitter in
+                let title = Self.title(of: request, name: update.name, due: update.due)
+                do {
+                    try BlockingFuture.run {
+                        try await CurrentClient.$client.withValue("the schedule \(update.name)") {
+                            _ = try await submitter.submit(
+                                request, id: update.job, owner: update.schedule.user, title: title)
+                        }
+                    }
+                } catch SubmitError.idTaken {
+                    // Another node has made this update from other versions of the named inputs.
+                    return .submitted(update)
+                }
+                return .submitted(update)
+            }
+        }
+    }
+
+    /// Returns the title of a version, such as `styria-ndvi, 2026-07-15`.
+    static func title(of request: MosaicRequest, name: String, due: Int) -> String {
+        JobHeader.title(request.title ?? "\(name), \(Timestamp.day(Double(due)))")
+    }
+
+    /// Returns `NameVersion.inputs` for a request with fixed dates. Blocks.
+    func hashOfInputs(of request: MosaicRequest, template: Digest, _ results: JobResults) throws -> UInt64 {
+        let completed = try BlockingFuture.run {
+            var request = request
+            _ = try await results.completeIDs(in: &request)
+            return request
+        }
+        return try resources.scenes.hashOfInputs(of: completed, template: template)
+    }
+
+    /// Returns the hash for a schedule's first job, or 0 if it cannot be had in time. The job itself reports any error.
+    func firstHash(of request: MosaicRequest, template: Digest, _ results: JobResults) async -> UInt64 {
+        let (hashes, sink) = AsyncStream<UInt64>.makeStream()
+        threads.add { sink.yield((try? self.hashOfInputs(of: request, template: template, results)) ?? 0) }
+        resources.clock.after(.seconds(20)) { sink.finish() }
+        return await hashes.first { _ in true } ?? 0
+    }
+
+    private func run(
+        _ update: ScheduledUpdate,
+        _ step: @escaping @Sendable (MosaicRequest, JobSubmitter) throws -> NameEvent
+    ) {
+        threads.add { [self] in
+            guard let submitter = submitter() else { return }
+            do {
+                let request = try store.request(of: update.schedule).resolvingDates(at: Double(update.due))
+                loop.post(.name(try step(request, submitter)))
+            } catch {
+                let reason = "\(error)".withoutSecrets
+                resources.logger.warning("cannot update \(update.name): \(reason)")
+                loop.post(.name(.failed(update, reason: reason)))
+            }
+        }
+    }
+}

@@ -1,0 +1,49 @@
+import Basics
+import Cluster
+import HTTPTypes
+import Hummingbird
+import NodeRuntime
+import NodeState
+import Threads
+
+// Serves `/artifacts/NAME/…` so that a client reads all parts of a file from one version (Names.md, Files).
+
+extension WebServer {
+    /// Returns the response for a file whose URL has a name, or nil if it has the id of a job.
+    func namedFile(_ request: Request, _ context: some RequestContext) async throws -> Response? {
+        let (name, file) = try (context.parameters.require("id"), context.parameters.require("file"))
+        guard ResultName.isValid(name) else { return nil }
+        let current = try await job(context)
+        if file.hasSuffix(".vrt"),
+            let text = try await withGatewayErrors({ try await node.results.joinedFile(file, of: current) })
+        {
+            // GDAL looks for the sheets beside the URL that it was given, not beside the target of a redirect.
+            let pinned = text.replacing(#""1">sheets/"#, with: #""1">../\#(current.id)/sheets/"#)
+            return Response(
+                status: .ok, headers: [.contentType: SheetFiles.vrtType],
+                body: ResponseBody(byteBuffer: ByteBuffer(string: pinned)))
+        }
+        let fields = request.headers
+        let isOpening =
+            request.method == .head || fields[.ifRange] != nil
+            || fields[.range]?.hasPrefix("bytes=0-") != false
+        let forwarded = HTTPField.Name("X-Forwarded-For").flatMap { fields[$0] }
+        let reader = [fields[.clientAddress], forwarded, fields[.userAgent], request.uri.path].map {
+            $0 ?? ""
+        }
+        let version = openedVersions.version(for: reader, current: current.id, isOpening: isOpening)
+        guard await node.job(version) != nil else {
+            throw Problem(
+                .gone, "the version of \(name) that was being read has been deleted; open the file again")
+        }
+        // GDAL keeps the target of a redirect for all its reads only if that looks like a signed URL of S3.
+        let pin =
+            file.hasSuffix(".tif")
+            ? "Expires=\(Int(node.clock.unixTime) + 366 * 86_400)&X-Amz-Signature=none" : nil
+        let query = [request.uri.query, pin].compactMap(\.self).joined(separator: "&")
+        let rest = request.uri.path.split(separator: "/").dropFirst(2).joined(separator: "/")
+        return Response(
+            status: .temporaryRedirect,
+            headers: [.location: "/artifacts/\(version)/\(rest)" + (query.isEmpty ? "" : "?\(query)")])
+    }
+}

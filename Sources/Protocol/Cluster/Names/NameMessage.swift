@@ -1,0 +1,76 @@
+// This file defines the messages, events and actions of names and schedules.
+
+/// A message with which two nodes synchronise their names and compare their clocks.
+public enum NameMessage: Equatable, Sendable {
+    /// The sender's clock and the digest of its records. `answer` asks for the receiver's.
+    case summary(clock: Int, root: UInt64, answer: Bool)
+    /// The digests of all the sender's records, after the roots differed. It asks for the other records.
+    case digests([UInt64])
+    case records([NameRecord])
+
+    /// The maximum number of records in a message.
+    public static let maxRecords = 100
+
+    /// An upper estimate of the encoded size in bytes.
+    var encodedSize: Int {
+        switch self {
+        case .summary: 28
+        case .digests(let digests): 10 + 8 * digests.count
+        case .records(let records): records.reduce(10) { $0 + $1.encodedSize }
+        }
+    }
+}
+
+/// A user's change of a name. The runtime has checked that the user may make it.
+public enum NameChange: Equatable, Sendable {
+    /// Makes a submitted job the newest version. A schedule replaces the former one.
+    case add(NameVersion, Schedule?, owner: String)
+    case pause
+    /// A token replaces the schedule's.
+    case resume(token: Digest?)
+    case setInterval(Int)
+    case runNow
+    case remove
+}
+
+/// One attempt to bring a name up to date.
+public struct ScheduledUpdate: Equatable, Sendable {
+    public let name: String
+    public let schedule: Schedule
+    /// The time that `now` means in the request.
+    public let due: Int
+    /// The id of the job, if one is needed.
+    public let job: JobID
+    let trigger: Int
+    /// The order of the check that this one follows.
+    let lastCheck: Int
+    /// Tells this attempt from earlier ones that have timed out.
+    let began: Instant
+}
+
+/// What the runtime reports about names.
+public enum NameEvent: Equatable, Sendable {
+    /// This machine's clock shows these seconds since 1970. It is reported at the start, and then regularly.
+    case clock(Int)
+    /// These records were on the disk at the start.
+    case restored([NameRecord])
+    /// The record with this digest is on disk, with the request of its schedule.
+    case persisted(name: String, digest: UInt64)
+    /// `NameAction.answered` follows with the same number.
+    case change(name: String, NameChange, number: UInt64)
+    /// Answers `NameAction.check` with the value for `NameVersion.inputs`.
+    case checked(ScheduledUpdate, inputs: UInt64)
+    case submitted(ScheduledUpdate)
+    /// The check or the submission has failed.
+    case failed(ScheduledUpdate, reason: String)
+}
+
+/// What the runtime has to do for names.
+public enum NameAction: Equatable, Sendable {
+    /// Store the record and the request of its schedule. This is repeated until `NameEvent.persisted`.
+    case persist(NameRecord)
+    /// Find the files that the request would read now.
+    case check(ScheduledUpdate)
+    case submit(ScheduledUpdate)
+    case answered(number: UInt64, UserAnswer)
+}

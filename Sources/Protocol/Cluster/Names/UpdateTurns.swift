@@ -1,0 +1,76 @@
+/// Decides when this node checks a schedule that is due. Nodes take turns in the order of rendezvous hashing, so a
+/// node that is alive but cannot search delays an update, and does not prevent it (Names.md, Updates).
+struct UpdateTurns: Sendable {
+    /// This many nodes may check one schedule, each this long after the one before.
+    static let runners = 3
+    static let turn = Span.seconds(30)
+    /// After a failure, the next node tries soon. Once all have failed, they wait longer.
+    static let shortRetry = Span.seconds(10)
+    static let longRetry = Span.seconds(600)
+    /// An attempt that takes longer counts as failed.
+    static let timeout = Span.seconds(600)
+    /// A node checks this many schedules at a time.
+    static let maxAttempts = 8
+
+    /// Since when each name has been due, and the order of its last check at that time.
+    private var waits: [String: (order: Int, since: Instant)] = [:]
+    private(set) var attempts: [String: ScheduledUpdate] = [:]
+
+    /// Returns the nodes that check a schedule, in their order. If all nodes have faults, they still try, so that
+    /// the schedule shows an error.
+    static func runners(of schedule: Schedule, _ view: PeerView) -> [NodeID] {
+        let alive = view.peers.filter { view.isAlive($0.id) && $0.disks != nil }
+        let able = alive.filter(\.canCoordinateAndStore)
+        let scored = (able.isEmpty ? alive : able).map {
+            (scrambled(schedule.salt.low ^ scrambled($0.id.short)), $0.id)
+        }
+        return scored.sorted { $0 < $1 }.prefix(runners).map(\.1)
+    }
+
+    /// Returns the attempt that this node begins now, if it is its turn.
+    mutating func begin(_ status: NameStatus, at time: Int, _ view: PeerView, now: Instant)
+        -> ScheduledUpdate?
+    {
+        let (record, check) = (status.record, status.record.check)
+        guard let schedule = record.schedule, status.running == nil, let due = status.pendingDue(at: time)
+        else {
+            waits[record.name] = nil
+            return nil
+        }
+        if waits[record.name]?.order != check.order { waits[record.name] = (check.order, now) }
+        let runners = Self.runners(of: schedule, view)
+        guard attempts[record.name] == nil, attempts.count < Self.maxAttempts,
+            let rank = runners.firstIndex(of: view.me), let since = waits[record.name]?.since
+        else { return nil }
+        let trigger = max(record.trigger.number, check.trigger)
+        let failures = (due, trigger) == (check.due, check.trigger) ? check.failures : 0
+        let pause = failures == 0 ? Span.zero : failures < Self.runners ? Self.shortRetry : Self.longRetry
+        guard now - since >= pause + Self.turn * ((rank + failures) % runners.count) else { return nil }
+        // A regular due time has the same job on nodes that have not heard of a trigger.
+        let job = schedule.jobID(due: due, trigger: due == record.trigger.time ? trigger : 0)
+        attempts[record.name] = ScheduledUpdate(
+            name: record.name, schedule: schedule, due: due, job: job, trigger: trigger,
+            lastCheck: check.order, began: now)
+        return attempts[record.name]
+    }
+
+    /// Returns whether an attempt still counts. It does not if another node was quicker, or the request has changed.
+    func isWanted(_ update: ScheduledUpdate, _ status: NameStatus) -> Bool {
+        let record = status.record
+        guard attempts[update.name] == update, record.schedule?.salt == update.schedule.salt,
+            !status.isRevoked
+        else { return false }
+        if update.trigger > record.check.trigger { return true }
+        guard record.schedule?.isPaused == false else { return false }
+        return record.check.order == update.lastCheck
+            || record.check.failures > 0 && record.check.due <= update.due
+    }
+
+    mutating func end(_ update: ScheduledUpdate) {
+        if attempts[update.name] == update { attempts[update.name] = nil }
+    }
+
+    func overdue(now: Instant) -> [ScheduledUpdate] {
+        attempts.values.filter { now - $0.began >= Self.timeout }.sorted { $0.name < $1.name }
+    }
+}

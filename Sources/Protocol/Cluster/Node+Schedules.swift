@@ -1,0 +1,88 @@
+// This extension starts the updates that are due, and deletes old versions (Names.md, Updates).
+
+extension Node {
+    /// After its start, a node waits this long to hear of removals, of running updates and of the other clocks.
+    static let scheduleGrace = Span.seconds(15)
+    /// A node asks for the clocks of other nodes until it knows this many.
+    private static let minClocks = 4
+
+    mutating func reviewNames(_ now: Instant) {
+        for name in nameLayer.unsaved.sorted() {
+            if let record = names[name] { membership.outbox.append(.name(.persist(record))) }
+        }
+        for update in nameLayer.turns.overdue(now: now) {
+            let reason =
+                "node \(membership.me) has been looking for the scenes for ten minutes; check their disks and servers"
+            finish(update, error: reason, now)
+        }
+        let all = names.names.compactMap(status(ofName:))
+        for status in all where status.record != names[status.record.name] { store(status.record, now) }
+        jobLayer.jobs?.jobTable.namedJobs = Set(all.compactMap(\.target))
+        let scheduled = all.filter { $0.record.schedule != nil }
+        if !scheduled.isEmpty, membership.isRunning { run(scheduled, now) }
+        let isIdle = all.isEmpty && nameLayer.unsaved.isEmpty && nameLayer.turns.attempts.isEmpty
+        nameLayer.nextReview = isIdle ? .never : now + NameLayer.reviewEvery
+    }
+
+    private mutating func run(_ scheduled: [NameStatus], _ now: Instant) {
+        let view = membership.view
+        nameLayer.time.expire(keeping: view.me, now: now)
+        let others = view.ranked(for: JobID(high: view.me.short, low: 0)).filter { $0.disks != nil }.map(\.id)
+        let unknown = others.filter { nameLayer.time.clock(of: $0, now: now) == nil }
+        for node in unknown.prefix(max(0, Self.minClocks - (others.count - unknown.count))) {
+            sendSummary(to: node, answer: true, now)
+        }
+        guard let time = clusterTime(now: now) else { return }
+        let isInformed = nameLayer.firstHeard.map { now - $0 >= Self.scheduleGrace } ?? true
+        for status in scheduled {
+            // A user who has just asked for an update is waiting for it.
+            let isAwaited =
+                status.record.trigger.number > status.record.check.trigger && unknown.count < others.count
+            guard isInformed || isAwaited else { continue }
+            if let update = nameLayer.turns.begin(status, at: time, view, now: now) {
+                membership.outbox.append(.name(.check(update)))
+            }
+            let obsolete = status.obsoleteJobs(view)
+            guard !obsolete.isEmpty, let schedule = status.record.schedule,
+                UpdateTurns.runners(of: schedule, view).first == view.me
+            else { continue }
+            deleteUnlessInUse(obsolete, now)
+        }
+    }
+
+    /// Submits the job of an update, unless its inputs are those of the current version.
+    mutating func checked(_ update: ScheduledUpdate, inputs: UInt64, _ now: Instant) {
+        guard let status = status(ofName: update.name), nameLayer.turns.isWanted(update, status),
+            status.running == nil || status.running?.id == update.job
+        else { return nameLayer.turns.end(update) }
+        let known = jobTable[update.job]
+        guard known?.isDeleted != true, !status.isUpToDate(with: inputs, membership.view) else {
+            return finish(update, error: nil, now)
+        }
+        // The version is listed first, so that a crash leaves no job that nobody would delete.
+        var record = status.record
+        record.add(
+            NameVersion(
+                job: update.job, due: update.due, inputs: known == nil ? inputs : 0, isScheduled: true))
+        publish(record, now)
+        if known == nil {
+            membership.outbox.append(.name(.submit(update)))
+        } else {
+            finish(update, error: nil, now)
+        }
+    }
+
+    /// Records that a due time is served, or that the attempt has failed.
+    mutating func finish(_ update: ScheduledUpdate, error: String?, _ now: Instant) {
+        defer { nameLayer.turns.end(update) }
+        guard let status = status(ofName: update.name), nameLayer.turns.isWanted(update, status) else {
+            return
+        }
+        var record = status.record
+        record.noteCheck(due: update.due, trigger: update.trigger, error: error)
+        // In a large cluster, a routine check is not worth a link to every node.
+        let (view, last) = (membership.view, status.record.check)
+        let isRoutine = view.isLarge && last.error == record.check.error && last.trigger == update.trigger
+        publish(record, to: isRoutine ? UpdateTurns.runners(of: update.schedule, view) : nil, now)
+    }
+}

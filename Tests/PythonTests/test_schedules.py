@@ -1,0 +1,140 @@
+"""Schedules on real nodes: what an update computes, failures, owners and restarts."""
+
+import json
+import re
+
+import numpy as np
+import pytest
+from administration import attempt, succeed, token_options
+from cluster import until
+from harness import WORK
+from rain_jobs import RAIN, Nodes, call, read, write_raster
+
+SUM = [*RAIN, "--select", "sum"]
+
+
+@pytest.fixture(scope="module")
+def nodes(work_folder):
+    with Nodes(WORK / "nodes", 3, WORK) as cluster:
+        yield cluster
+
+
+def add_scene(folder, day, value=1):
+    write_raster(folder / f"rain_2024-{day}.tif", np.full((16, 16), value, "float32"))
+    return folder
+
+
+def schedule(nodes, name, *words, every="1d"):
+    return nodes.submit(*words, "--name", name, "--every", every, "--watch")
+
+
+def update(nodes, name):
+    return nodes.call("schedule", "run", name, "--watch").strip()
+
+
+def report(nodes, name, number=0):
+    return json.loads(nodes.read(f"/names/{name}", number))
+
+
+def value(nodes, name, number=0):
+    return read(f"{nodes.address(number)}/artifacts/{report(nodes, name, number)['jobID']}/rain.tif").max()
+
+
+def test_an_update_renders_only_the_month_of_a_new_scene(nodes, tmp_path):
+    for month in range(1, 13):
+        year = add_scene(WORK / "year", f"{month:02}-10", month)
+    request = [year, *SUM, "--each", "month"]
+    first = schedule(nodes, "monthly", *request)
+    jobs = json.loads(nodes.read("/jobs"))["numberMatched"]
+    assert update(nodes, "monthly") == first
+    assert json.loads(nodes.read("/jobs"))["numberMatched"] == jobs
+
+    rendered = 'arbutus_tasks_total{outcome="finished"}'
+    before = nodes.metric(rendered)
+    add_scene(year, "06-20", 100)
+    assert update(nodes, "monthly") != first
+    assert nodes.metric(rendered) - before == 1
+
+    nodes.call("fetch", "monthly", "--out", tmp_path / "updated")
+    call("run", *request, "--out", tmp_path / "new")
+    assert len(rasters := list((tmp_path / "new").glob("*.tif"))) == 12
+    for path in rasters:
+        assert path.read_bytes() == (tmp_path / "updated" / path.name).read_bytes()
+
+
+def test_a_schedule_follows_a_named_input_and_a_replaced_layer(nodes):
+    schedule(nodes, "source", add_scene(WORK / "source", "01-01"), *SUM)
+    layer = write_raster(WORK / "factor.tif", np.full((16, 16), 10, "float32"))
+    request = ["job:source", "--layer", f"factor={layer}", "--expression", "scaled = rain * factor"]
+    first = schedule(nodes, "derived", *request)
+    assert update(nodes, "derived") == first
+
+    def updated_value():
+        return read(f"{nodes.address(0)}/artifacts/{update(nodes, 'derived')}/scaled.tif").max()
+
+    add_scene(WORK / "source", "01-02")
+    update(nodes, "source")
+    assert updated_value() == 20
+    write_raster(layer, np.full((16, 16), 100, "float32"))
+    assert updated_value() == 200
+
+
+def test_a_failure_is_shown_and_keeps_the_last_result(nodes):
+    scenes = add_scene(WORK / "moving", "01-01", 7)
+    good = schedule(nodes, "fragile", scenes, *SUM)
+    scenes.rename(WORK / "moved")
+    done = attempt("schedule", "run", "fragile", node=nodes.address(0), token="")
+    assert done.returncode == 1 and "moving" in done.stderr
+    assert re.search(r"fragile +failed .*moving", nodes.call("schedule", "list"))
+    metrics = nodes.read("/metrics")
+    assert re.search(r'^arbutus_update_failed{name="fragile",error=".+"} 1$', metrics, re.M)
+    assert 'arbutus_result_age_seconds{name="fragile"}' in metrics
+    assert value(nodes, "fragile") == 7
+
+    (WORK / "moved").rename(scenes)
+    assert update(nodes, "fragile") == good and "error" not in report(nodes, "fragile")
+
+
+def test_old_versions_are_deleted(nodes):
+    jobs = [schedule(nodes, "daily", add_scene(WORK / "daily", "01-01"), *SUM)]
+    for day in range(2, 7):
+        add_scene(WORK / "daily", f"01-0{day}")
+        jobs.append(update(nodes, "daily"))
+    until("the oldest is deleted", lambda: jobs[0] not in nodes.read("/jobs"))
+    assert [version["jobID"] for version in report(nodes, "daily")["versions"]] == jobs[:0:-1]
+
+
+def test_a_due_time_is_served_without_the_first_node_and_a_removal_lasts(tmp_path):
+    scenes = add_scene(tmp_path / "scenes", "01-01")
+    with Nodes(tmp_path, 2, tmp_path) as nodes:
+        schedule(nodes, "often", scenes, *SUM, every="1m")
+        nodes.kill(0)
+        nodes.restart(1)
+        add_scene(scenes, "01-02")
+        until("the name has the new scene", lambda: value(nodes, "often", 1) == 2)
+        call("schedule", "rm", "often", "--node", nodes.address(1))
+        nodes.restart(1)
+        nodes.restart(0)
+        until("both know of the removal", lambda: all("often" not in nodes.read("/names", n) for n in (0, 1)))
+
+
+def test_a_name_belongs_to_its_owner_and_pauses_with_the_token(tmp_path):
+    submit = ["submit", add_scene(tmp_path / "scenes", "01-01"), *SUM, "--name", "own", "--every", "1d"]
+    with Nodes(tmp_path, 1, tmp_path, options=token_options(tmp_path / "token")) as nodes:
+        url = nodes.address(0)
+        ada, bo = (succeed("token", "new", name, "--role", "submit", node=url) for name in ("ada", "bo"))
+        succeed(*submit, "--watch", node=url, token=ada)
+        for words in submit, ["schedule", "rm", "own"]:
+            assert "belongs to ada" in attempt(*words, node=url, token=bo).stderr
+        assert "has a schedule" in attempt(*submit[:-2], node=url, token=ada).stderr
+
+        add_scene(tmp_path / "scenes", "01-02")
+        job = succeed("schedule", "run", "own", "--watch", node=url)
+        assert json.loads(succeed("job", job, "--json", node=url))["owner"] == "ada"
+
+        succeed("token", "revoke", "ada", node=url)
+        assert re.search("paused .* revoked", succeed("schedule", "list", node=url))
+        for action in "run", "resume":
+            assert "revoked" in attempt("schedule", action, "own", node=url).stderr
+        ada = succeed("token", "new", "ada", "--role", "submit", node=url)
+        assert json.loads(succeed("schedule", "resume", "own", "--json", node=url, token=ada))["next"]
