@@ -2,6 +2,7 @@
 
 import json
 import re
+import urllib.request
 
 import numpy as np
 import pytest
@@ -79,6 +80,15 @@ def test_a_schedule_follows_a_named_input_and_a_replaced_layer(nodes):
     assert updated_value() == 200
 
 
+def test_a_schedule_waits_for_an_input_that_is_due_too(nodes):
+    schedule(nodes, "upstream", add_scene(WORK / "upstream", "01-01"), *SUM)
+    schedule(nodes, "downstream", "job:upstream", *RAIN)
+    add_scene(WORK / "upstream", "01-02")
+    urllib.request.urlopen(nodes.address(0) + "/names/upstream/run", b"").close()
+    update(nodes, "downstream")
+    assert value(nodes, "downstream") == 2
+
+
 def test_a_failure_is_shown_and_keeps_the_last_result(nodes):
     scenes = add_scene(WORK / "moving", "01-01", 7)
     good = schedule(nodes, "fragile", scenes, *SUM)
@@ -131,6 +141,14 @@ def test_a_name_belongs_to_its_owner_and_pauses_with_the_token(tmp_path):
         add_scene(tmp_path / "scenes", "01-02")
         job = succeed("schedule", "run", "own", "--watch", node=url)
         assert json.loads(succeed("job", job, "--json", node=url))["owner"] == "ada"
+
+        headers = {"Authorization": f"Bearer {bo}", "Content-Type": "application/json"}
+        with urllib.request.urlopen(
+            urllib.request.Request(f"{url}/jobs/{job}/request", None, headers)
+        ) as answer:
+            body = json.dumps(json.load(answer) | {"jobID": job, "every": "1d"}).encode()
+        with pytest.raises(OSError, match="409"):
+            urllib.request.urlopen(urllib.request.Request(f"{url}/names/taken", body, headers))
 
         succeed("token", "revoke", "ada", node=url)
         assert re.search("paused .* revoked", succeed("schedule", "list", node=url))

@@ -4,7 +4,8 @@ import Foundation
 package enum Checksum {
     package static func text(_ bytes: some Sequence<UInt8>) -> String {
         var sum: UInt64 = 0xcbf2_9ce4_8422_2325
-        // Callers in other modules get no specialised code, and a generic iterator costs 100 ns for each byte.
+        // Callers in other modules get no specialised code, and a generic iterator costs 100 ns for each
+        // byte.
         for byte in Array(bytes) { sum = (sum ^ UInt64(byte)) &* 0x100_0000_01b3 }
         return String(sum, radix: 16)
     }

@@ -161,7 +161,8 @@ public final class Journal: Sendable {
         }
     }
 
-    /// Returns the name of the value that holds a schedule's request. Unlike other content, it belongs to no job.
+    /// Returns the name of the value that holds a schedule's request. Unlike other content, it belongs to no
+    /// job.
     public static func nameOfScheduledRequest(_ digest: [UInt8]) -> String {
         "schedule-" + Data(digest).base64EncodedString()
     }

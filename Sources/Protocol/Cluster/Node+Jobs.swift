@@ -116,7 +116,8 @@ extension Node {
         }
     }
 
-    /// Deletes the old versions of a schedule, except those that a running job reads or another name points to.
+    /// Deletes the old versions of a schedule, except those that a running job reads or another name points
+    /// to.
     mutating func deleteUnlessInUse(_ ids: [JobID], _ now: Instant) {
         let inUse = jobTable.namedJobs.union(jobLayer.jobs?.runningJobs.flatMap(\.inputs) ?? [])
         for id in ids where !inUse.contains(id) {

@@ -68,7 +68,8 @@ extension Node {
         case .change(let name, let change, let number):
             let answer = apply(change, to: name, now).map { UserAnswer.refused(reason: $0) } ?? .accepted
             membership.outbox.append(.name(.answered(number: number, answer)))
-        case .checked(let update, let inputs): checked(update, inputs: inputs, now)
+        case .checked(let update, let inputs, let isStale):
+            checked(update, inputs: inputs, isStale: isStale, now)
         case .submitted(let update): finish(update, error: nil, now)
         case .failed(let update, let reason): finish(update, error: reason, now)
         }
@@ -119,6 +120,7 @@ extension Node {
         record.add(version)
         if var schedule {
             schedule.revision = (record.schedule?.revision ?? 0) + 1
+            schedule.isPaused = record.schedule?.isPaused == true
             record.schedule = schedule
             record.noteCheck(due: version.due, trigger: record.trigger.number)
         }
@@ -128,8 +130,8 @@ extension Node {
 
     // MARK: Replication
 
-    /// Stores a record that this node has changed, and sends it to the given nodes or to all. Those without a link
-    /// get it when the link is up.
+    /// Stores a record that this node has changed, and sends it to the given nodes or to all. Those without a
+    /// link get it when the link is up.
     mutating func publish(_ record: NameRecord, to nodes: [NodeID]? = nil, _ now: Instant) {
         guard store(record, now), let merged = names[record.name] else { return }
         for node in nodes ?? membership.table.rows.map(\.id) { send(.records([merged]), to: node) }

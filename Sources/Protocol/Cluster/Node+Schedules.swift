@@ -1,7 +1,8 @@
 // This extension starts the updates that are due, and deletes old versions (Names.md, Updates).
 
 extension Node {
-    /// After its start, a node waits this long to hear of removals, of running updates and of the other clocks.
+    /// After its start, a node waits this long to hear of removals, of running updates and of the other
+    /// clocks.
     static let scheduleGrace = Span.seconds(15)
     /// A node asks for the clocks of other nodes until it knows this many.
     private static let minClocks = 4
@@ -12,7 +13,8 @@ extension Node {
         }
         for update in nameLayer.turns.overdue(now: now) {
             let reason =
-                "node \(membership.me) has been looking for the scenes for ten minutes; check their disks and servers"
+                "node \(membership.me) has been looking for the scenes for ten minutes; check their "
+                + "disks and servers"
             finish(update, error: reason, now)
         }
         let all = names.names.compactMap(status(ofName:))
@@ -51,12 +53,12 @@ extension Node {
     }
 
     /// Submits the job of an update, unless its inputs are those of the current version.
-    mutating func checked(_ update: ScheduledUpdate, inputs: UInt64, _ now: Instant) {
+    mutating func checked(_ update: ScheduledUpdate, inputs: UInt64, isStale: Bool, _ now: Instant) {
         guard let status = status(ofName: update.name), nameLayer.turns.isWanted(update, status),
             status.running == nil || status.running?.id == update.job
         else { return nameLayer.turns.end(update) }
         let known = jobTable[update.job]
-        guard known?.isDeleted != true, !status.isUpToDate(with: inputs, membership.view) else {
+        guard known?.isDeleted != true, isStale || !status.isUpToDate(with: inputs, membership.view) else {
             return finish(update, error: nil, now)
         }
         // The version is listed first, so that a crash leaves no job that nobody would delete.

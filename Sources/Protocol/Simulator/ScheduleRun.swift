@@ -1,7 +1,7 @@
 import Cluster
 
-/// Runs a schedule on a simulated cluster through deaths, splits, full restarts and wrong clocks, and checks N1 to N5
-/// of Invariants.md.
+/// Runs a schedule on a simulated cluster through deaths, splits, full restarts and wrong clocks, and checks
+/// N1 to N5 of Invariants.md.
 package struct ScheduleRun {
     private static let name = "weekly"
     private static let interval = 180

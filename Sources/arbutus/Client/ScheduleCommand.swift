@@ -79,6 +79,7 @@ struct ScheduleCommand: ParsableCommand {
             let (before, after) = try cluster.run { client in
                 let before = try await client.name(name)
                 var report = try await client.change(name: name, "run")
+                Terminal.say("arbutus: looking for changed inputs of \(name)")
                 while report.state == .checking {
                     try await Task.sleep(for: .milliseconds(300))
                     report = try await client.name(name)

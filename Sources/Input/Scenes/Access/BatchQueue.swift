@@ -44,7 +44,8 @@ struct BatchQueue: Sendable {
             else {
                 continue
             }
-            // The batches of a node that has their headers cached take about equal times, and so can be larger.
+            // The batches of a node that has their headers cached take about equal times, and so can be
+            // larger.
             let count = lastHelpers.isEmpty ? Self.batchesPerNode : Self.batchesPerNode / 2
             let evenSize = items.count / (count * (min(nodes.count, maxHelpers) + 1))
             let size =

@@ -4,8 +4,8 @@ import Products
 import Requests
 
 extension SceneResolver {
-    /// Returns a line for each scene and each other file that the request would read, with their versions. It reads no
-    /// pixels, and a catalogue's items stand for their files.
+    /// Returns a line for each scene and each other file that the request would read, with their versions. It
+    /// reads no pixels, and a catalogue's items stand for their files.
     ///
     /// - Throws: the errors of `resolve`.
     package func inventory() throws -> [String] {

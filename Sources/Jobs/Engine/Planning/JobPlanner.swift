@@ -152,8 +152,8 @@ public struct JobPlanner {
     }
 
     /// Plans without rendering any sample, for a preview.
-    package func draft(work: PlanningWork) throws -> Draft {
-        try stableDraft(checkRadiometry: true, work: work) { draft in
+    package func draft(work: PlanningWork, checkRadiometry: Bool = true) throws -> Draft {
+        try stableDraft(checkRadiometry: checkRadiometry, work: work) { draft in
             let uses = try BandUses(draft.request)
             draft.plan.describeOutputs(by: uses)
             draft.plan.jobWarnings = try Self.warnings(of: draft.plan, draft.request, uses)

@@ -1,6 +1,7 @@
 import Basics
 
-/// Turns dates such as `P30D/now` into fixed ones. Jobs store only the fixed dates, and schedules the relative ones.
+/// Turns dates such as `P30D/now` into fixed ones. Jobs store only the fixed dates, and schedules the
+/// relative ones.
 extension MosaicRequest {
     /// Whether the request has to be `resolvingDates` before it is valid.
     public var hasRelativeDates: Bool { datetime?.isRelative == true || search?.datetime?.isRelative == true }

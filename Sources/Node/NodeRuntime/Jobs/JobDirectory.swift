@@ -37,8 +37,8 @@ struct JobDirectory: Sendable {
         await jobIncludingDeleted(id).flatMap { $0.header.isDeleted ? nil : $0 }
     }
 
-    /// Returns the ids that begin with these digits, or the id that a name stands for. A sheet is found only by its
-    /// whole id.
+    /// Returns the ids that begin with these digits, or the id that a name stands for. A sheet is found only
+    /// by its whole id.
     func ids(beginning digits: String) async -> [JobID] {
         if ResultName.isValid(digits) {
             return await loop.readState { $0.status(ofName: digits)?.target }.map { [$0] } ?? []

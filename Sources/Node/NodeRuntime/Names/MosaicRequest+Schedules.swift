@@ -18,6 +18,11 @@ extension MosaicRequest {
                 "`datetime` ended on \(Timestamp.day(end)), so later scenes are never used; to follow them, "
                     + "write a period such as `datetime=P30D/now`")
         }
+        if let input = resultInputs.first(where: { !ResultName.isValid($0.job) }) {
+            warnings.append(
+                "updates will fail once \(input.folder) is deleted or expires; submit that job "
+                    + "with a name, and read job:NAME")
+        }
         // An invalid output has already been refused.
         if each != nil, !makesTables, function == nil, let output = try? OutputLayer.unranged(self).first {
             warnings.append(

@@ -46,10 +46,12 @@ public struct ResultNames: Sendable {
         public let unconfirmed: [UnconfirmedNode]
     }
 
-    /// Submits a job as the newest version of a name. With an interval, its request becomes the name's schedule.
+    /// Submits a job as the newest version of a name. With an interval, its request becomes the name's
+    /// schedule.
     ///
     /// - Parameter token: the hash of the token whose revocation pauses the schedule.
-    /// - Throws: `SubmitError`, `RequestError`, `ChangeNotStored`; `RuntimeError` if the name takes no such job.
+    /// - Throws: `SubmitError`, `RequestError`, `ChangeNotStored`; `RuntimeError` if the name takes no such
+    ///   job.
     public func submit(
         _ written: MosaicRequest, as name: String, every interval: Int?, id: JobID?, token: Digest?
     ) async throws -> Submission {
@@ -57,6 +59,10 @@ public struct ResultNames: Sendable {
             throw RuntimeError(refusal)
         }
         let (job, due, user) = (id ?? .new(), await time(), CurrentClient.token?.name ?? "")
+        // A schedule deletes its old versions, so it must not adopt the job of another user.
+        guard await submitter.results.directory.job(job)?.header.owner ?? user == user else {
+            throw SubmitError.idTaken("job \(job) belongs to another user; choose another id")
+        }
         var template = written
         if interval != nil, template.search != nil { template.found = nil }
         let request = try await submitter.resolvingDates(of: template, at: Double(due), as: job)
@@ -78,14 +84,21 @@ public struct ResultNames: Sendable {
                 token: token)
         }
         let unconfirmed = try await change(name, .add(version, schedule, owner: user))
-        guard await status(name)?.record.versions.contains(where: { $0.job == job }) == true else {
+        guard let record = await status(name)?.record, record.versions.contains(where: { $0.job == job })
+        else {
             throw RuntimeError(
                 "job \(job) runs without its name, because \(name) was just removed or taken on another node")
         }
-        return Submission(
-            job: job, copies: copies,
-            warnings: interval == nil ? [] : written.scheduleWarnings(at: Double(due)),
-            unconfirmed: unconfirmed)
+        var warnings = interval == nil ? [] : written.scheduleWarnings(at: Double(due))
+        if interval != nil, version.inputs == 0 {
+            warnings.append(
+                "the scenes could not all be listed just now, so the next check makes a new version even if "
+                    + "nothing has changed")
+        }
+        if record.schedule?.isPaused == true {
+            warnings.append("the schedule stays paused; to continue it, run arbutus schedule resume \(name)")
+        }
+        return Submission(job: job, copies: copies, warnings: warnings, unconfirmed: unconfirmed)
     }
 
     /// Changes a name, waits until that is on disk, and returns the nodes that lack the change.
@@ -112,7 +125,8 @@ public struct ResultNames: Sendable {
     private static func bytes(of template: MosaicRequest, firstJob: JobID, name: String) throws -> [UInt8] {
         guard !template.resultInputs.contains(where: { $0.job == name }) else {
             throw RequestError(
-                "the schedule \(name) would read its own result, and so never be up to date; give it another name"
+                "the schedule \(name) would read its own result, and so never be up to date; give "
+                    + "it another name"
             )
         }
         let bytes = try NameStore.bytes(of: template, firstJob: firstJob)

@@ -1,9 +1,11 @@
 import Basics
 import Cluster
+import Engine
 import Foundation
 import Logging
 import NodeState
 import NodeWork
+import Plans
 import Requests
 import Threads
 import Transfers
@@ -11,6 +13,9 @@ import Transfers
 /// Carries out the protocol's actions for names: it looks for changed inputs, and submits updates.
 final class ScheduleRunner: Sendable {
     private static let clockInterval = Duration.seconds(10)
+
+    /// An update waits this long for the check of a named input that is due at the same time.
+    private static let inputTimeout = Duration.seconds(300)
 
     let store: NameStore
     private let resources: NodeResources
@@ -49,10 +54,11 @@ final class ScheduleRunner: Sendable {
         case .answered(let number, let answer): waiters.answered(number, answer)
         case .check(let update):
             run(update) { [self] request, submitter in
-                .checked(
-                    update,
-                    inputs: try hashOfInputs(
-                        of: request, template: update.schedule.request, submitter.results))
+                let inputs = try hashOfInputs(
+                    of: request, template: update.schedule.request, submitter.results)
+                return .checked(
+                    update, inputs: inputs,
+                    isStale: try lacksScenes(update.name, of: request, inputs, submitter))
             }
         case .submit(let update):
             run(update) { request, submitter in
@@ -88,7 +94,8 @@ final class ScheduleRunner: Sendable {
         return try resources.scenes.hashOfInputs(of: completed, template: template)
     }
 
-    /// Returns the hash for a schedule's first job, or 0 if it cannot be had in time. The job itself reports any error.
+    /// Returns the hash for a schedule's first job, or 0 if it cannot be had in time. The job itself reports
+    /// any error.
     func firstHash(of request: MosaicRequest, template: Digest, _ results: JobResults) async -> UInt64 {
         let (hashes, sink) = AsyncStream<UInt64>.makeStream()
         threads.add { sink.yield((try? self.hashOfInputs(of: request, template: template, results)) ?? 0) }
@@ -96,14 +103,57 @@ final class ScheduleRunner: Sendable {
         return await hashes.first { _ in true } ?? 0
     }
 
+    /// Returns whether the current version has the same inputs, but skipped a scene that can be read now.
+    /// Catalogues sometimes list an item before its files exist.
+    private func lacksScenes(
+        _ name: String, of request: MosaicRequest, _ inputs: UInt64, _ submitter: JobSubmitter
+    ) throws -> Bool {
+        guard let current = try status(name).name?.jobs.first(where: \.version.wasComplete), inputs != 0,
+            current.version.inputs == inputs
+        else { return false }
+        // A version whose plan is offline is made again.
+        guard
+            let plan = try? BlockingFuture.run({
+                try await submitter.plans.content(of: JobView(current.header))?.plan
+            })
+        else { return true }
+        guard plan.jobWarnings?.contains(where: { $0.code == .scenesUnusable }) == true else { return false }
+        return try resources.scenes.usableSceneCount(of: request) > plan.scenes.count
+    }
+
+    /// Returns the state of a name, and whether its schedule is about to be checked. Blocks.
+    private func status(_ name: String) throws -> (name: NameStatus?, isChecking: Bool) {
+        let now = resources.clock.protocolTime
+        guard
+            let (status, time) = loop.readStateBlocking(
+                within: .seconds(30), { ($0.status(ofName: name), $0.clusterTime(now: now)) })
+        else {
+            throw RuntimeError("node \(resources.localID) is busy")
+        }
+        return (status, status?.isChecking(at: time ?? 0) == true)
+    }
+
+    /// Runs a step of an update. A named input that is being updated stands for its new version, because a
+    /// chain of schedules would otherwise lag by one interval for each link.
     private func run(
-        _ update: ScheduledUpdate,
+        _ update: ScheduledUpdate, waited: Duration = .zero,
         _ step: @escaping @Sendable (MosaicRequest, JobSubmitter) throws -> NameEvent
     ) {
         threads.add { [self] in
             guard let submitter = submitter() else { return }
             do {
-                let request = try store.request(of: update.schedule).resolvingDates(at: Double(update.due))
+                var request = try store.request(of: update.schedule).resolvingDates(at: Double(update.due))
+                for name in Set(request.resultInputs.map(\.job)) where ResultName.isValid(name) {
+                    let (input, isChecking) = try status(name)
+                    if isChecking, waited < Self.inputTimeout {
+                        return resources.clock.after(.seconds(2)) {
+                            self.run(update, waited: waited + .seconds(2), step)
+                        }
+                    }
+                    if let job = input?.running?.id ?? input?.target {
+                        request.completeJobIDs([name: "\(job)"])
+                    }
+                }
                 loop.post(.name(try step(request, submitter)))
             } catch {
                 let reason = "\(error)".withoutSecrets

@@ -9,11 +9,10 @@ extension NameReport {
     package init(_ status: NameStatus, age: Span?, time: Int) {
         let record = status.record
         func text(_ seconds: Int) -> String { Timestamp.text(Double(seconds)) }
-        let error = status.error
-        let isChecking = status.pendingDue(at: time) != nil && record.check.failures == 0
+        let error = status.error(at: time)
         let isPaused = record.schedule?.isPaused == true || status.isRevoked
         let state: State =
-            if status.running != nil { .updating } else if isChecking || status.isTriggered {
+            if status.running != nil { .updating } else if status.isChecking(at: time) {
                 .checking
             } else if isPaused { .paused } else if error != nil { .failed } else {
                 record.current == nil ? .empty : .current
@@ -37,14 +36,16 @@ extension NameReport {
 }
 
 extension NameStatus {
-    fileprivate var isTriggered: Bool { record.trigger.number > record.check.trigger && !isRevoked }
-
     /// Says why the name is not kept up to date.
-    fileprivate var error: String? {
+    fileprivate func error(at time: Int) -> String? {
         if isRevoked {
             return "its token was revoked; with a new one, run arbutus schedule resume \(record.name)"
         }
         if record.check.failures > 0 { return record.check.error }
+        if let job = running, pendingDue(at: time) != nil, record.versions.first?.due == record.check.due {
+            return "the next update is due, but job \(job.id) is still running"
+                + (job.reason.isEmpty ? "" : ": \(job.reason.text)")
+        }
         return failed.map { job in
             let outcome =
                 job.jobState == .partial ? "has gaps" : job.jobState == .failed ? "failed" : "was cancelled"

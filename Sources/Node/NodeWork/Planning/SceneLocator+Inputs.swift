@@ -2,6 +2,7 @@ import Basics
 package import Cluster
 import Engine
 import NodeState
+import Plans
 import Platform
 package import Requests
 import Scenes
@@ -9,8 +10,8 @@ import Threads
 import Transfers
 
 extension SceneLocator {
-    /// Repeats a request's search, and returns a hash of all that its job would read (`NameVersion.inputs`). The hash
-    /// is 0 if there are too many scenes to list on one node.
+    /// Repeats a request's search, and returns a hash of all that its job would read (`NameVersion.inputs`).
+    /// The hash is 0 if there are too many scenes to list on one node.
     ///
     /// - Parameter template: identifies the request apart from its dates and the jobs that it reads.
     /// - Throws: the errors of planning, and an error if a node that alone has some scenes is offline.
@@ -19,7 +20,11 @@ extension SceneLocator {
             throw RuntimeError(
                 "\(hung.source) does not answer a read by node \(localID); check its disk or mount")
         }
-        if request.search?.searchesNodes == true { _ = try checkLists(since: Instant(nanoseconds: .min)) }
+        do {
+            if request.search?.searchesNodes == true { _ = try checkLists(since: Instant(nanoseconds: .min)) }
+        } catch {
+            throw RuntimeError("\(error). If a node is gone for good, remove it with arbutus drain")
+        }
         files.forgetStatuses()
         var lines = ["\(template)"] + request.resultInputs.map(\.text).sorted()
         // The first day of the period is also the first day of a season.
@@ -28,12 +33,24 @@ extension SceneLocator {
             lines.append(Timestamp.day((request.datetime ?? request.search?.datetime)?.start ?? 0))
         }
         do {
-            let searched = try resolveSearch(request).request
-            lines += try MemoryAccount.run(.preparation, isStopped: { false }) {
-                try JobPlanner(searched, providers: fileProviders(of: searched), signer: services)
-                    .inventory(work: PlanningWork(threads: MachineSize.cores))
-            }
+            lines += try withPlanner(of: request) { try $0.inventory(work: $1) }
         } catch is TooManyScenes { return 0 }
         return Digest(of: Array(lines.joined(separator: "\n").utf8)).words.0
+    }
+
+    /// Opens the scenes of a request, and returns how many a job could use.
+    package func usableSceneCount(of request: MosaicRequest) throws -> Int {
+        try withPlanner(of: request) { try $0.draft(work: $1, checkRadiometry: false).plan.scenes.count }
+    }
+
+    private func withPlanner<Value>(
+        of request: MosaicRequest, _ body: (JobPlanner, PlanningWork) throws -> Value
+    ) throws -> Value {
+        let searched = try resolveSearch(request).request
+        let planner = try JobPlanner(searched, providers: fileProviders(of: searched), signer: services)
+        let never = { @Sendable in false }
+        return try MemoryAccount.run(.preparation, isStopped: never) {
+            try body(planner, PlanningWork(threads: MachineSize.cores))
+        }
     }
 }

@@ -2,7 +2,8 @@ import Basics
 import HTTPTypes
 import Hummingbird
 
-/// Keeps caches from storing any response to a URL with the name of a result, because the name may move at any time.
+/// Keeps caches from storing any response to a URL with the name of a result, because the name may move at
+/// any time.
 struct NameMiddleware<Context: RequestContext>: RouterMiddleware {
     func handle(_ request: Request, context: Context, next: (Request, Context) async throws -> Response)
         async throws -> Response
@@ -12,7 +13,11 @@ struct NameMiddleware<Context: RequestContext>: RouterMiddleware {
         let isAboutJobs = ["/jobs/", "/artifacts/", "/stac/", "/names/"].contains(
             where: request.uri.path.hasPrefix)
         if isAboutJobs, words.contains(where: ResultName.isValid) {
+
+            // With `no-cache`, closing one dataset makes GDAL forget the version that its other open datasets
+            // read.
             response.headers[.cacheControl] = "no-store"
+
         }
         return response
     }

@@ -24,10 +24,12 @@ extension WebServer {
                 status: .ok, headers: [.contentType: "text/plain; charset=utf-8"],
                 body: ResponseBody(byteBuffer: ByteBuffer(string: lines.joined(separator: "\n") + "\n")))
         }
-        router.get("metrics") { [node] _, _ in
+        router.get("metrics") { [node, access] request, _ in
+            // Other users of the machine may read the metrics, but not the paths and URLs in errors.
+            let seesErrors = (try? access.checkUser(request.head)) != nil
             let text =
                 await Metrics.text(node.meter.figures(), ProcessFigures())
-                + Metrics.text(node.names.reports())
+                + Metrics.text(node.names.reports(), withErrors: seesErrors)
             return Response(
                 status: .ok, headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8"],
                 body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
@@ -46,7 +48,7 @@ extension NodeFigures {
 
 /// Formats a node's metrics for Prometheus.
 enum Metrics {
-    static func text(_ names: [NameReport]) -> String {
+    static func text(_ names: [NameReport], withErrors: Bool) -> String {
         var page = PrometheusText()
         page.add(
             "arbutus_result_age_seconds", .gauge, "Time since the current version of a name was finished.",
@@ -55,7 +57,7 @@ enum Metrics {
             "arbutus_update_failed", .gauge, "Whether the last update of a name has failed, and why.",
             names.map {
                 (
-                    [("name", $0.name), ("error", String(($0.error ?? "").prefix(200)))],
+                    [("name", $0.name), ("error", String(($0.error ?? "").prefix(withErrors ? 200 : 0)))],
                     $0.error == nil ? 0 : 1
                 )
             })

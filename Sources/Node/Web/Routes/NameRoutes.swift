@@ -113,14 +113,16 @@ extension WebServer {
         return try Self.json(await nameReports(only: name).first ?? before, unconfirmed: unconfirmed)
     }
 
-    /// Returns the client's token if it has to replace a revoked one. A schedule never gains the rights of another user.
+    /// Returns the client's token if it has to replace a revoked one. A schedule never gains the rights of
+    /// another user.
     private func newToken(for status: NameStatus) async throws -> Digest? {
         guard status.isRevoked, let schedule = status.record.schedule else { return nil }
         guard CurrentClient.token?.name ?? "" == schedule.user else {
             let user = schedule.user.isEmpty ? WebToken.adminName : schedule.user
             throw Problem(
                 .forbidden,
-                "the token of \(user) was revoked; resume the schedule with a new token of \(user), or submit "
+                "the token of \(user) was revoked; resume the schedule with a new token of \(user), "
+                    + "or submit "
                     + "its request again under the same name")
         }
         if try await node.names.request(of: schedule).function != nil { try checkFunctionPermission() }
@@ -135,8 +137,8 @@ extension WebServer {
     private static func interval(_ text: String) throws -> Int {
         guard let seconds = IntervalText.seconds(text), Schedule.intervals.contains(seconds) else {
             throw RequestError(
-                "invalid interval \(RequestError.quoted(text)): use minutes, hours, days or weeks from 1m to 366d, "
-                    + "such as 30m, 6h, 1d or 2w")
+                "invalid interval \(RequestError.quoted(text)): use minutes, hours, days or weeks "
+                    + "from 1m to 366d, such as 30m, 6h, 1d or 2w")
         }
         return seconds
     }

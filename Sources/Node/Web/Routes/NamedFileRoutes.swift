@@ -17,7 +17,8 @@ extension WebServer {
         if file.hasSuffix(".vrt"),
             let text = try await withGatewayErrors({ try await node.results.joinedFile(file, of: current) })
         {
-            // GDAL looks for the sheets beside the URL that it was given, not beside the target of a redirect.
+            // GDAL looks for the sheets beside the URL that it was given, not beside the target of a
+            // redirect.
             let pinned = text.replacing(#""1">sheets/"#, with: #""1">../\#(current.id)/sheets/"#)
             return Response(
                 status: .ok, headers: [.contentType: SheetFiles.vrtType],
@@ -31,7 +32,8 @@ extension WebServer {
         let reader = [fields[.clientAddress], forwarded, fields[.userAgent], request.uri.path].map {
             $0 ?? ""
         }
-        let version = openedVersions.version(for: reader, current: current.id, isOpening: isOpening)
+        let version = openedVersions.version(
+            for: reader, current: current.id, isOpening: isOpening, now: node.clock.now)
         guard await node.job(version) != nil else {
             throw Problem(
                 .gone, "the version of \(name) that was being read has been deleted; open the file again")

@@ -268,7 +268,8 @@ struct ActiveRun: Sendable {
                 actions += record.recordReplicas.confirmed.filter { $0.plan == plan.digest && $0.id != node }
                     .map { record.send(.peer(.results(plan: plan.digest, [result])), to: $0.id) }
             } else if scheduler.claims.open.isEmpty {
-                // In a large cluster, results travel with the record's heartbeats, and the job may end before the next.
+                // In a large cluster, results travel with the record's heartbeats, and the job may end before
+                // the next.
                 actions += record.recordReplicas.confirmed.flatMap {
                     record.missingResults(of: $0.id, in: results.done)
                 }

@@ -111,7 +111,8 @@ public struct NodeJobs: Sendable {
         return copy.findDeadline()
     }
 
-    /// Computes `nextDeadline`. It changes nothing, but only a mutating method reads the state without copying it.
+    /// Computes `nextDeadline`. It changes nothing, but only a mutating method reads the state without
+    /// copying it.
     private mutating func findDeadline() -> Instant? {
         var earliest: Instant?
         func note(_ time: Instant?) { if let time { earliest = min(earliest ?? time, time) } }

@@ -136,8 +136,9 @@ public struct PeerView: Equatable, Sendable {
 
     var isLarge: Bool { peers.count > Self.maxSmallCluster }
 
-    /// How much later than usual a worker sends a heartbeat that would repeat the last one, and so how much longer
-    /// claims last. It grows slowly, so nodes that count a few members more or less still agree well enough.
+    /// How much later than usual a worker sends a heartbeat that would repeat the last one, and so how much
+    /// longer claims last. It grows slowly, so nodes that count a few members more or less still agree well
+    /// enough.
     var heartbeatSlack: Span {
         min(Worker.maxSlack, Worker.slackPerNode * max(0, peers.count - Self.maxSmallCluster))
     }

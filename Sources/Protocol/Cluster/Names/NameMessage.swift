@@ -58,8 +58,9 @@ public enum NameEvent: Equatable, Sendable {
     case persisted(name: String, digest: UInt64)
     /// `NameAction.answered` follows with the same number.
     case change(name: String, NameChange, number: UInt64)
-    /// Answers `NameAction.check` with the value for `NameVersion.inputs`.
-    case checked(ScheduledUpdate, inputs: UInt64)
+    /// Answers `NameAction.check` with the value for `NameVersion.inputs`. `isStale` says that the current
+    /// version has left out scenes that can be read now.
+    case checked(ScheduledUpdate, inputs: UInt64, isStale: Bool = false)
     case submitted(ScheduledUpdate)
     /// The check or the submission has failed.
     case failed(ScheduledUpdate, reason: String)

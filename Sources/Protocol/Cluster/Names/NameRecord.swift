@@ -1,5 +1,5 @@
-// Every node stores a record for each name of a result. Records merge without conflicts, so any node may change
-// one (Names.md). All times in them are seconds since 1970.
+// Every node stores a record for each name of a result. Records merge without conflicts, so any node may
+// change one (Names.md). All times in them are seconds since 1970.
 
 /// A job that was submitted under a name.
 public struct NameVersion: Equatable, Sendable {

@@ -37,7 +37,8 @@ public struct NameStatus: Sendable {
             ? last.header : nil
     }
 
-    /// Returns the due time that has to be served, or nil if there is none. Missed times collapse into the last.
+    /// Returns the due time that has to be served, or nil if there is none. Missed times collapse into the
+    /// last.
     public func pendingDue(at time: Int) -> Int? {
         guard let schedule = record.schedule, !isRevoked else { return nil }
         let check = record.check
@@ -46,6 +47,17 @@ public struct NameStatus: Sendable {
         let due = schedule.due(at: time)
         if due > check.due || check.due > time + Self.clockTolerance { return due }
         return check.failures > 0 ? check.due : nil
+    }
+
+    /// Returns whether a node is about to look for changes, or has submitted a job that is not known here
+    /// yet.
+    public func isChecking(at time: Int) -> Bool {
+        guard running == nil, !isRevoked else { return false }
+        if record.trigger.number > record.check.trigger { return true }
+        let isOnItsWay = record.versions.first.map {
+            $0.job != jobs.first?.version.job && $0.due == record.check.due
+        }
+        return record.check.failures == 0 && (pendingDue(at: time) != nil || isOnItsWay == true)
     }
 
     /// Returns whether the current version has read these inputs, and its files can be had.
@@ -57,8 +69,8 @@ public struct NameStatus: Sendable {
         jobs.first { $0.version.job == record.current?.job }?.header.isServed(in: view) == true
     }
 
-    /// Returns the jobs that the schedule deletes: old results, and all failures but the last. The old results stay
-    /// while the current one is offline.
+    /// Returns the jobs that the schedule deletes: old results, and all failures but the last. The old
+    /// results stay while the current one is offline.
     func obsoleteJobs(_ view: PeerView) -> [JobID] {
         let complete =
             isServed(in: view) ? jobs.filter(\.version.wasComplete).dropFirst(Self.keptVersions) : []

@@ -1,5 +1,5 @@
-/// Decides when this node checks a schedule that is due. Nodes take turns in the order of rendezvous hashing, so a
-/// node that is alive but cannot search delays an update, and does not prevent it (Names.md, Updates).
+/// Decides when this node checks a schedule that is due. Nodes take turns in the order of rendezvous hashing,
+/// so a node that is alive but cannot search delays an update, and does not prevent it (Names.md, Updates).
 struct UpdateTurns: Sendable {
     /// This many nodes may check one schedule, each this long after the one before.
     static let runners = 3
@@ -16,8 +16,8 @@ struct UpdateTurns: Sendable {
     private var waits: [String: (order: Int, since: Instant)] = [:]
     private(set) var attempts: [String: ScheduledUpdate] = [:]
 
-    /// Returns the nodes that check a schedule, in their order. If all nodes have faults, they still try, so that
-    /// the schedule shows an error.
+    /// Returns the nodes that check a schedule, in their order. If all nodes have faults, they still try, so
+    /// that the schedule shows an error.
     static func runners(of schedule: Schedule, _ view: PeerView) -> [NodeID] {
         let alive = view.peers.filter { view.isAlive($0.id) && $0.disks != nil }
         let able = alive.filter(\.canCoordinateAndStore)
@@ -54,7 +54,8 @@ struct UpdateTurns: Sendable {
         return attempts[record.name]
     }
 
-    /// Returns whether an attempt still counts. It does not if another node was quicker, or the request has changed.
+    /// Returns whether an attempt still counts. It does not if another node was quicker, or the request has
+    /// changed.
     func isWanted(_ update: ScheduledUpdate, _ status: NameStatus) -> Bool {
         let record = status.record
         guard attempts[update.name] == update, record.schedule?.salt == update.schedule.salt,

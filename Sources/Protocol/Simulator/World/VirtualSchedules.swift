@@ -1,6 +1,7 @@
 import Cluster
 
-/// Does for simulated nodes what the runtime does for names: it reads clocks, stores records, searches and submits.
+/// Does for simulated nodes what the runtime does for names: it reads clocks, stores records, searches and
+/// submits.
 final class VirtualSchedules {
     /// The true time at the start of a run, in seconds since 1970.
     private static let epoch = 1_800_000_000

@@ -13,7 +13,8 @@ struct CalendarDuration {
         guard months + seconds > 0, months + seconds / (30 * 86_400) <= 6000 else { return nil }
     }
 
-    /// Returns the time that lies this long before `end`. A month before 31 March is the last day of February.
+    /// Returns the time that lies this long before `end`. A month before 31 March is the last day of
+    /// February.
     func start(endingAt end: Double) -> Double {
         let date = Timestamp.day(end).split(separator: "-").compactMap { Int($0) }
         func firstDay(_ month: Int) -> Int { Timestamp.days(month / 12, month % 12 + 1, 1) }

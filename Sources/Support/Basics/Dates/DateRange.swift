@@ -36,8 +36,8 @@ public struct DateRange: Codable, Hashable, Sendable {
         self.text = plain
     }
 
-    /// Also reads the periods that end now, `2024-07-01/now` and `P30D/now` with a duration of ISO 8601. They have
-    /// no `start` and `end` until they are `resolved`.
+    /// Also reads the periods that end now, `2024-07-01/now` and `P30D/now` with a duration of ISO 8601. They
+    /// have no `start` and `end` until they are `resolved`.
     public init(possiblyRelative text: String) throws {
         let plain = text[...].withoutOuterSpaces
         guard plain.hasSuffix("/now") else {
@@ -70,7 +70,8 @@ public struct DateRange: Codable, Hashable, Sendable {
         let start = Self.period(first)?.lowerBound ?? CalendarDuration(first)?.start(endingAt: end) ?? end
         guard start <= end else {
             throw RequestError(
-                "the period \(RequestError.quoted(text)) begins after today, \(Timestamp.day(end)); use an earlier date"
+                "the period \(RequestError.quoted(text)) begins after today, \(Timestamp.day(end)); "
+                    + "use an earlier date"
             )
         }
         return DateRange(from: start, to: end)
@@ -78,8 +79,8 @@ public struct DateRange: Codable, Hashable, Sendable {
 
     private static func invalidRelativeError(_ text: String) -> RequestError {
         RequestError(
-            "\(RequestError.quoted(text)) is not a date or period; for the time until now, use a duration of up to 500 "
-                + "years or a date, as in P30D/now, P6M/now or 2024-07-01/now")
+            "\(RequestError.quoted(text)) is not a date or period; to end now, write P30D/now, "
+                + "P6M/now or 2024-07-01/now")
     }
 
     public init(from decoder: any Decoder) throws { try self.init(possiblyRelative: String(from: decoder)) }

@@ -67,8 +67,9 @@ extension JSONValue {
             return first.compare(second, options: options, locale: NSLocale.system) == .orderedAscending
         }
 
-        /// Compares ASCII keys that first differ in a lowercase letter or in numbers of one length, and returns nil for
-        /// others. The locale takes a hundred times as long, which matters for the assets of a long series.
+        /// Compares ASCII keys that first differ in a lowercase letter or in numbers of one length, and
+        /// returns nil for others. The locale takes a hundred times as long, which matters for the assets of
+        /// a long series.
         private static func plainOrder(_ first: String.UTF8View, _ second: String.UTF8View) -> Bool? {
             let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
             let digits = UInt8(ascii: "0")...UInt8(ascii: "9")

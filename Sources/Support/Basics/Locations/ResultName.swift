@@ -1,7 +1,7 @@
 /// The rule for the names of results, which stand wherever the id of a job does (Schedules.md).
 public enum ResultName {
-    /// Returns whether a text is a name. None can be taken for the first digits of an id, or for one of the fixed
-    /// collections of the STAC API.
+    /// Returns whether a text is a name. None can be taken for the first digits of an id, or for one of the
+    /// fixed collections of the STAC API.
     public static func isValid(_ text: String) -> Bool {
         text.utf8.count <= 64 && text.first?.isLetter == true && !text.allSatisfy(\.isHexDigit)
             && text.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-" || $0 == "_") }
