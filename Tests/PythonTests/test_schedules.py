@@ -50,11 +50,11 @@ def test_an_update_renders_only_the_month_of_a_new_scene(nodes, tmp_path):
     assert update(nodes, "monthly") == first
     assert json.loads(nodes.read("/jobs"))["numberMatched"] == jobs
 
-    rendered = 'arbutus_tasks_total{outcome="finished"}'
-    before = nodes.metric(rendered)
-    add_scene(year, "06-20", 100)
-    assert update(nodes, "monthly") != first
-    assert nodes.metric(rendered) - before == 1
+    # The last updates follow the deletion of versions with which they share most months.
+    for month in range(1, 9):
+        add_scene(year, f"{month:02}-20", 100)
+        summary = json.loads(nodes.read(f"/jobs/{update(nodes, 'monthly')}/summary"))
+        assert (summary["tasks"], summary["tasksReused"]) == (12, 11)
 
     nodes.call("fetch", "monthly", "--out", tmp_path / "updated")
     call("run", *request, "--out", tmp_path / "new")

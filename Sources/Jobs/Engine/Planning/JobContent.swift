@@ -29,8 +29,23 @@ public struct JobContent: Codable, Sendable {
     /// Is nil if each node downloads for itself. It does not affect task keys.
     public var downloadSharing: DownloadSharing?
 
+    /// The results that nodes had cached when an update was planned, by task. They do not affect task keys.
+    public var cachedResults: [Int: CachedResult]?
+
     /// The division of a large mosaic into separate files (sheets), if any. `plan` is then the overview.
     public internal(set) var cut: SheetCut?
+
+    /// A task result that a worker can download instead of rendering it.
+    public struct CachedResult: Codable, Sendable {
+        public let node: String
+        /// The hash of the result, in hexadecimal.
+        public let digest: String
+
+        public init(node: String, digest: String) {
+            self.node = node
+            self.digest = digest
+        }
+    }
 
     /// Says where the nodes of a job learn who downloads which bytes of the files on servers.
     public struct DownloadSharing: Codable, Sendable {

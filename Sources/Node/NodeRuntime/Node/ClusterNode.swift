@@ -148,6 +148,10 @@ public final class ClusterNode: Sendable {
         calls.stage = { origin, request in
             node.target?.loop.readStateBlocking { $0.jobs?.stage(origin, request: request) } ?? nil
         }
+        calls.isUpdate = { job in node.target?.loop.readStateBlocking { $0.isUpdate(job) } ?? true }
+        calls.scheduledPlans = { job in
+            node.target?.loop.readStateBlocking { $0.scheduledPlans(like: job) } ?? []
+        }
         calls.replicaNodes = { address in
             guard let results = node.target?.results else { throw CancellationError() }
             return try BlockingFuture.run { try await results.replicaNodes(of: address) }

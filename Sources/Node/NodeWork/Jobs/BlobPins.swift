@@ -10,15 +10,17 @@ final class BlobPins: Sendable {
     private let store: BlobStore
     private let registry: JobRegistry
     private let contents: JobContents
+    private let cluster: ClusterCalls
     /// The plans whose task results each job protects. The protocol's thread never takes this lock.
     private let pinned = Mutex<[JobID: Set<Digest>]>([:])
     /// Pins and deletes blobs, so that a hung cache blocks no journal queue.
     let queue = DispatchQueue(label: "arbutus cache")
 
-    init(store: BlobStore, registry: JobRegistry, contents: JobContents) {
+    init(store: BlobStore, registry: JobRegistry, contents: JobContents, cluster: ClusterCalls) {
         self.store = store
         self.registry = registry
         self.contents = contents
+        self.cluster = cluster
     }
 
     /// Pins a plan's blobs, unless the job has ended. It blocks for the disk.
@@ -43,7 +45,8 @@ final class BlobPins: Sendable {
         queue.async { [self] in
             let stored = keys.filter { store.find($0, verify: false) != nil }
             guard !stored.isEmpty else { return }
-            let inUse = registry.plansInUse(besides: job).flatMap { contents.keys(of: $0.plan, $0.job) }
+            let plans = registry.plansInUse(besides: job) + cluster.scheduledPlans(job)
+            let inUse = plans.flatMap { contents.keys(of: $0.plan, $0.job) }
             store.removeUnused(stored.subtracting(inUse))
         }
     }

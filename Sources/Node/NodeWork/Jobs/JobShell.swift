@@ -47,7 +47,7 @@ package final class JobShell: Sendable {
         }
         histories = JobHistories(resources, contents: contents, name: name)
         records = JobRecordWriter(resources: resources, registry: registry, contents: contents, post: post)
-        pins = BlobPins(store: resources.store, registry: registry, contents: contents)
+        pins = BlobPins(store: resources.store, registry: registry, contents: contents, cluster: cluster)
         eraser = JobEraser(
             resources: resources, registry: registry, contents: contents, records: records, pins: pins,
             post: post)
@@ -58,14 +58,13 @@ package final class JobShell: Sendable {
             resources: resources, registry: registry, contents: contents, sheets: sheets, reporter: waits,
             cluster: cluster, post: post)
         sheetPixels = SheetPixels(functions: resources.functions, cluster: cluster)
-        tasks = TaskRunner(
-            resources: resources, registry: registry, contents: contents, pins: pins, sheets: sheetPixels,
-            waits: waits,
-            transfers: transfers, post: post)
         downloads = ResultDownloads(resources: resources, contents: contents, pins: pins) { [histories] in
             histories.note($0)
             post($0)
         }
+        tasks = TaskRunner(
+            resources: resources, registry: registry, contents: contents, pins: pins, sheets: sheetPixels,
+            waits: waits, downloads: downloads, transfers: transfers, post: post)
         assembler = OutputAssembler(
             resources: resources, registry: registry, contents: contents, tasks: tasks, eraser: eraser,
             waits: waits, cluster: cluster, post: post)

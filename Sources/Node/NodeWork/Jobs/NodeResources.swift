@@ -80,6 +80,12 @@ package struct ClusterCalls: Sendable {
     /// Looks up a stage with its request. It may block, and returns nil on a timeout.
     package var stage: @Sendable (ChildOrigin, Digest) -> StageState? = { _, _ in nil }
 
+    /// Returns whether a job follows an earlier version of a name. It may block.
+    package var isUpdate: @Sendable (JobID) -> Bool = { _ in false }
+
+    /// Returns the plans of schedules that may share task results with a deleted job. It may block.
+    package var scheduledPlans: @Sendable (JobID) -> [(plan: Digest, job: JobID)] = { _ in [] }
+
     /// Returns the nodes that store each file of a job's result, by address. It blocks, and throws
     /// `AwaitedJob` while the result is unavailable.
     package var replicaNodes: @Sendable (ResultAddress) throws -> [String: [NodeID]] = { _ in [:] }

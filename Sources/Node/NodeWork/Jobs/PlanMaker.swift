@@ -38,7 +38,7 @@ package final class PlanMaker: Sendable {
         self.cluster = cluster
         self.post = post
         threads = PlanningThreads(clock: resources.clock)
-        service = PlanningService(resources.scenes, limits: resources.limits)
+        service = PlanningService(resources.scenes, store: resources.store, limits: resources.limits)
     }
 
     /// Starts to plan a job, and abandons any earlier attempt.
@@ -151,6 +151,11 @@ package final class PlanMaker: Sendable {
         content = planning.stages?.content ?? content
         if resources.delegate == nil, content.cut == nil {
             content = try sheets.cutIfNeeded(content) { formerContent(of: job)?.request }
+        }
+        if resources.delegate == nil, cluster.isUpdate(job) {
+            let keys = content.job.keys.map(\.description)
+            content.cachedResults = PeerPlanning(resources.scenes).cachedResults(
+                of: keys, local: service.cachedDigests(of: keys))
         }
         if !planning.isIsolated { TaskHold.wait(in: "planning") }
         return try contents.keep(content, of: job, compacts: true)

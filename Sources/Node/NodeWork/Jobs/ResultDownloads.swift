@@ -33,6 +33,25 @@ final class ResultDownloads: Sendable {
         transfers.add { self.pull(result, job, plan, nodes) }
     }
 
+    /// Copies a result that another node has cached, and then calls `next` whether or not that has worked.
+    func reuse(
+        _ cached: JobContent.CachedResult, for task: TaskID, _ job: JobID, _ plan: Digest,
+        then next: @escaping @Sendable () -> Void
+    ) {
+        transfers.add { [self] in
+            defer { next() }
+            guard let key = contents.key(of: task, plan, job),
+                resources.store.find(key, verify: false) == nil,
+                let node = NodeID(cached.node), node != resources.localID,
+                resources.scenes.members().contains(node),
+                let digest = ContentHash(hexadecimal: cached.digest)
+            else { return }
+            if (try? copy(key, digest, from: [node]))?.isStored == true {
+                pins.adopt(key, plan: plan, of: job)
+            }
+        }
+    }
+
     func shutDown() { transfers.shutDown() }
 
     /// Copies a blob from one of the nodes into our store, and checks it against the digest.
@@ -54,19 +73,15 @@ final class ResultDownloads: Sendable {
         // Several nodes may each send a part. On a digest mismatch, each is asked for the whole blob.
         var sources = [nodes]
         while !sources.isEmpty {
-            var senders: [NodeID] = []
             do {
                 let next = sources.removeFirst()
-                let entry = try resources.store.put(key, digest: result.digest.hash) { take in
-                    senders = try resources.peers.copy(
-                        .result(key: Digest(key)), from: next, limit: 1 << 30, take: take)
-                }
-                if entry == nil, senders.count > 1 {
+                let (isStored, senders) = try copy(key, result.digest.hash, from: next)
+                if !isStored, senders.count > 1 {
                     sources = senders.map { [$0] }
                     continue
                 }
                 let sender = senders.first ?? next[0]
-                guard entry != nil else {
+                guard isStored else {
                     return post(.pulled(job, plan: plan, result, from: sender, .mismatch))
                 }
                 pins.adopt(key, plan: plan, of: job)
@@ -80,6 +95,18 @@ final class ResultDownloads: Sendable {
             }
         }
         reportUnreachable(result, job, plan, nodes)
+    }
+
+    /// Downloads a blob, and stores and pins it if it matches the digest.
+    private func copy(_ key: ContentHash, _ digest: ContentHash, from nodes: [NodeID]) throws
+        -> (isStored: Bool, senders: [NodeID])
+    {
+        var senders: [NodeID] = []
+        let entry = try resources.store.put(key, digest: digest) { take in
+            senders = try resources.peers.copy(
+                .result(key: Digest(key)), from: nodes, limit: 1 << 30, take: take)
+        }
+        return (entry != nil, senders)
     }
 
     private func reportUnreachable(_ result: TaskResult, _ job: JobID, _ plan: Digest, _ nodes: [NodeID]) {

@@ -20,6 +20,10 @@ package final class TaskRunner: Sendable {
         var open: (plan: Digest, job: OpenJob)?
         /// A weak reference to the job after `open` is cleared, so that tasks still running can be stopped.
         weak var former: OpenJob?
+        /// The results that other nodes have cached. Each is tried once, so a repeated task is rendered.
+        var cached: [Int: JobContent.CachedResult] = [:]
+        /// The plan that `cached` came from.
+        var cachedPlan: Digest?
 
         /// The opened jobs that may have queued or running tasks.
         var opened: [OpenJob] { [open?.job, former].compactMap(\.self) }
@@ -31,6 +35,7 @@ package final class TaskRunner: Sendable {
     private let pins: BlobPins
     private let sheets: SheetPixels
     private let waits: WaitReporter
+    private let downloads: ResultDownloads
     private let transfers: TransferQueue
     private let post: @Sendable (JobEvent) -> Void
     private let pool: TaskPool
@@ -41,8 +46,8 @@ package final class TaskRunner: Sendable {
 
     init(
         resources: NodeResources, registry: JobRegistry, contents: JobContents, pins: BlobPins,
-        sheets: SheetPixels,
-        waits: WaitReporter, transfers: TransferQueue, post: @escaping @Sendable (JobEvent) -> Void
+        sheets: SheetPixels, waits: WaitReporter, downloads: ResultDownloads, transfers: TransferQueue,
+        post: @escaping @Sendable (JobEvent) -> Void
     ) {
         self.resources = resources
         self.registry = registry
@@ -50,6 +55,7 @@ package final class TaskRunner: Sendable {
         self.pins = pins
         self.sheets = sheets
         self.waits = waits
+        self.downloads = downloads
         self.transfers = transfers
         self.post = post
         pool = TaskPool(threads: resources.limits.threads, store: resources.store)
@@ -113,6 +119,12 @@ package final class TaskRunner: Sendable {
             return post(.foundNoRoom(job, task))
         } catch {
             return post(.failed(job, plan: plan, task, .error(reason: "\(error)")))
+        }
+        if let cached = state.withLock({ $0[job]?.cached.removeValue(forKey: task.index) }) {
+            let signal = registry.stopSignal(of: job)
+            return downloads.reuse(cached, for: task, job, plan) {
+                if !signal.isSet { self.start(task, job, plan, isolated: isolated) }
+            }
         }
         let throttle = Throttle(every: .seconds(1), clock: resources.clock)
         let name = TaskCrashLog.Name(job, plan, task)
@@ -202,6 +214,10 @@ package final class TaskRunner: Sendable {
             )
             // A job that has ended meanwhile would never be released again.
             if registry[job] != nil { state[job, default: Opened()].open = (plan, open) }
+            if state[job]?.cachedPlan != plan {
+                state[job]?.cachedPlan = plan
+                state[job]?.cached = loaded.content.cachedResults ?? [:]
+            }
             return open
         }
     }

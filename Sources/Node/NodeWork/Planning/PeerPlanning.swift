@@ -1,4 +1,5 @@
 import Cluster
+import Engine
 import Files
 import Foundation
 import Requests
@@ -13,6 +14,10 @@ package struct PeerPlanning: PlanningPeers {
     private static let stallTimeout = Duration.seconds(30)
     /// The timeout for asking which files nodes have. Slower nodes check when they receive the plan.
     private static let surveyTime = Duration.milliseconds(1500)
+    /// The results in the cache of a node that takes longer to list them are rendered again.
+    private static let cacheSurveyTime = Duration.seconds(10)
+    /// This many task keys fit into one question.
+    private static let keysPerQuestion = 10_000
 
     /// A link whose first measurement takes longer than this is taken to be slow.
     private static let measuringTime = Duration.milliseconds(200)
@@ -92,6 +97,32 @@ package struct PeerPlanning: PlanningPeers {
         }
         let found = answers.withLock { $0 }.filter { $1.count == files.count }
         return files.indices.map { file in Set(found.compactMap { $1[file] ? NodeID($0)?.short : nil }) }
+    }
+
+    /// Finds a node that has cached the result of each task, where there is one.
+    ///
+    /// - Parameter local: the hashes of the results in this node's cache, by task.
+    func cachedResults(of keys: [String], local: [Int: String]) -> [Int: JobContent.CachedResult] {
+        let own = local.mapValues { JobContent.CachedResult(node: "\(scenes.localID)", digest: $0) }
+        let survey = Monitor((results: own, pending: nodes.count))
+        let threads = TransferQueue(atOnce: min(nodes.count, 32))
+        defer { threads.close() }
+        for node in nodes {
+            threads.add {
+                for first in stride(from: 0, to: keys.count, by: Self.keysPerQuestion) {
+                    let part = Array(keys[first...].prefix(Self.keysPerQuestion))
+                    guard let digests = ask(.cached(keys: part), node).digests else { break }
+                    survey.withLock {
+                        for (number, digest) in digests where part.indices.contains(number) {
+                            $0.results[first + number] = JobContent.CachedResult(node: node, digest: digest)
+                        }
+                    }
+                }
+                survey.change { $0.pending -= 1 }
+            }
+        }
+        _ = scenes.clock.wait(on: survey, atMost: Self.cacheSurveyTime) { $0.pending == 0 ? true : nil }
+        return survey.withLock { $0.results }
     }
 
     private func ask(_ question: PlanningQuestion, _ node: String) -> PlanningAnswer {

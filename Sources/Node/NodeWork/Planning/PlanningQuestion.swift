@@ -17,6 +17,8 @@ enum PlanningQuestion: Codable {
     case shares(paths: [String])
     /// Asks which files the node would read from its own disk.
     case reads([SourceFile])
+    /// Asks which of these task results are in the node's cache.
+    case cached(keys: [String])
     /// Asks the node that has planned a job from where to get bytes of a file on a server.
     case download(DownloadDirectory.Question)
 }
@@ -29,6 +31,8 @@ package struct PlanningAnswer: Codable {
     var stamp: DiskStamp?
     /// The result for each requested path or file.
     var found: [Bool]?
+    /// The hashes of the cached task results, by their position in the question.
+    var digests: [Int: String]?
     var download: DownloadDirectory.Answer?
 }
 

@@ -1,3 +1,4 @@
+import Blobs
 import Engine
 import Files
 import Foundation
@@ -22,10 +23,12 @@ package final class PlanningService: Sendable {
 
     package let cache: DescriptionCache
     private let scenes: SceneLocator
+    private let store: BlobStore
     private let threads: Int
     private let runs = Monitor<[UInt64: Run]>([:])
 
-    init(_ scenes: SceneLocator, limits: MachineLimits) {
+    init(_ scenes: SceneLocator, store: BlobStore, limits: MachineLimits) {
+        self.store = store
         self.scenes = scenes
         threads = limits.threads
         cache = DescriptionCache(bytes: min(limits.memory / 32, 512 << 20))
@@ -51,7 +54,16 @@ package final class PlanningService: Sendable {
             return PlanningAnswer(
                 found: paths.map { path in Waits.reading(path) { (try? scenes.roots.status(path)) != nil } })
         case .reads(let files): return PlanningAnswer(found: files.map(scenes.readsLocally))
+        case .cached(let keys): return PlanningAnswer(digests: cachedDigests(of: keys))
         case nil: return PlanningAnswer()
+        }
+    }
+
+    /// Returns the hashes of the task results that are in this node's cache, by their position in `keys`.
+    func cachedDigests(of keys: [String]) -> [Int: String] {
+        keys.indices.reduce(into: [:]) { digests, number in
+            let entry = ContentHash(hexadecimal: keys[number]).flatMap { store.find($0, verify: false) }
+            digests[number] = entry?.digest.description
         }
     }
 
