@@ -20,6 +20,7 @@ from ._local import chunk, run
 from ._models import save_model
 from ._mosaic import Mosaic
 from ._preview import preview
+from ._schedules import Schedule
 
 __all__ = [
     "ArbutusError",
@@ -27,6 +28,7 @@ __all__ = [
     "Description",
     "Job",
     "Mosaic",
+    "Schedule",
     "chunk",
     "inspect",
     "plan",

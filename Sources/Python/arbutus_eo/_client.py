@@ -26,6 +26,7 @@ from ._options import Names, Options
 from ._program import answer as program_answer
 from ._progress import Progress
 from ._request import Scenes, dumps, fields, view_fields
+from ._schedules import Schedule, job_id, name_route, warn_about
 from ._shapes import packed
 
 if TYPE_CHECKING:
@@ -124,7 +125,8 @@ class Client:
                     if error.code == 507 or (error.code < 500 and error.code not in refusals):
                         raise ArbutusError(reasons[node]) from None
                     if error.code in refusals and not refusal:
-                        refusal = reasons[node] + (self._other_versions() if error.code == 400 else "")
+                        may_be_new = error.code == 400 or path.startswith("/names")
+                        refusal = reasons[node] + (self._other_versions() if may_be_new else "")
                 except (OSError, http.client.HTTPException) as error:
                     reasons[node] = f"{node} does not answer: {getattr(error, 'reason', error)}"
                     if isinstance(getattr(error, "reason", None), ssl.SSLCertVerificationError):
@@ -149,19 +151,42 @@ class Client:
     def headers(self) -> dict[str, str]:
         return {"Authorization": f"Bearer {self.token}"} if self.token else {}
 
-    def submit(self, scenes: Scenes = (), *, index: Names | None = None, **options: Unpack[Options]) -> Job:
+    def submit(
+        self,
+        scenes: Scenes = (),
+        *,
+        index: Names | None = None,
+        name: str | None = None,
+        every: str | None = None,
+        **options: Unpack[Options],
+    ) -> Job:
         """Submits a job to the cluster and returns a `Job` without waiting for it to finish.
 
         The options are the same as for `run`. Use `stac="nodes"` to search the scenes that are stored on the
         nodes. Local files that you pass as `fields` or `clip` are uploaded, so the nodes do not need a copy.
 
+        Args:
+            name: A name for the result, which then stands for the newest complete job of that name.
+            every: The interval at which the cluster looks for changed inputs and updates the named result,
+                such as `"6h"`, `"1d"` or `"2w"`. Dates such as `datetime="P30D/now"` move with each update.
+
         Raises:
             ArbutusError: The request is invalid, or no node accepted the job.
         """
-        request = self._inputs(fields(scenes, {"index": index, **options}))
+        if every is not None and name is None:
+            raise ArbutusError('every needs a name for the result; add one such as name="styria-ndvi"')
+        request = fields(scenes, {"index": index, **options})
+        if every is not None and "found" in request:
+            raise ArbutusError(
+                "a schedule repeats its search, so it cannot use the scenes of an earlier one; "
+                'pass the options of the search instead, such as stac, bbox and datetime="P30D/now"'
+            )
+        route = "/processes/mosaic/execution" if name is None else name_route(name)
         # The client chooses the id, so that a request that is repeated is the same job.
         job = uuid.uuid4().hex
-        self.ask("/processes/mosaic/execution", {"inputs": request, "jobID": job})
+        body = {"inputs": self._inputs(request), "jobID": job} | ({} if every is None else {"every": every})
+        # The node runs a schedule's search before it responds.
+        warn_about(json.loads(self.read(route, body, timeout=30 if every is None else 60)), stacklevel=2)
         return Job(self, job)
 
     def preview(
@@ -262,20 +287,32 @@ class Client:
         return {name: answer["geojson"]}
 
     def job(self, id: str) -> Job:
-        """Returns the `Job` with this id. The web UI and `arbutus jobs` show the ids of existing jobs."""
+        """Returns the `Job` with this id or name. The web UI and `arbutus jobs` show the existing jobs.
+
+        A name gives its newest complete job, or its newest job if none is complete. The `Job` stays with that
+        version when the name moves on.
+        """
         return Job(self, id)
 
     def jobs(self) -> list[dict[str, Any]]:
         """Returns the cluster's jobs as a list of dictionaries, as the HTTP route `/jobs` reports them."""
         return list(self.ask("/jobs")["jobs"])
 
+    def schedule(self, name: str) -> Schedule:
+        """Returns the `Schedule` of a named result."""
+        return Schedule(self, name)
+
+    def schedules(self) -> list[dict[str, Any]]:
+        """Returns all names, with or without a schedule, as the HTTP route `/names` reports them."""
+        return list(self.ask("/names")["names"])
+
 
 class Job(JobInput):
     """A job on a cluster. It keeps running if your Python process exits or if a node fails."""
 
     def __init__(self, client: Client, id: str) -> None:
-        super().__init__(client, f"job:{id}")
-        self.client, self.id = client, id
+        self.client, self.id = client, job_id(client, id)
+        super().__init__(client, f"job:{self.id}")
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
@@ -347,8 +384,7 @@ class Job(JobInput):
 
     def cancel(self) -> None:
         """Cancels the job. You can resume it later with `arbutus resume`."""
-        for node in self.client.ask(f"/jobs/{self.id}", method="DELETE").get("unconfirmed", []):
-            warnings.warn(node["message"], stacklevel=2)
+        warn_about(self.client.ask(f"/jobs/{self.id}", method="DELETE"), stacklevel=2)
 
     def series(self, lon: float, lat: float) -> pandas.DataFrame:
         """Returns the time series of one pixel as a DataFrame with one row per date and index.
