@@ -57,8 +57,8 @@ export class LayerList {
     this.#draft.tick.checked = !measured;
     this.#arrange();
     for (const job of workspace.results) {
-      // A job that has been deleted, or has no rasters, is no layer.
-      const layer = await this.#add(job).catch(() => this.#forget(job));
+      // A job that has been deleted, or has no rasters, is no layer. A reload also interrupts requests.
+      const layer = await this.#add(job).catch(({ status }) => status !== 0 && this.#forget(job));
       if (job === measured) this.#select(layer || this.#draft);
     }
     try {
@@ -87,7 +87,7 @@ export class LayerList {
     say(this.#problem, '');
     try {
       this.#select(this.#layers.find(({ pane }) => pane === `job-${job}`) ?? (await this.#add(job, true)));
-      workspace.results = [...new Set([...workspace.results, job])];
+      workspace.results = [...workspace.results, job];
     } catch (error) {
       say(this.#problem, /** @type {Error} */ (error).message);
     }

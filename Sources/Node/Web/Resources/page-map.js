@@ -248,7 +248,7 @@ class MapPage {
       this.swipe.labels[side].textContent = (shown[0] === shown[1] ? '' : `${view.title}: `) + nameOf(view.index);
     // A closed map has no view.
     if (!this.card.isConnected || !this.left) return;
-    workspace.results = [...new Set(shown)];
+    workspace.results = shown;
     const view = this.#view;
     setAddress(this.card, `#/map/${shown.join('/')}${view && `/?${view}`}`, 'replace');
   }

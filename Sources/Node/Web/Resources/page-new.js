@@ -385,7 +385,7 @@ export async function show(main, [word = '', job]) {
   /** @type {Record<string, any>} */
   const parts = buildPage(offers);
   const values = source ? fieldsOf(source.inputs, parts.form, word) : valuesOf(word, parts.form);
-  if (job) workspace.results = [...new Set([...workspace.results, job])];
+  if (job) workspace.results = [...workspace.results, job];
   main.append(parts.page);
   const hints = Object.fromEntries(
     offers.selections.map((/** @type {any} */ { name, hint }) => [name, hint]),

@@ -1,12 +1,19 @@
 // @ts-check
 // What the pages *Map* and *New job* share, so that the user continues on the same view with the same layers.
 
+const resultsKey = `arbutus.layers ${new URL('.', location.href).pathname}`;
+
 /** @type {{ view: [object, number] | null, results: string[] }} */
 export const workspace = {
   /** The centre and the zoom of the map. */
   view: null,
-  /** The ids of the jobs whose results are layers. */
-  results: [],
+  /** The ids of the jobs whose results are layers. They survive a reload of the tab. */
+  get results() {
+    return JSON.parse(sessionStorage.getItem(resultsKey) ?? '[]');
+  },
+  set results(results) {
+    sessionStorage.setItem(resultsKey, JSON.stringify([...new Set(results)]));
+  },
 };
 
 /**
