@@ -77,6 +77,10 @@ def test_the_preview_follows_edits_and_outlasts_a_mistake(page, form, shots):
         expect(page.locator(".mistake mark")).to_have_text(mark)
         expect(state).to_have_text("Out of date")
         expect(image).to_have_attribute("src", good)
+        if mark == ")":
+            page.get_by_role("button", name="Find scenes").click()
+            expect(page.locator(".end")).to_contain_text("Correct the marked formula.")
+            expect(page.get_by_text("at character")).to_have_count(1)
     shoot(page, shots, "mistake")
 
     formula.fill("twice = 2 * ndvi")

@@ -4,6 +4,7 @@ import { h, fill, say, amount, range } from './dom.js';
 import { send } from './api.js';
 import { sentence } from './job-words.js';
 import { count } from './new-choice.js';
+import { seeFormula } from './new-rules.js';
 
 /**
  * The response of `/processes/mosaic/estimate`.
@@ -39,10 +40,12 @@ export class Estimate {
   /**
    * @param {HTMLElement} element
    * @param {(answer: Answer) => void} answered
+   * @param {(message: string) => boolean} blame marks an error in a formula, and returns whether it is there
    */
-  constructor(element, answered) {
+  constructor(element, answered, blame) {
     this.element = element;
     this.answered = answered;
+    this.blame = blame;
   }
 
   /**
@@ -51,6 +54,7 @@ export class Estimate {
    */
   say(text) {
     [this.#request, this.#isDue] = ['', false];
+    this.blame('');
     this.#schedule();
     say(this.element, text);
   }
@@ -63,6 +67,7 @@ export class Estimate {
     const request = JSON.stringify({ ...inputs, title: undefined });
     if (request === this.#request) return;
     [this.#request, this.#isDue] = [request, !this.#isSlow];
+    this.blame('');
     const again = h('button', { type: 'button', class: 'link', onclick: () => this.ask() }, 'Estimate again');
     fill(this.element, this.#isSlow ? ['The request has changed. ', again] : 'Estimating…');
     this.#schedule();
@@ -94,8 +99,9 @@ export class Estimate {
     this.#isSlow = performance.now() - began > patience;
     if (request === this.#request) {
       this.#isDue = false;
-      if (answer instanceof Error)
-        fill(this.element, h('span', { class: 'error' }, sentence(answer.message)));
+      const error = answer instanceof Error ? answer.message : '';
+      const text = this.blame(error) ? seeFormula : sentence(error);
+      if (text) fill(this.element, h('span', { class: 'error' }, text));
       else this.#show(answer);
     }
     this.#schedule();

@@ -1,6 +1,7 @@
 // The rules of a new mosaic: a field for each, a word on what it does, and beside it what is wrong with it.
 import { h, say } from './dom.js';
 import { send } from './api.js';
+import { disclose } from './new-draft.js';
 import { locateMistake } from './new-formulas.js';
 import { markMistake } from './new-mistake.js';
 import { modelsOf } from './new-models.js';
@@ -57,6 +58,9 @@ const readers = {
 /** Rules that say nothing without fields. */
 export const tableRules = ['field_id', 'keep', 'radius', 'pixels', 'columns', 'by'];
 
+/** Stands in for an error that is shown at its formula. */
+export const seeFormula = 'Correct the marked formula.';
+
 const formulaRules = ['expressions', 'lets', 'where'];
 
 /** A field with its help, and a place for what is wrong with it. */
@@ -76,7 +80,7 @@ export function ruleField(name, label, hint, control) {
 
 /** The fields of the form that are rules, by their names in the request. */
 export class Rules {
-  /** The errors by field: the text that they are about, and the messages of the check and of the preview. */
+  /** The errors by field: the text that they are about, and the message of each source. */
   #errors = new Map();
 
   /**
@@ -146,7 +150,7 @@ export class Rules {
         if (value !== undefined) values[name] = value;
       } catch (error) {
         this.#complain(name, error.message);
-        throw error;
+        throw formulaRules.includes(name) ? new Error(seeFormula) : error;
       }
     }
     return values;
@@ -166,13 +170,15 @@ export class Rules {
   }
 
   /**
-   * Shows an error of the preview at the formula that it is about.
-   * @param {string} message an empty one removes the former error
+   * Shows an error at the formula that it is about.
+   * @param {string} message an empty one removes the former error of this source
+   * @param {'previewed' | 'searched' | 'planned'} source
    * @returns {boolean} whether a formula has the error
    */
-  blame(message) {
+  blame(message, source) {
     const culprit = formulaRules.find((name) => locateMistake(this.form.elements[name].value, message));
-    for (const name of formulaRules) this.#record(name, { previewed: name === culprit ? message : '' });
+    for (const name of formulaRules) this.#record(name, { [source]: name === culprit ? message : '' });
+    if (culprit) disclose(this.form.elements[culprit]);
     return Boolean(culprit);
   }
 
@@ -185,7 +191,8 @@ export class Rules {
     const [field, known] = [this.form.elements[name], this.#errors.get(name)];
     const errors = { ...(known?.value === field.value && known), ...news, value: field.value };
     this.#errors.set(name, errors);
-    const text = errors.previewed || errors.checked || '';
+    const message = errors.previewed || errors.checked || errors.searched || errors.planned || '';
+    const text = message.replace('invalid request body: ', '').replaceAll('`', '');
     // The mark shows which formula is meant.
     const brief = text.replace(/^cannot read expression ".*?" at (?=character)/, 'At ');
     say(this.#problem(name), locateMistake(field.value, text) ? brief : text);

@@ -3,6 +3,7 @@
 import { h, fill, say } from './dom.js';
 import { ask, send } from './api.js';
 import { termsOf } from './new-formulas.js';
+import { seeFormula } from './new-rules.js';
 
 /**
  * What a search found: footprints, and a request with the scenes.
@@ -50,10 +51,12 @@ export class SceneSearch {
   /**
    * @param {Record<string, any>} parts of the form
    * @param {() => void} changed is called when a search begins or ends
+   * @param {(message: string) => boolean} blame marks an error in a formula, and returns whether it is there
    */
-  constructor(parts, changed) {
+  constructor(parts, changed, blame) {
     this.parts = parts;
     this.changed = changed;
+    this.blame = blame;
     parts.service.addEventListener('change', () => this.#showObstacle());
   }
 
@@ -105,6 +108,7 @@ export class SceneSearch {
     clearTimeout(this.#timer);
     this.#running.abort();
     say(this.parts.findProblem, '');
+    this.blame('');
     this.status = `Searching ${titles[this.parts.service.value] ?? this.parts.service.value}…`;
   }
 
@@ -122,7 +126,9 @@ export class SceneSearch {
     const answer = await send('/search', { inputs }, 'POST', signal).catch((error) => error);
     if (signal.aborted) return false;
     const hasFailed = answer instanceof Error;
-    if (hasFailed) say(this.parts.findProblem, answer.message.replace('invalid request body: ', ''));
+    const isMarked = hasFailed && this.blame(answer.message);
+    if (isMarked) say(this.parts.findProblem, seeFormula);
+    else if (hasFailed) say(this.parts.findProblem, answer.message.replace('invalid request body: ', ''));
     else last = { key: keyOf(inputs), answer };
     this.status = '';
     this.changed();

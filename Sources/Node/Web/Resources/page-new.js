@@ -20,7 +20,7 @@ import { EnteredScenes } from './new-paths.js';
 import { Place } from './new-place.js';
 import { Questions } from './new-question.js';
 import { obstacleOf, previewOf, readDraft, searchOf } from './new-request.js';
-import { Rules } from './new-rules.js';
+import { Rules, seeFormula } from './new-rules.js';
 import { SceneList } from './new-scenes.js';
 import { SceneSearch, maxSearchArea } from './new-search.js';
 import { submit } from './new-submit.js';
@@ -66,14 +66,18 @@ class NewJob {
     this.questions = new Questions(form, parts.asked);
     this.rules = new Rules(form, hints);
     this.dates = new SceneDates(map, form, this.questions.periods);
-    this.search = new SceneSearch(parts, update);
+    this.search = new SceneSearch(parts, update, (message) => this.rules.blame(message, 'searched'));
     this.entered = new EnteredScenes(this.place, update);
     this.scenes = new SceneList(map, /** @type {any} */ (parts), update);
     this.scenes.unwanted = new Set(JSON.parse(form.elements.without.value));
-    this.estimate = new Estimate(parts.estimate, (answer) => this.entered.learn(answer));
+    this.estimate = new Estimate(
+      parts.estimate,
+      (answer) => this.entered.learn(answer),
+      (message) => this.rules.blame(message, 'planned'),
+    );
     this.preview = new PreviewLayer(map, {
       busy: (isBusy) => this.estimate.hold(isBusy),
-      blame: (message) => this.rules.blame(message),
+      blame: (message) => this.rules.blame(message, 'previewed'),
       located: (bounds) => this.entered.locate(bounds),
     });
     this.layers = new LayerList(map, this.preview, (bounds) => this.place.zoomTo(bounds));
@@ -336,7 +340,10 @@ class NewJob {
     } catch (error) {
       if (typeof this.#job === 'string') this.estimate.say('');
       this.estimate.hold(false);
-      say(startProblem, /** @type {Error} */ (error).message);
+      const { message } = /** @type {Error} */ (error);
+      if (this.rules.blame(message, 'planned')) say(this.estimate.element, seeFormula);
+      else say(startProblem, message);
+      form.querySelector('textarea[aria-invalid]')?.focus();
       start.disabled = false;
     }
   }

@@ -6,6 +6,7 @@ import { squareDegrees } from './map-data.js';
 import { boundsOf } from './new-area.js';
 import { count } from './new-choice.js';
 import { bracketsOf, editedOutput } from './new-formulas.js';
+import { seeFormula } from './new-rules.js';
 import { maxSearchArea } from './new-search.js';
 import { randomID } from './new-submit.js';
 import { PreviewLoader } from './preview-loader.js';
@@ -217,7 +218,7 @@ export class PreviewLayer {
     const hasMoved = placeOf(this.#inputs) !== placeOf(this.#shown?.inputs);
     if (hasMoved || (status === 404 && !isMarked)) this.#clear();
     const lead = this.#shown ? 'The preview cannot be updated.' : 'There is no preview.';
-    const text = `${lead} ${isMarked ? 'Correct the marked formula.' : sentence(reason)}`;
+    const text = `${lead} ${isMarked ? seeFormula : sentence(reason)}`;
     this.panel.report(this.#shown ? 'Out of date' : '', text);
     this.callbacks.busy(false);
   }
