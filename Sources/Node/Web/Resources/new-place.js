@@ -79,6 +79,18 @@ export class Place {
     parts.clip.draw.addEventListener('click', changed);
     parts.view.addEventListener('click', () => this.#takeView());
     parts.clear.addEventListener('click', () => this.area.set(null));
+    parts.form.addEventListener('focusin', (/** @type {any} */ { target }) => this.#uncover(target));
+  }
+
+  /**
+   * Moves a formula between the map and the keyboard of a phone.
+   * @param {HTMLElement} field
+   */
+  #uncover(field) {
+    if (getComputedStyle(this.parts.map.parentElement).position !== 'sticky') return;
+    this.map.closePopup();
+    // The tap has to place the caret first.
+    requestAnimationFrame(() => field.scrollIntoView());
   }
 
   get #isTable() {
