@@ -11,7 +11,7 @@ const limits = { north: 90, south: 90, west: 180, east: 180 };
 const title = (side) => side[0].toUpperCase() + side.slice(1);
 
 /** A longitude between −180 and 180. */
-function turned(degrees) {
+export function turned(degrees) {
   if (Math.abs(degrees) <= 180) return degrees;
   return ((((degrees + 180) % 360) + 360) % 360) - 180;
 }

@@ -3,7 +3,7 @@
 import { send } from './api.js';
 import { sentence } from './job-words.js';
 import { squareDegrees } from './map-data.js';
-import { boundsOf } from './new-area.js';
+import { boundsOf, turned } from './new-area.js';
 import { count } from './new-choice.js';
 import { bracketsOf, editedOutput } from './new-formulas.js';
 import { seeFormula } from './new-rules.js';
@@ -135,14 +135,15 @@ export class PreviewLayer {
     return Boolean(this.#shown?.overlay.getBounds().intersects(this.map.getBounds()));
   }
 
-  /** The visible part of the map, as the route takes it. */
+  /** The visible part of the map, as the route takes it. West exceeds east if it crosses 180°. */
   get #window() {
-    const bounds = this.map.wrapLatLngBounds(this.map.getBounds());
+    const bounds = this.map.getBounds();
     const { x, y } = this.map.getSize();
     const shrink = Math.min(1, maxPixels / Math.max(x, y));
     const [width, height] = [x, y].map((side) => Math.max(1, Math.floor(side * shrink)));
-    const [west, south] = [Math.max(-180, bounds.getWest()), Math.max(-85, bounds.getSouth())];
-    const [east, north] = [Math.min(180, bounds.getEast()), Math.min(85, bounds.getNorth())];
+    const sides = [bounds.getWest(), bounds.getEast()];
+    const [west, east] = sides[1] - sides[0] < 360 ? sides.map(turned) : [-180, 180];
+    const [south, north] = [Math.max(-85, bounds.getSouth()), Math.min(85, bounds.getNorth())];
     return { bbox: this.#isLocated ? [west, south, east, north] : undefined, width, height };
   }
 
@@ -188,7 +189,10 @@ export class PreviewLayer {
    */
   #receive(preview, { inputs, view }, isFinal) {
     const [west, south, east, north] = preview.bbox;
-    const bounds = boundsOf({ west, south, east, north });
+    // The map repeats the world, and the image belongs on the copy that is in view.
+    const middle = boundsOf({ west, south, east, north }).getCenter().lng;
+    const shift = view.bbox ? 360 * Math.round((this.map.getCenter().lng - middle) / 360) : 0;
+    const bounds = boundsOf({ west: west + shift, south, east: east + shift, north });
     const options = { pane: this.pane, className: 'draft', alt: '', attribution: creditOf(preview.dates) };
     const overlay = L.imageOverlay(`data:image/png;base64,${preview.image}`, bounds, options);
     const former = this.#shown?.overlay;
