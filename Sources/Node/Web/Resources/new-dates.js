@@ -44,6 +44,11 @@ export class SceneDates {
     isWide.addEventListener('change', place);
     map.on('unload', () => isWide.removeEventListener('change', place));
     place();
+    const credits = map.attributionControl.getContainer();
+    const { style } = map.getContainer().parentElement;
+    const resize = new ResizeObserver(() => style.setProperty('--credits', `${credits.offsetHeight}px`));
+    resize.observe(credits);
+    map.on('unload', () => resize.disconnect());
   }
 
   /**
