@@ -92,7 +92,8 @@ export class Rules {
     form.addEventListener('change', ({ target }) => {
       this.#adapt();
       const name = { guide: 'select', class: 'mask' }[target.name] ?? target.name;
-      if (['lets', 'models'].includes(name)) this.check('expressions');
+      if (['lets', 'models', 'further'].includes(name))
+        for (const other of formulaRules) if (other !== name) this.check(other);
       // The name of a class output can be checked only with the whole request.
       if (!this.#problem(name) || name === 'by') return;
       this.check(name);
@@ -162,11 +163,12 @@ export class Rules {
     return own && { expressions: [own], ...this.#scope() };
   }
 
-  /** The variables and models that formulas may name. The check needs only the names of the models. */
+  /** The variables, layers and models that formulas may name. The check needs only the names of the models. */
   #scope() {
     const names = Object.keys(modelsOf(this.form) ?? {});
     const models = names.length ? Object.fromEntries(names.map((name) => [name, `/${name}.onnx`])) : undefined;
-    return { lets: this.value('lets'), models };
+    const { layers } = JSON.parse(this.form.elements.further.value.trim() || '{}');
+    return { lets: this.value('lets'), models, layers };
   }
 
   /**
@@ -215,7 +217,8 @@ export class Rules {
       if (isFormula && this.form.dataset.way === 'paths') inputs.scenes = ['-'];
       if (name === 'select') Object.assign(inputs, this.#company(inputs.select));
     } catch (error) {
-      this.#complain(name, error.message);
+      // Another field that cannot be read shows its own error.
+      this.#complain(name, name in inputs ? '' : error.message);
       return;
     }
     const asked = JSON.stringify(inputs);
