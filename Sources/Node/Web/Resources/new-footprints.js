@@ -36,6 +36,10 @@ export class Footprints {
     for (const { id, outline } of new Map(scenes.map((one) => [String(one.outline), one])).values()) {
       const corners = [];
       for (let at = 0; at < outline.length; at += 2) corners.push([outline[at + 1], outline[at]]);
+      // A scene across 180° would otherwise be drawn around the world.
+      const isNear = corners.every(([, longitude]) => Math.abs(longitude) > 150 && Math.abs(longitude) < 180);
+      if (isNear && corners.some(([, longitude]) => longitude > 0))
+        for (const corner of corners) if (corner[1] < 0) corner[1] += 360;
       const shape = L.polygon(corners, { className: 'footprint' });
       this.shapes.addLayer(shape.bindTooltip(h('span', {}, id)));
     }
