@@ -23,7 +23,8 @@ def private_node(folder, roles):
             name: succeed("token", "new", name, "--role", role, node=node) for name, role in roles.items()
         }
         scene = write_scene(folder / "a.tif")
-        job = succeed("submit", scene, "--title=Plots", "--watch", node=node, token=tokens["ann"]).split()[0]
+        options = "--title=Plots", "--name=meadow", "--watch"
+        job = succeed("submit", scene, *options, node=node, token=tokens["ann"]).split()[0]
         yield node, tokens | {"admin": ADMIN}, job
 
 
@@ -53,8 +54,10 @@ def test_pages_offer_what_the_role_may_do(lab, tab):
         expect(tab.locator("#account")).to_contain_text(f"{name}Role: {role}")
         expect(tab.get_by_role("link", name="New job")).to_have_count(int(role != "read"))
         tab.goto(f"{node}/#/job/{job}")
-        expect(tab.get_by_text("Owner: ann")).to_be_visible()
+        expect(tab.get_by_text("Owner: ann", exact=True)).to_be_visible()
         expect(tab.get_by_role("button", name="Delete")).to_have_count(int(name in ("ann", "admin")))
+        expect(tab.locator(".namelist")).to_contain_text("Owner: ann")
+        expect(tab.get_by_role("button", name="Remove")).to_have_count(int(name in ("ann", "admin")))
         tab.goto(f"{node}/#/cluster")
         expect(tab.locator("tr.alive")).to_be_visible()
         expect(tab.get_by_role("button", name="Drain")).to_have_count(int(role == "admin"))

@@ -32,16 +32,17 @@ function tokenHelp() {
 }
 
 /**
- * @param {string} job
+ * @param {string} job an id, or the name of a result
  * @param {string} index
+ * @param {string} [label]
  * @returns {HTMLElement}
  */
-export function copies(job, index) {
+export function copies(job, index, label = 'For QGIS') {
   const origin = new URL('.', location.href).href.slice(0, -1);
   return h(
     'div',
     { class: 'row copies', role: 'group', 'aria-label': 'URLs for other programs' },
-    h('span', { class: 'small soft' }, 'For QGIS'),
+    h('span', { class: 'small soft' }, label),
     copy('XYZ', `${origin}/jobs/${job}/tiles/{z}/{x}/{y}.png?index=${index}`),
     copy('COG', `/vsicurl/${origin}/artifacts/${job}/${index}.tif`),
     copy('STAC', `${origin}/stac/collections/mosaics/items/${job}`),

@@ -1,11 +1,13 @@
 // The list of mosaics on the page *Map*: folds, and marks what the map shows.
 import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
+import { listNames } from './names.js';
 
 /**
  * A job as `/jobs` tells it.
  * @typedef {{ jobID: string, title: string, state: string, finished?: string, scenes?: string,
- *   hasTables?: boolean }} Job
+ *   hasTables?: boolean, name?: string }} Job
+ * `name`: the name that stands for this job now
  * `scenes`: the days of its scenes, once they are known; `hasTables`: there are tables in place of a mosaic
  */
 
@@ -22,6 +24,23 @@ export const mosaicsOf = (jobs, wanted) =>
   jobs
     .filter((job) => job.state === 'complete' || job.state === 'partial' || job.jobID === wanted)
     .sort((a, b) => time(b) - time(a));
+
+/**
+ * Lists the finished jobs, and adds its name to the current version of each named result.
+ * @param {string[]} [linked] the ids or names of jobs that are listed whatever their age and state
+ * @returns {Promise<Job[]>}
+ */
+export async function listResults(linked = []) {
+  const [names, newest] = await Promise.all([listNames(), ask('/jobs?state=complete,partial&limit=1000')]);
+  const targets = new Map(names.map(({ name, jobID, versions }) => [name, jobID ?? versions[0]?.jobID]));
+  const jobs = new Map(newest.jobs.map((job) => [job.jobID, job]));
+  for (const id of linked.map((reference) => targets.get(reference) ?? reference)) {
+    if (jobs.has(id) || !/^[\da-f]+$/.test(id)) continue;
+    for (const job of (await ask(`/jobs?id=${id}&limit=1`)).jobs) jobs.set(job.jobID, job);
+  }
+  for (const [name, id] of targets) if (jobs.has(id)) jobs.get(id).name = name;
+  return [...jobs.values()];
+}
 
 /** When the mosaic was made, in words; to the second, for several are made in a minute. */
 const made = (job) =>
@@ -60,7 +79,7 @@ const differences = [(job) => job.scenes ?? made(job), made, (job) => job.jobID.
 export function namesOf(jobs) {
   const groups = new Map();
   for (const job of jobs) {
-    const title = job.title || 'Untitled';
+    const title = job.name || job.title || 'Untitled';
     if (!groups.has(title)) groups.set(title, []);
     groups.get(title).push(job);
   }
@@ -115,8 +134,8 @@ export class MosaicList {
     };
     return h(
       'a',
-      { href: `#/map/${job.jobID}`, data: { job: job.jobID }, onclick: choose },
-      h('b', { title: job.title }, job.title || 'Untitled'),
+      { href: `#/map/${job.name ?? job.jobID}`, data: { job: job.jobID }, onclick: choose },
+      h('b', { title: job.title }, job.name || job.title || 'Untitled'),
       job.state !== 'complete' && h('span', { class: `chip ${job.state}` }, job.state),
       h('span', { class: 'small soft scenes' }),
       h('span', { class: 'small soft' }, made(job)),

@@ -10,6 +10,8 @@ import { ColourKey } from './map-colours.js';
 import { conditionFilter } from './map-condition.js';
 import { nodataKey, nodataLayer } from './nodata-layer.js';
 import { copies } from './map-copies.js';
+import { VersionStepper } from './map-versions.js';
+import { findName } from './names.js';
 
 /** A mosaic in the pane `left` or `right` of a comparison, or in a pane of its own among other layers. */
 export class MosaicView {
@@ -17,24 +19,29 @@ export class MosaicView {
    * Puts the mosaic of a job on a map.
    * @param {L.Map} map
    * @param {string} pane
-   * @param {{ jobID: string }} job
+   * @param {string} reference the id of the job, or the name of a result
    * @returns {Promise<MosaicView>}
    * @throws {Error} a sentence when there is none
    */
-  static async open(map, pane, job) {
-    const grid = await ask(`/jobs/${job.jobID}/tasks`);
+  static async open(map, pane, reference) {
+    const [grid, report] = await Promise.all([ask(`/jobs/${reference}/tasks`), findName(reference)]);
     if (!grid.indices.length && grid.tasks.length)
       throw new Error('This job produced tables. Open its job page to see them.', { cause: 'tables' });
     if (!grid.indices.length) throw new Error('This job has no mosaic yet.');
-    return new MosaicView(map, pane, grid);
+    return new MosaicView(map, pane, grid, reference, report);
   }
 
   /**
    * @param {L.Map} map
    * @param {string} pane
    * @param {{ jobID: string, title: string, bbox: number[], indices: import('./legend.js').Index[] }} grid
+   * @param {string} reference
+   * @param {import('./names.js').NameReport} [report] if the job is a version of a name
    */
-  constructor(map, pane, grid) {
+  constructor(map, pane, grid, reference, report) {
+    this.reference = reference;
+    this.versions = report && new VersionStepper(report, grid.jobID);
+    this.stableURLs = report && h('div', {});
     const title = grid.title || 'Untitled';
     Object.assign(this, { title, job: grid.jobID, bbox: grid.bbox, indices: grid.indices, brackets: grid.brackets });
     // Of several periods the latest.
@@ -69,6 +76,8 @@ export class MosaicView {
       { class: 'view', 'aria-label': title },
       h('h2', {}, h('a', { href: `#/job/${this.job}`, title: 'Show the job' }, title)),
       this.pick,
+      this.versions?.element,
+      this.stableURLs,
       this.#dates(),
       pane === 'left' && this.periods.length > 1 && this.#datesButton(),
       this.colours.element,
@@ -76,7 +85,7 @@ export class MosaicView {
       this.#opacity(),
       this.landLabel,
       h('details', { open: innerWidth > 720 && pane === 'left' }, h('summary', {}, 'Files'), this.files),
-      pane !== 'right' && recipe(this.job),
+      pane !== 'right' && recipe(this.job, reference),
     );
     this.first = first;
     this.show(first);
@@ -146,7 +155,9 @@ export class MosaicView {
     this.colours.show(index, outputOf(index));
     this.#paint();
     this.#back();
-    fill(this.files, downloads(this.job, index.name), copies(this.job, index.name));
+    const name = this.versions?.report.name;
+    fill(this.files, downloads(this.job, index.name), !name && copies(this.job, index.name));
+    if (name) fill(this.stableURLs, copies(name, index.name, 'Stable URL'));
   }
 
   #paint() {
@@ -169,6 +180,21 @@ export class MosaicView {
   async restore(choice) {
     this.show(this.indices.find(({ name }) => name === choice('index')) ?? this.index);
     await this.colours.restore(choice('range'), choice('colormap'));
+  }
+
+  /**
+   * Continues with the output, colours and opacity of another version, so that the two can be compared.
+   * @param {MosaicView} former
+   */
+  async continueFrom(former) {
+    const { low, high, colormap } = former.colours.shown;
+    const outputs = this.indices.filter((index) => outputOf(index) === outputOf(former.index));
+    this.slider.value = former.slider.value;
+    this.show(outputs.find(({ name }) => name === former.choices.index) ?? outputs.at(-1) ?? this.index);
+    this.versions?.focusAfter(former.job);
+    const { shown } = this.colours;
+    const differs = shown.low !== low || shown.high !== high || shown.colormap !== colormap;
+    if (outputs.length && differs && !shown.classes) await this.colours.restore(`${low},${high}`, colormap);
   }
 
   /** The true colour of the same period, where the job has one. */

@@ -2,8 +2,10 @@
 // Fills the form from a request: that of a link, a copy of a job's, or one that reads the result of a job.
 import { ask } from './api.js';
 import { isTrueColour, outputOf } from './legend.js';
+import { findName } from './names.js';
 import { isQuestion } from './new-question.js';
-import { endsOf } from './period.js';
+import { rangeFieldsOf } from './new-range.js';
+import { defaultInterval } from './new-schedule.js';
 import { formulaLines, functionNote } from './recipe.js';
 
 /**
@@ -58,12 +60,40 @@ function featuresOf(text) {
 }
 
 /**
+ * @typedef {object} Source
+ * @property {Record<string, any>} inputs
+ * @property {number[]} [bbox]
+ * @property {import('./new-schedule.js').Schedule} [schedule]
+ */
+
+/**
+ * Returns the request of a schedule, with its relative dates.
+ * @param {string} name
+ * @returns {Promise<Source>}
+ */
+async function scheduledRequest(name) {
+  const [{ inputs }, { every }, { bbox }] = await Promise.all([
+    ask(`/names/${name}/request`),
+    ask(`/names/${name}`),
+    // A schedule whose jobs have failed or were deleted has no extent.
+    ask(`/jobs/${name}/tasks`).catch(() => ({})),
+  ]);
+  return { inputs: { bbox: inputs.search && bbox, ...inputs }, bbox, schedule: { name, every } };
+}
+
+/**
  * Returns a request that derives from a job, and the extent of the job's result.
  * @param {string} job
- * @param {string} action `again` copies the request, `input` reads the result, and `table` measures it
- * @returns {Promise<{ inputs: Record<string, any>, bbox?: number[] }>}
+ * @param {string} action `again` copies the request, `input` reads the result, and `table` measures it;
+ *   `keep` copies the request for a new schedule, and `schedule` edits an existing one
+ * @returns {Promise<Source>}
  */
 export async function requestFrom(job, action) {
+  if (action === 'schedule') return scheduledRequest(job);
+  if (action === 'keep') {
+    const [copy, report] = await Promise.all([requestFrom(job, 'again'), findName(job)]);
+    return { ...copy, schedule: { name: report?.name ?? '', every: defaultInterval } };
+  }
   const [{ inputs }, grid] = await Promise.all([ask(`/jobs/${job}/request`), ask(`/jobs/${job}/tasks`)]);
   /** @type {{ bbox?: number[], state: string, indices: import('./legend.js').Index[] }} */
   const { bbox, state, indices } = grid;
@@ -123,8 +153,10 @@ export function fieldsOf(inputs, form, type) {
   const otherOptions = {};
   if (search) {
     const { datetime, max_cloud: cloud = 100, ...rest } = search;
-    const [from, to] = endsOf(datetime);
-    Object.assign(draft, { from: [from], to: [to], cloud: [String(cloud)], service: [rest.stac] });
+    const range = rangeFieldsOf(datetime);
+    for (const [name, value] of Object.entries(range ?? {})) draft[name] = [value];
+    if (!range) rest.datetime = datetime;
+    Object.assign(draft, { cloud: [String(cloud)], service: [rest.stac] });
     if (!rest.stac.includes('/')) delete rest.stac;
     if (!rest.collections?.length) delete rest.collections;
     if (cloud % 5) rest.max_cloud = cloud;

@@ -64,15 +64,17 @@ function flags(name, value) {
 /**
  * @param {object} request
  * @param {boolean} [isChosen] some found scenes are left out, so that a search would make another mosaic
+ * @param {import('./new-schedule.js').Schedule} [schedule]
  */
-export function command(request, isChosen) {
+export function command(request, isChosen, schedule) {
+  const start = ['arbutus submit', ...Object.entries(schedule ?? {}).flatMap((pair) => flags(...pair))];
   if (isChosen) {
     const { request: short, notes } = withModelFiles(request);
-    return [...notes, `arbutus submit --request - <<'END'`, JSON.stringify(short), 'END'].join('\n');
+    return [...notes, `${start.join(' ')} --request - <<'END'`, JSON.stringify(short), 'END'].join('\n');
   }
   const { words, notes } = options(request);
   const all = Object.entries(words).flatMap(([name, value]) => flags(name, value));
-  return [...notes, ['arbutus submit', ...(request.scenes ?? []).map(quoted), ...all].join(' \\\n  ')].join(
+  return [...notes, [...start, ...(request.scenes ?? []).map(quoted), ...all].join(' \\\n  ')].join(
     '\n',
   );
 }
@@ -80,11 +82,12 @@ export function command(request, isChosen) {
 /**
  * @param {object} request
  * @param {boolean} [isChosen] as for `command`
+ * @param {import('./new-schedule.js').Schedule} [schedule]
  */
-export function python(request, isChosen) {
+export function python(request, isChosen, schedule) {
   const { words, notes } = options(request);
   if (isChosen && request.found) words.found = request.found;
-  const all = Object.entries(words).map(([name, value]) => `${name}=${literal(value)}`);
+  const all = Object.entries({ ...schedule, ...words }).map(([name, value]) => `${name}=${literal(value)}`);
   if (request.scenes) all.unshift(literal(request.scenes));
   const address = JSON.stringify(new URL('.', location.href).href.slice(0, -1));
   const call = `job = ab.Client(${address}).submit(\n    ${all.join(',\n    ')},\n)`;
@@ -101,16 +104,19 @@ function literal(value) {
   return `{${pairs.join(', ')}}`;
 }
 
-const json = (request) => JSON.stringify(request, null, 2);
+/** With a schedule, this is the body for `POST /names/NAME`. */
+const json = (inputs, _, schedule) =>
+  JSON.stringify(schedule ? { every: schedule.every, inputs } : inputs, null, 2);
 
 /** A part of the page that shows the request when it is opened. */
 export class RequestText {
   /**
    * @param {() => object} read the whole request; throws a sentence when something is missing
    * @param {() => boolean} isChosen whether some of the found scenes are left out
+   * @param {() => import('./new-schedule.js').Schedule | undefined} schedule
    */
-  constructor(read, isChosen) {
-    Object.assign(this, { read, isChosen });
+  constructor(read, isChosen, schedule) {
+    Object.assign(this, { read, isChosen, schedule });
     this.text = h('pre', { class: 'small copied', tabindex: '0' });
     this.kind = h(
       'select',
@@ -134,7 +140,7 @@ export class RequestText {
     if (!this.element.open) return;
     say(this.copy, 'Copy');
     try {
-      fill(this.text, RequestText.kinds[this.kind.value](this.read(), this.isChosen()));
+      fill(this.text, RequestText.kinds[this.kind.value](this.read(), this.isChosen(), this.schedule()));
       this.copy.disabled = false;
     } catch (error) {
       fill(this.text, error.message);

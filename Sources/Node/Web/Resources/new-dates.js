@@ -1,12 +1,12 @@
 // @ts-check
 // The dates on which the area has scenes, and the date range that the form proposes.
+import { currentEnds, dayOf, daysSince, followingType } from './new-range.js';
 import { Timeline, daysOf } from './new-timeline.js';
 
 /** @typedef {{ day: string, cloud: number | undefined }} Dated */
 
 /** The number of days that a mosaic covers until the user chooses dates. */
 const usualDays = 90;
-const dayOf = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 10);
 
 /**
  * Returns the first and the last day to search.
@@ -49,6 +49,40 @@ export class SceneDates {
     const resize = new ResizeObserver(() => style.setProperty('--credits', `${credits.offsetHeight}px`));
     resize.observe(credits);
     map.on('unload', () => resize.disconnect());
+    for (const name of ['from', 'dates'])
+      this.fields[name].addEventListener('change', () => this.#countDays());
+  }
+
+  get #range() {
+    const { dates, from, to, days } = this.fields;
+    return { dates: dates.value, from: from.value, to: to.value, days: days.value.trim() };
+  }
+
+  #countDays() {
+    const { from, days } = this.fields;
+    if (from.value) days.value = daysSince(from.value, Date.now());
+  }
+
+  /**
+   * Makes a fixed range end now.
+   * @param {boolean} keepsStart
+   */
+  followNow(keepsStart) {
+    this.fields.dates.value = followingType(this.#range, keepsStart, Date.now());
+    this.#countDays();
+  }
+
+  /** Shows the fields of the chosen type of range, with the dates that it means today. */
+  showRange() {
+    const { dates, from, to, days } = this.fields;
+    const [first, last] = currentEnds(this.#range, Date.now());
+    // Setting a date field interrupts the typing in it.
+    if (from.value !== first) from.value = first;
+    if (to.value !== last) to.value = last;
+    from.parentElement.hidden = dates.value === 'last';
+    to.parentElement.hidden = dates.value !== 'fixed';
+    days.parentElement.hidden = dates.value !== 'last';
+    dates.parentElement.classList.toggle('wide', dates.value === 'fixed');
   }
 
   /**
@@ -57,8 +91,8 @@ export class SceneDates {
    * @param {number | undefined} years that the type of result needs
    */
   propose(scenes, years) {
-    const { from, to, proposed, cloud: limit } = this.fields;
-    if (proposed.value !== `${from.value}/${to.value}`) return;
+    const { dates, from, to, proposed, cloud: limit } = this.fields;
+    if (dates.value !== 'fixed' || proposed.value !== `${from.value}/${to.value}`) return;
     const clear = scenes.filter(({ cloud = 0 }) => cloud <= Number(limit.value));
     const days = daysOf(clear.length && !years ? clear : scenes).map(({ day }) => day);
     const range = proposedRange(days, years, Date.now());

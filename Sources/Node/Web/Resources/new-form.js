@@ -4,6 +4,7 @@ import { colormapTitle } from './legend.js';
 import { ModelPicker } from './new-models.js';
 import { questionFields } from './new-question.js';
 import { ruleField } from './new-rules.js';
+import { scheduleFields } from './new-schedule.js';
 
 const choices = (texts) => Object.entries(texts).map(([value, text]) => h('option', { value }, text));
 const field = (label, name, properties = {}) => h('label', {}, label, h('input', { name, ...properties }));
@@ -38,6 +39,8 @@ function areaFields(parts) {
   );
 }
 
+const rangeTypes = { fixed: 'Fixed dates', last: 'The last days', since: 'Since a date' };
+
 function searchFields(parts) {
   return h(
     'section',
@@ -45,6 +48,8 @@ function searchFields(parts) {
     h(
       'div',
       { class: 'fields' },
+      wide('Date range', h('select', { name: 'dates' }, choices(rangeTypes))),
+      field('Number of days', 'days', { inputmode: 'numeric', value: '30' }),
       field('From', 'from', { type: 'date' }),
       field('To', 'to', { type: 'date' }),
       wide('Catalogue', parts.service),
@@ -398,6 +403,7 @@ function buildForm(parts, offers) {
       h('div', { class: 'compositing' }, selectionFields(offers)),
       parts.asked,
       areaFields(parts),
+      scheduleFields(),
       h(
         'fieldset',
         { class: 'chips' },

@@ -1,8 +1,7 @@
 // @ts-check
 // The layers of the workspace: the draft and finished results. The selected layer is on top of the others.
-import { ask } from './api.js';
 import { fill, h, say } from './dom.js';
-import { dateScenes, mosaicsOf, namesOf } from './map-list.js';
+import { dateScenes, listResults, mosaicsOf, namesOf } from './map-list.js';
 import { MosaicView } from './map-view.js';
 import { boundsOf } from './mosaic-layer.js';
 import { workspace } from './workspace.js';
@@ -62,9 +61,11 @@ export class LayerList {
       if (job === measured) this.#select(layer || this.#draft);
     }
     try {
-      const jobs = mosaicsOf((await ask('/jobs?state=complete,partial&limit=1000')).jobs);
+      const jobs = mosaicsOf(await listResults());
       await dateScenes(jobs);
-      const names = [...namesOf(jobs.filter((job) => !job.hasTables))];
+      const rasters = jobs.filter((job) => !job.hasTables);
+      const titles = namesOf(rasters);
+      const names = rasters.map(({ name, jobID }) => [name ?? jobID, titles.get(jobID)]);
       const options = [['', 'Add a result…'], ...names].map(([value, name]) => h('option', { value }, name));
       fill(this.#choice, options).hidden = !names.length;
     } catch (error) {
@@ -81,34 +82,58 @@ export class LayerList {
     return this.#layers.filter(({ tick, source }) => tick.checked && source.pixels).at(-1)?.source.pixels;
   }
 
-  async #choose() {
-    const job = this.#choice.value;
+  #choose() {
+    this.#show(this.#choice.value);
     this.#choice.value = '';
+  }
+
+  /**
+   * Selects the layer of a result, and adds it if necessary.
+   * @param {string} job an id or a name
+   * @returns {Promise<Layer | undefined>}
+   */
+  async #show(job) {
     say(this.#problem, '');
     try {
-      this.#select(this.#layers.find(({ pane }) => pane === `job-${job}`) ?? (await this.#add(job, true)));
+      const layer = this.#layers.find(({ pane }) => pane === `job-${job}`) ?? (await this.#add(job, true));
+      this.#select(layer);
       workspace.results = [...workspace.results, job];
+      return layer;
     } catch (error) {
       say(this.#problem, /** @type {Error} */ (error).message);
+      return undefined;
     }
   }
 
   /**
    * Adds the result of a job below the other layers.
-   * @param {string} job
+   * @param {string} job an id or a name
    * @param {boolean} [isSought] whether the map moves to a result that is out of view
    */
   async #add(job, isSought = false) {
     const pane = `job-${job}`;
     if (!this.map.getPane(pane)) this.map.createPane(pane);
     /** @type {any} */
-    const view = await MosaicView.open(this.map, pane, { jobID: job });
+    const view = await MosaicView.open(this.map, pane, job);
     const bounds = view.bbox && boundsOf(view.bbox);
-    const remove = () => {
+    const discard = () => {
       view.remove();
       layer.row.remove();
       this.#layers = this.#layers.filter((other) => other !== layer);
       this.#forget(job);
+    };
+    view.element.addEventListener('version', async (/** @type {CustomEvent} */ { detail }) => {
+      // A second click must not add the version twice.
+      view.element.inert = true;
+      const next = await this.#show(detail);
+      view.element.inert = false;
+      if (!next || next === layer) return;
+      layer.row.after(next.row);
+      discard();
+      /** @type {any} */ (next.source).continueFrom(view);
+    });
+    const remove = () => {
+      discard();
       this.#select(this.#layers[this.#layers.length - 1]);
       this.#choice.focus();
     };

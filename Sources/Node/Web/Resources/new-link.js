@@ -6,6 +6,7 @@
  * @property {Record<string, any>} inputs
  * @property {string} question the type of result
  * @property {string[]} without the ids of the scenes that are deselected
+ * @property {import('./new-schedule.js').Schedule} [schedule]
  */
 
 const prefix = '?draft=';
@@ -28,8 +29,8 @@ export function addressOf(link) {
 export function linkOf(word) {
   if (!word.startsWith(prefix)) return undefined;
   try {
-    const { inputs, question, without } = JSON.parse(word.slice(prefix.length));
-    return { inputs: { ...inputs }, question, without: [...without] };
+    const { inputs, question, without, schedule } = JSON.parse(word.slice(prefix.length));
+    return { inputs: { ...inputs }, question, without: [...without], ...(schedule && { schedule }) };
   } catch {
     throw new Error('The draft in this link is incomplete. Copy the whole link, or choose New job.');
   }

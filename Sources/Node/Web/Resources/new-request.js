@@ -2,6 +2,7 @@
 // The request that the form describes. The search, the preview and the job all derive from this one value.
 import { modelsOf } from './new-models.js';
 import { asksFormula } from './new-question.js';
+import { datetimeOf } from './new-range.js';
 import { tableRules } from './new-rules.js';
 
 /**
@@ -47,9 +48,13 @@ function sourceOf(text, further) {
     if (scenes.length) return { scenes, search: undefined };
     throw new Error('Enter at least one scene: the path of a SAFE folder, a folder of bands, or a raster.');
   }
-  const [from, to, cloud] = [text('from'), text('to'), Number(text('cloud'))];
-  if (from && to && from > to) throw new Error('The start date is after the end date.');
-  const datetime = from || to ? `${from || '..'}/${to || '..'}` : undefined;
+  const cloud = Number(text('cloud'));
+  const datetime = datetimeOf({
+    dates: text('dates'),
+    from: text('from'),
+    to: text('to'),
+    days: text('days'),
+  });
   const search = { stac: text('service'), max_cloud: cloud < 100 ? cloud : undefined, datetime };
   return { search: omit({ ...search, ...further.search }, []) };
 }

@@ -163,7 +163,7 @@ export class Rules {
     return own && { expressions: [own], ...this.#scope() };
   }
 
-  /** The variables, layers and models that formulas may name. The check needs only the names of the models. */
+  /** The variables, layers and models that formulas may name. The check needs no model files. */
   #scope() {
     const names = Object.keys(modelsOf(this.form) ?? {});
     const models = names.length ? Object.fromEntries(names.map((name) => [name, `/${name}.onnx`])) : undefined;

@@ -2,6 +2,7 @@
 // Submits the request of the form, so that repeated attempts make only one job.
 import { Failure, send } from './api.js';
 import { say } from './dom.js';
+import { findName, scheduleWarnings } from './names.js';
 
 /** Returns 32 hexadecimal digits. `crypto.randomUUID` is missing on pages without HTTPS. */
 export const randomID = () =>
@@ -14,18 +15,33 @@ export const randomID = () =>
 let attempt;
 
 /**
+ * Asks the user before an existing name gets another request.
+ * @param {string} name
+ */
+async function confirmName(name) {
+  if (!(await findName(name)) || confirm(`The name “${name}” exists. Replace its request?`)) return;
+  throw new Error(`${name} was not changed.`);
+}
+
+/**
  * Submits a job, and repeats the request while the cluster is too busy to confirm it.
  * @param {object} inputs
  * @param {HTMLElement} status shows the delay; the attempts end when it leaves the document
+ * @param {import('./new-schedule.js').Schedule} [schedule]
  * @returns {Promise<string>} the id of the job
  */
-export async function submit(inputs, status) {
-  const text = JSON.stringify(inputs);
+export async function submit(inputs, status, schedule) {
+  if (schedule) await confirmName(schedule.name);
+  const text = JSON.stringify([inputs, schedule]);
   if (attempt?.text !== text) attempt = { text, id: randomID() };
-  const execution = { inputs, jobID: attempt.id };
+  const execution = { inputs, jobID: attempt.id, every: schedule?.every };
+  const route = schedule ? `/names/${schedule.name}` : '/processes/mosaic/execution';
   for (;;) {
     try {
-      const { jobID } = await send('/processes/mosaic/execution', execution);
+      /** @type {{ jobID: string, warnings?: string[], unconfirmed?: { message: string }[] }} */
+      const { jobID, warnings = [], unconfirmed = [] } = await send(route, execution);
+      const notes = [...warnings, ...unconfirmed.map(({ message }) => message)];
+      if (schedule) scheduleWarnings.set(schedule.name, notes);
       attempt = undefined;
       return jobID;
     } catch (error) {

@@ -14,6 +14,7 @@ import { JobTables } from './job-tables.js';
 import { recipe } from './recipe.js';
 import { scenesOf } from './job-scenes.js';
 import { hasMosaic, sentence } from './job-words.js';
+import { NameList } from './name-list.js';
 
 /** All parts of the page, each told how the job stands. */
 class JobPage {
@@ -65,6 +66,7 @@ class JobPage {
       h('div', { class: 'side' }, side),
     );
     fill(main, this.head.element, h('div', { class: 'stack' }, this.progress.element, this.limit, this.warnings, this.body));
+    this.head.element.after(new NameList(this.job).element);
   }
 
   async open() {
@@ -202,17 +204,19 @@ class JobPage {
 /**
  * Shows a job.
  * @param {HTMLElement} main
- * @param {string[]} rest the job's id
+ * @param {string[]} rest the job's id, or the name of a result
  * @returns {Promise<() => void>} ends the page
  */
 export async function show(main, [job]) {
   await styles('jobs.css');
-  const page = new JobPage(main, job);
+  let page;
   try {
+    // A name is resolved once, so that all parts of the page show the same version.
+    page = new JobPage(main, /^[\da-f]+$/.test(job) ? job : (await ask(`/jobs/${job}`)).jobID);
     await page.open();
     return () => page.close();
   } catch (error) {
-    page.close();
+    page?.close();
     if (error.status === 0) throw error;
     const title = error.status === 404 ? 'This job does not exist' : 'The job could not be loaded';
     const back = h('p', {}, h('a', { href: '#/jobs' }, 'All jobs'));

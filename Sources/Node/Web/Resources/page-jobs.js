@@ -3,6 +3,7 @@ import { h, fill, say, duration, styles } from './dom.js';
 import { ask } from './api.js';
 import { deletion } from './job-parts.js';
 import { chip, count, day, sentence, standing, stateName } from './job-words.js';
+import { NameList } from './name-list.js';
 
 export { chip };
 
@@ -209,7 +210,8 @@ export async function show(main) {
   };
   const list = new JobList(load);
   const add = h('a', { class: 'button main', href: '#/new' }, 'New job');
-  fill(main, h('div', { class: 'head' }, h('h1', { class: 'grow' }, 'Jobs'), add), list.element);
+  const head = h('div', { class: 'head' }, h('h1', { class: 'grow' }, 'Jobs'), add);
+  fill(main, head, new NameList().element, list.element);
   await load();
   return () => {
     isOpen = false;

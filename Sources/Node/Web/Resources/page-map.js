@@ -1,10 +1,9 @@
 // The page *Map*: a mosaic, and another one beside it to compare.
 import { h, fill, styles } from './dom.js';
 import { setAddress } from './address.js';
-import { ask } from './api.js';
 import { makeMap, boundsOf } from './basemap.js';
 import { NodeData } from './map-data.js';
-import { MosaicList, dateScenes, mosaicsOf, namesOf } from './map-list.js';
+import { MosaicList, dateScenes, listResults, mosaicsOf, namesOf } from './map-list.js';
 import { nameOf } from './legend.js';
 import { savePicture } from './map-picture.js';
 import { MosaicView } from './map-view.js';
@@ -21,9 +20,9 @@ class MapPage {
 
   constructor(main) {
     const element = h('div', { class: 'map whole', 'aria-label': 'Map', role: 'application' });
-    this.list = new MosaicList((job) => this.#try(() => this.open(job)));
+    this.list = new MosaicList((job) => this.#try(() => this.open(job.name ?? job.jobID)));
     this.compared = h('select', {
-      onchange: () => this.#try(() => this.compare(this.#job(this.compared.value))),
+      onchange: () => this.#try(() => this.compare(this.compared.value || undefined)),
     });
     this.choice = h('label', { class: 'compared' }, 'Compare with', this.compared);
     this.views = [h('div', {}), h('div', {})];
@@ -42,8 +41,10 @@ class MapPage {
       ),
     );
     this.views[0].addEventListener('beside', ({ detail }) =>
-      this.#try(() => this.compare(this.#job(detail.job), detail.index)),
+      this.#try(() => this.compare(detail.job, detail.index)),
     );
+    for (const [at, side] of ['left', 'right'].entries())
+      this.views[at].addEventListener('version', ({ detail }) => this.#try(() => this.#step(side, detail)));
     this.problem = h('p', { class: 'float error', role: 'alert', hidden: true });
     this.aside = h('div', { class: 'aside', hidden: true }, this.list.element, this.problem, this.card);
     main.append(h('h1', { class: 'hidden' }, 'Map'), element, this.aside);
@@ -70,26 +71,23 @@ class MapPage {
 
   /**
    * Reads which mosaics there are, and shows the newest one.
-   * @param {string} [wanted] a job to show in its place
+   * @param {string} [wanted] the id or name of a job to show in its place
    * @param {string} [other] a job to compare it with
    * @param {URLSearchParams} [view] what else the link says
    */
   async begin(wanted, other, view) {
-    const linked = [wanted, other].filter(Boolean).map((id) => `id=${encodeURIComponent(id)}&limit=1`);
-    const lists = await Promise.all(
-      ['state=complete,partial&limit=1000', ...linked].map((query) => ask(`/jobs?${query}`)),
-    );
-    const jobs = [...new Map(lists.flatMap((list) => list.jobs).map((job) => [job.jobID, job])).values()];
+    const jobs = await listResults([wanted, other].filter(Boolean));
+    const find = (reference) => reference && jobs.find((job) => [job.jobID, job.name].includes(reference));
+    const linked = find(wanted);
     await this.#try(async () => {
-      this.jobs = mosaicsOf(jobs, wanted);
+      this.jobs = mosaicsOf(jobs, linked?.jobID);
       this.list.show(this.jobs);
       this.#date();
       this.#listData();
-      const first = this.#job(wanted) ?? (await this.#openNewest());
-      if (first && !this.left) await this.open(first);
-      if (wanted && first?.jobID !== wanted) this.#say('The mosaic in this link no longer exists.');
-      if (this.left && this.#job(other)) await this.compare(this.#job(other));
-      if (view && first?.jobID === wanted) await this.#restore(view);
+      await (linked ? this.open(wanted) : this.#openNewest());
+      if (wanted && !linked) this.#say('The mosaic in this link no longer exists.');
+      if (this.left && this.jobs.includes(find(other))) await this.compare(other);
+      if (view && linked) await this.#restore(view);
     });
   }
 
@@ -157,17 +155,28 @@ class MapPage {
   async #openNewest() {
     for (const job of this.jobs) {
       try {
-        await this.open(job);
-        return job;
+        await this.open(job.name ?? job.jobID);
+        return;
       } catch (error) {
         if (error.cause !== 'tables') throw error;
       }
     }
-    return undefined;
   }
 
-  #job(id) {
-    return this.jobs.find((job) => job.jobID === id);
+  /**
+   * Shows another version of a named result, without moving the map.
+   * @param {'left' | 'right'} side
+   * @param {string} reference
+   */
+  async #step(side, reference) {
+    const view = await MosaicView.open(this.map, side, reference);
+    const former = this[side];
+    if (!former) return view.remove();
+    former.element.replaceWith(view.element);
+    former.remove();
+    this[side] = view;
+    this.#offer();
+    return view.continueFrom(former);
   }
 
   /** Does something that may fail; why it did stands beside the map. */
@@ -187,7 +196,7 @@ class MapPage {
 
   /**
    * Shows the mosaic of a job.
-   * @param {import('./map-list.js').Job} job
+   * @param {string} job an id or a name
    */
   async open(job) {
     const view = await MosaicView.open(this.map, 'left', job);
@@ -205,7 +214,7 @@ class MapPage {
 
   /**
    * Shows another mosaic to the right of a line, or none.
-   * @param {import('./map-list.js').Job | undefined} job
+   * @param {string | undefined} job an id or a name
    * @param {string} [name] of its index
    */
   async compare(job, name) {
@@ -216,12 +225,12 @@ class MapPage {
     if (view) {
       // Two indices of one job are worth comparing; an index with itself is not.
       const isOther = (index) => (name ? index.name === name : index.name !== this.left.index.name);
-      if (job.jobID === this.left.job) view.show(view.indices.find(isOther));
+      if (view.job === this.left.job) view.show(view.indices.find(isOther) ?? view.index);
       fill(this.views[1], view.element);
       this.left.files.parentElement.open = false;
       this.swipe.begin(this.map.getPane('left'), this.map.getPane('right'));
     } else this.swipe.end();
-    this.compared.value = job?.jobID ?? '';
+    this.compared.value = view?.job ?? '';
     this.#tell();
   }
 
@@ -248,9 +257,10 @@ class MapPage {
       this.swipe.labels[side].textContent = (shown[0] === shown[1] ? '' : `${view.title}: `) + nameOf(view.index);
     // A closed map has no view.
     if (!this.card.isConnected || !this.left) return;
-    workspace.results = shown;
+    const references = [this.left, this.right].filter(Boolean).map((view) => view.reference);
+    workspace.results = references;
     const view = this.#view;
-    setAddress(this.card, `#/map/${shown.join('/')}${view && `/?${view}`}`, 'replace');
+    setAddress(this.card, `#/map/${references.join('/')}${view && `/?${view}`}`, 'replace');
   }
 
   #look(bounds) {

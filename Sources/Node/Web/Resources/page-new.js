@@ -22,6 +22,7 @@ import { Questions } from './new-question.js';
 import { obstacleOf, previewOf, readDraft, searchOf } from './new-request.js';
 import { Rules, seeFormula } from './new-rules.js';
 import { SceneList } from './new-scenes.js';
+import { checkSchedule, scheduleOf, scheduleValues } from './new-schedule.js';
 import { SceneSearch, maxSearchArea } from './new-search.js';
 import { submit } from './new-submit.js';
 import { PreviewLayer } from './preview-layer.js';
@@ -84,6 +85,7 @@ class NewJob {
     this.text = new RequestText(
       () => this.#inputs(),
       () => Boolean(form.elements.further.value) || this.#deselected.length > 0,
+      () => scheduleOf(form),
     );
     parts.elsewhere.append(this.text.element);
     parts.aside.append(this.layers.element, this.place.data.element);
@@ -97,10 +99,13 @@ class NewJob {
       this.#update();
       if (field.closest('.chips, .rule, .search') && !field.closest('.zones')) this.layers.showDraft();
     };
+    const { scheduled } = form.elements;
+    scheduled.addEventListener('change', () => scheduled.checked && this.followNow());
     form.addEventListener('change', (/** @type {any} */ { target }) => edit(target));
     form.addEventListener('input', (/** @type {any} */ { target, inputType, data }) => {
       const isPasted = inputType === 'insertFromPaste' || data?.length > 1;
-      if (inputType && (pathFields.includes(target.name) ? isPasted : target.closest('.rule'))) edit(target);
+      if (inputType && (pathFields.includes(target.name) ? isPasted : target.closest('.rule, .schedule')))
+        edit(target);
       this.#showCloud();
     });
     form.addEventListener('submit', (/** @type {Event} */ event) => {
@@ -157,6 +162,12 @@ class NewJob {
     if (result) this.entered.locate(result);
   }
 
+  /** Lets the dates follow now, as a new schedule needs, and asks for its name. */
+  followNow() {
+    this.dates.followNow(Boolean(this.questions.question.years));
+    this.parts.form.elements.result_name.focus();
+  }
+
   get #isSearch() {
     return this.parts.form.elements.way.value === 'search';
   }
@@ -189,6 +200,7 @@ class NewJob {
     say(startProblem, '');
     this.#showCloud();
     this.place.showZones();
+    this.dates.showRange();
     this.entered.follow(this.#isSearch ? '' : this.parts.paths.value.trim());
     if (this.#isSearch && !this.#isLoaded) return;
     this.#propose();
@@ -210,7 +222,8 @@ class NewJob {
     if (typeof draft !== 'string') {
       const hasPlace = this.place.box || !this.#isSearch;
       const { inputs, question } = draft;
-      address.value = hasPlace ? addressOf({ inputs, question, without: unwanted }) : '#/new';
+      const link = { inputs, question, without: unwanted, schedule: scheduleOf(form) };
+      address.value = hasPlace ? addressOf(link) : '#/new';
     }
     if (location.hash !== address.value) setAddress(page, address.value, 'replace');
     this.keep();
@@ -308,12 +321,18 @@ class NewJob {
     if (!answer) return this.search.status;
     if (!answer.features.length)
       return 'No scene was found. Extend the date range, or allow more cloud cover.';
+    if (scheduleOf(this.parts.form)) {
+      if (!this.#deselected.length) return draft.inputs;
+      return 'A schedule uses every scene that it finds. Select all scenes, or untick Keep this up to date.';
+    }
     if (!found.length) return 'Select at least one scene.';
     return { ...draft.inputs, search: answer.inputs.search, found };
   }
 
   #inputs() {
     if (typeof this.#job === 'string') throw new Error(this.#job);
+    const schedule = scheduleOf(this.parts.form);
+    if (schedule) checkSchedule(schedule);
     return this.#job;
   }
 
@@ -332,9 +351,10 @@ class NewJob {
       const inputs = this.#inputs();
       if (inputs.scenes) localStorage.setItem('arbutus.scenes', JSON.stringify(inputs.scenes.join('\n')));
       this.estimate.hold(true);
-      const job = await submit(inputs, startProblem);
-      // The next job needs a title of its own.
-      form.elements.title.value = '';
+      const job = await submit(inputs, startProblem, scheduleOf(form));
+      // The next job needs a title and a name of its own.
+      form.elements.title.value = form.elements.result_name.value = '';
+      form.elements.scheduled.checked = false;
       this.keep();
       setAddress(page, `#/job/${job}`, 'open');
     } catch (error) {
@@ -371,12 +391,12 @@ function valuesOf(word, form) {
   if (!link || stored.address?.[0] === addressOf(link)) return stored;
   // Anybody can write a link, so the node opens the files and servers in it only after a click.
   const marks = { linked: ['yes'], address: [addressOf(link)], without: [JSON.stringify(link.without)] };
-  return { ...fieldsOf(link.inputs, form, link.question), ...marks };
+  return { ...fieldsOf(link.inputs, form, link.question), ...scheduleValues(link.schedule), ...marks };
 }
 
 /**
  * @param {HTMLElement} main
- * @param {string[]} words of the URL: an area, a draft, `empty`, or `again`, `input` or `table` and a job
+ * @param {string[]} words of the URL: an area, a draft, `empty`, or an action of `requestFrom` and a job
  */
 export async function show(main, [word = '', job]) {
   const [offers, source] = await Promise.all([
@@ -398,7 +418,8 @@ export async function show(main, [word = '', job]) {
     offers.selections.map((/** @type {any} */ { name, hint }) => [name, hint]),
   );
   hints['max:'] = hints['min:'] = 'For each pixel, all indices come from the selected scene.';
-  const page = new NewJob(parts, hints, values);
+  const page = new NewJob(parts, hints, { ...values, ...scheduleValues(source?.schedule) });
+  if (word === 'keep') page.followNow();
   const extent = boxIn(String(source?.bbox));
   page.begin(word.startsWith('?') ? null : boxIn(word), extent && boundsOf(extent));
   page.layers.load(word === 'table' ? job : undefined);

@@ -1,6 +1,7 @@
 // @ts-check
 // How a result was made, and from whose scenes.
 import { ask } from './api.js';
+import { findName } from './names.js';
 import { resultActions } from './result-actions.js';
 import { fill, h } from './dom.js';
 import { itemOf } from './downloads.js';
@@ -41,12 +42,13 @@ export const functionNote =
 /**
  * The formulas and rules of a job, and the way back to the form. The element fills itself.
  * @param {string} job
+ * @param {string} [reference] the name by which the job was opened
  * @returns {HTMLElement}
  */
-export function recipe(job) {
+export function recipe(job, reference = job) {
   const element = h('div', { class: 'recipe small' });
-  Promise.all([ask(`/jobs/${job}/request`), ask('/indices')]).then(
-    ([{ inputs }, choices]) => {
+  Promise.all([ask(`/jobs/${job}/request`), ask('/indices'), findName(job)]).then(
+    ([{ inputs }, choices, report]) => {
       const lines = [...inputs.indices, ...formulaLines(inputs.lets), ...formulaLines(inputs.expressions)];
       if (inputs.function) {
         const given = Object.entries(inputs.function_args ?? {}).map(([name, value]) => `${name}=${value}`);
@@ -62,7 +64,7 @@ export function recipe(job) {
         inputs.function
           ? h('p', { class: 'soft' }, `To see what the function printed, run arbutus log ${job.slice(0, 8)}. ${functionNote}`)
           : null,
-        resultActions(job, inputs),
+        resultActions(reference, inputs, report),
       );
     },
     (error) => fill(element, `The request could not be loaded: ${error.message}`),

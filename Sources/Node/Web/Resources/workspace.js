@@ -7,7 +7,7 @@ const resultsKey = `arbutus.layers ${new URL('.', location.href).pathname}`;
 export const workspace = {
   /** The centre and the zoom of the map. */
   view: null,
-  /** The ids of the jobs whose results are layers. They survive a reload of the tab. */
+  /** The ids or names of the jobs whose results are layers. They survive a reload of the tab. */
   get results() {
     return JSON.parse(sessionStorage.getItem(resultsKey) ?? '[]');
   },
