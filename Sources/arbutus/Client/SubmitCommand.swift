@@ -59,9 +59,8 @@ struct SubmitCommand: RequestCommand {
         let endedJob = try cluster.run(stopping: printer.finish) { [name, every] client -> JobReport? in
             let replicaCount = try await client.submit(body, id: id, name: name, every: every)
             try Terminal.print(id)
-            if let name, let seconds = every.flatMap(IntervalText.seconds) {
-                Terminal.say(
-                    "arbutus: \(name) is checked for changes every \(Quantity.duration(Double(seconds)))")
+            if let name, let every {
+                Terminal.say("arbutus: \(name) is checked for changes every \(every)")
             }
             if replicaCount < 2 {
                 Terminal.say(
