@@ -6,6 +6,7 @@ import urllib.request
 
 import numpy as np
 import pytest
+import xarray as xr
 from administration import attempt, succeed, token_options
 from cluster import until
 from harness import WORK
@@ -61,6 +62,21 @@ def test_an_update_renders_only_the_month_of_a_new_scene(nodes, tmp_path):
     assert len(rasters := list((tmp_path / "new").glob("*.tif"))) == 12
     for path in rasters:
         assert path.read_bytes() == (tmp_path / "updated" / path.name).read_bytes()
+
+
+def test_a_schedule_notices_overwritten_chunks_of_a_zarr_store(nodes):
+    store = WORK / "rain.zarr"
+    axes = {
+        "time": np.array(["2024-01-01", "2024-01-02"], "datetime64[ns]"),
+        "lat": ("lat", 47 - np.arange(8) / 10, {"units": "degrees_north"}),
+        "lon": ("lon", 15 + np.arange(8) / 10, {"units": "degrees_east"}),
+    }
+    cube = xr.Dataset({"rain": (list(axes), np.ones((2, 8, 8), "float32"))}, axes)
+    cube.to_zarr(store, zarr_format=2)
+    first = schedule(nodes, "chunks", store, "--index", "rain", "--select", "sum")
+    assert update(nodes, "chunks") == first
+    (cube * 5).drop_vars(axes).to_zarr(store, region={"time": slice(0, 2)})
+    assert read(f"{nodes.address(0)}/artifacts/{update(nodes, 'chunks')}/rain.tif").max() == 10
 
 
 def test_a_schedule_follows_a_named_input_and_a_replaced_layer(nodes):

@@ -33,7 +33,7 @@ extension SceneLocator {
             lines.append(Timestamp.day((request.datetime ?? request.search?.datetime)?.start ?? 0))
         }
         do {
-            lines += try withPlanner(of: request) { try $0.inventory(work: $1) }
+            lines += try withPlanner(of: request, Self.inventory)
         } catch is TooManyScenes { return 0 }
         return Digest(of: Array(lines.joined(separator: "\n").utf8)).words.0
     }
@@ -41,6 +41,18 @@ extension SceneLocator {
     /// Opens the scenes of a request, and returns how many a job could use.
     package func usableSceneCount(of request: MosaicRequest) throws -> Int {
         try withPlanner(of: request) { try $0.draft(work: $1, checkRadiometry: false).plan.scenes.count }
+    }
+
+    /// Zarr stores and VRTs keep their pixels in other files, whose versions only planning finds.
+    private static func inventory(of planner: JobPlanner, work: PlanningWork) throws -> [String] {
+        let lines = try planner.inventory(work: work)
+        guard
+            lines.lazy.map({ $0.lowercased() }).contains(where: { $0.contains("zarr") || $0.contains(".vrt") }
+            )
+        else { return lines }
+        let plan = try planner.draft(work: work, checkRadiometry: false).plan
+        let files = (plan.scenes.flatMap(\.allBands) + plan.auxiliaryBands).flatMap(\.files)
+        return lines + Set(files.map { "\($0.address) \($0.version ?? "")" }).sorted()
     }
 
     private func withPlanner<Value>(
