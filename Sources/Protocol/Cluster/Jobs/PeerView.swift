@@ -136,11 +136,15 @@ public struct PeerView: Equatable, Sendable {
 
     var isLarge: Bool { peers.count > Self.maxSmallCluster }
 
+    /// In a large cluster, a heartbeat without news waits this much longer for each further node.
+    static let slackPerNode = Span.milliseconds(100)
+    static let maxSlack = Span.seconds(4)
+
     /// How much later than usual a worker sends a heartbeat that would repeat the last one, and so how much
     /// longer claims last. It grows slowly, so nodes that count a few members more or less still agree well
     /// enough.
     var heartbeatSlack: Span {
-        min(Worker.maxSlack, Worker.slackPerNode * max(0, peers.count - Self.maxSmallCluster))
+        min(Self.maxSlack, Self.slackPerNode * max(0, peers.count - Self.maxSmallCluster))
     }
 
     /// This node's own entry.

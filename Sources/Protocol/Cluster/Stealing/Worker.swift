@@ -2,9 +2,6 @@
 /// claims to each coordinator in heartbeats (Stealing.md, Claims).
 public struct Worker: Sendable {
     static let heartbeatEvery = Span.seconds(1)
-    /// In a large cluster, a heartbeat without news waits this much longer for each further node.
-    static let slackPerNode = Span.milliseconds(100)
-    static let maxSlack = Span.seconds(4)
     /// A job that has had no slot for this long reports the reason.
     static let starvedAfter = Span.seconds(3)
     /// Each waiting task keeps a thread, so one user may have only this many for each slot.
