@@ -59,7 +59,8 @@ def test_an_update_renders_only_the_month_of_a_new_scene(nodes, tmp_path):
 
     nodes.call("fetch", "monthly", "--out", tmp_path / "updated")
     call("run", *request, "--out", tmp_path / "new")
-    assert len(rasters := list((tmp_path / "new").glob("*.tif"))) == 12
+    rasters = list((tmp_path / "new").glob("*.tif"))
+    assert len(rasters) == 12
     for path in rasters:
         assert path.read_bytes() == (tmp_path / "updated" / path.name).read_bytes()
 
