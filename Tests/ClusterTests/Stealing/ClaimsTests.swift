@@ -183,6 +183,26 @@ func beat(
         #expect(copy == (code == .waitingForRead ? TaskID(0) : nil))
     }
 
+    @Test(arguments: [(3, 0...4), (32, 20...22)])
+    func aSheetInALargeClusterIsCopiedLate(nodes: Int, seconds: ClosedRange<Int>) throws {
+        let term = Term(counter: 1, node: node(1), start: 1)
+        var header = JobHeader(id: job(2), title: "", request: digest(1), term: term)
+        header.origin = ChildOrigin(parent: job(1), number: 1, key: .sheet(digest(2)), run: .first)
+        header.termState.fingerprint = engine
+        let record = ReplicatedRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
+        var scheduler = Scheduler(of: testPlan(1), Speeds(), fault: nil)
+        scheduler.begin(done: TaskSet(), fault: nil)
+        let first = (0...30).first { second in
+            let (number, now) = (UInt64(second + 1), at(Double(second)))
+            _ = scheduler.handleHeartbeat(
+                beat(number, set(0..<1), running: [0]), from: node(1), slots: 1, now: now)
+            let ask = AskForWork(request: number, start: 1, idleSlots: 1)
+            _ = scheduler.asked(ask, by: node(2), record, view(nodes), now: now)
+            return scheduler.claims.claimants(of: TaskID(0)).count == 2
+        }
+        #expect(seconds.contains(try #require(first)))
+    }
+
     @Test func aStuckTaskGetsACopyElsewhereAndTheFirstKeepsRunning() {
         var claims = Claims(open: plan.all, count: 10)
         let (copies, model) = (TaskCopies(), CostModel(secondsPerCost: 0.5))

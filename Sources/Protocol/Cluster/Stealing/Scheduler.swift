@@ -315,9 +315,12 @@ struct Scheduler: Sendable {
         if !suitable.isEmpty { return .free(suitable) }
         let fairShare = fairShare(for: thief, ask, allowed: allowed, record, view, now: now)
         if !fairShare.isEmpty { return .free(fairShare) }
+        let isOneOfManySheets = view.isLarge && record.header.origin?.kind == .sheet
         // A busy node that asks only for fairness between users has no slot for a copy.
         if ask.idleSlots > 0,
-            let task = taskCopies.rescue(for: thief, claims, plan, speeds.model, allowed: allowed, now: now)
+            let task = taskCopies.rescue(
+                for: thief, claims, plan, speeds.model, allowed: allowed,
+                after: isOneOfManySheets ? TaskCopies.sheetStuckAtLeast : TaskCopies.stuckAtLeast, now: now)
         {
             return .rescue(task)
         }
@@ -333,7 +336,9 @@ struct Scheduler: Sendable {
         // A copy that fetches its inputs over a saturated link would delay the original tasks.
         let holders = plan.inputProviders.compactMap { claims.nodes[$0] }
         let cost = WorkCost(of: claims.open, on: thief, in: plan, readsAll: ask.holdsInputs)
-        if ask.idleSlots > 0,
+        // Until one of its tasks has ended, every sheet would spend its free copy on a guess.
+        let mayRace = !isOneOfManySheets || taskCopies.jobSeconds > 0
+        if ask.idleSlots > 0, mayRace,
             cost.received == 0 || !cost.burdensProviders && !holders.contains(where: \.isSaturated),
             let task = taskCopies.speculation(
                 for: thief, secondsPerCost: ask.secondsPerCost, claims, plan, speeds.model, allowed: allowed,

@@ -7,6 +7,8 @@ public struct TaskCopies: Equatable, Sendable {
     /// The fraction of a job's CPU time that speculation may take.
     public static let budgetFraction = 0.05
     static let stuckAtLeast = Span.seconds(3)
+    /// The longer limit for a sheet in a large cluster, where a copy delays the thief's own next sheet.
+    static let sheetStuckAtLeast = Span.seconds(20)
     static let stuckFactor = 3.0
     /// A copy must beat the original's remaining time by this factor.
     static let gainFactor = 1.5
@@ -160,7 +162,7 @@ public struct TaskCopies: Equatable, Sendable {
     /// Returns the first task that is stuck on all its claimants and that `thief` may run.
     func rescue(
         for thief: NodeID, _ claims: Claims, _ plan: JobPlan, _ model: CostModel, allowed: TaskSet,
-        now: Instant
+        after minimum: Span = stuckAtLeast, now: Instant
     ) -> TaskID? {
         var stuck: [TaskID: Int] = [:]
         // The order of the nodes does not affect the counts.
@@ -170,7 +172,7 @@ public struct TaskCopies: Equatable, Sendable {
             let rate = node.secondsPerCost > 0 ? node.secondsPerCost : model.secondsPerCost
             for (task, work) in node.running {
                 let predicted = Span.seconds(min(plan.cost(task) * rate, 1e6))
-                let limit = max(Self.stuckAtLeast + node.slack, predicted * Self.stuckFactor)
+                let limit = max(minimum + node.slack, predicted * Self.stuckFactor)
                 guard now - work.changed >= limit else { continue }
                 // The task may be waiting for a link that all nodes share, which a copy would load further.
                 let sharesLink = [id, thief].allSatisfy {
