@@ -160,12 +160,16 @@ export class Rules {
   /** What the node needs to know besides to judge a rule for overlapping scenes. */
   #company(rule) {
     const own = this.value('expressions')?.find(({ name }) => rule.endsWith(`:${name}`));
-    return own && { expressions: [own], ...this.#scope() };
+    return own && { expressions: [own], ...this.#scope(own) };
   }
 
-  /** The variables, layers and models that formulas may name. The check needs no model files. */
-  #scope() {
-    const names = Object.keys(modelsOf(this.form) ?? {});
+  /**
+   * The variables, layers and models that some formulas may name. The check needs no model files, and refuses a
+   * model that no formula calls.
+   */
+  #scope(formulas) {
+    const calls = JSON.stringify([formulas, this.value('lets')]).toLowerCase().match(/\w+(?=\s*\()/g);
+    const names = Object.keys(modelsOf(this.form) ?? {}).filter((name) => calls?.includes(name.toLowerCase()));
     const models = names.length ? Object.fromEntries(names.map((name) => [name, `/${name}.onnx`])) : undefined;
     const { layers } = JSON.parse(this.form.elements.further.value.trim() || '{}');
     return { lets: this.value('lets'), models, layers };
@@ -212,7 +216,7 @@ export class Rules {
       if (name === 'fill') Object.assign(inputs, { step: this.value('step'), each: this.value('each') });
       if (name === 'where') inputs.expressions = this.value('expressions');
       const isFormula = formulaRules.includes(name);
-      if (isFormula) Object.assign(inputs, this.#scope());
+      if (isFormula) Object.assign(inputs, this.#scope(inputs));
       // Typed scenes may have bands of any name.
       if (isFormula && this.form.dataset.way === 'paths') inputs.scenes = ['-'];
       if (name === 'select') Object.assign(inputs, this.#company(inputs.select));
