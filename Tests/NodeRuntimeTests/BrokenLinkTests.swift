@@ -48,7 +48,7 @@ import Wire
         let items = LocalItems(
             journal: try Journal(path: nodeFolder + "/journal.sqlite", clock: .system),
             store: try BlobStore(folder: nodeFolder + "/store", limit: 1 << 30), outputs: outputs,
-            roots: SceneRoots([]), answer: { _ in nil })
+            roots: SceneRoots([nodeFolder]), answer: { _ in nil })
         return try await BulkEndpoint(key: nodeFolder + "/node.key", items, limits: limits, clock: clock)
     }
 
@@ -109,6 +109,26 @@ import Wire
         reader.knows(provider.id, at: relay.port)
         #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
         #expect(relay.forwardedBytes < Self.size + Self.slack)
+        await BulkEndpoint.shutDown([provider, reader])
+    }
+
+    @Test(.timeLimit(.minutes(3))) func aRequestForAHungFileIsAnsweredWhenTheDiskRecovers() async throws {
+        let (provider, reader) = (try await endpoint("owner"), try await endpoint("reader"))
+        reader.knows(provider.id, at: provider.port)
+        let path = folder + "/owner/scene.tif"
+        try Data([1, 2, 3]).write(to: URL(filePath: path))
+        let disk = DispatchSemaphore(value: 0)
+        Thread.detachNewThread { Waits.reading(path) { disk.wait() } }
+        try await eventually("the read counts as hung") { HungReads.now.blocker(of: [path]) != nil }
+        let (client, id, reply) = (reader.client, provider.id, BlockingFuture<BulkReply>())
+        Thread.detachNewThread {
+            reply.resolve(Result { try client.reply(.sceneStatus(path: path), from: id) })
+        }
+        #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
+        #expect(try reply.wait(atMost: .zero) == nil)
+        disk.signal()
+        let size = if case .status(let status) = try reply.wait() { status.size } else { 0 }
+        #expect(size == 3)
         await BulkEndpoint.shutDown([provider, reader])
     }
 
@@ -188,7 +208,7 @@ private final class BulkEndpoint: @unchecked Sendable {
                 return BulkServer(
                     link, items: items, instructions: { _, _ in [] }, tally: NodeCounters(),
                     threads: threads,
-                    uplink: uplink, logger: logger)
+                    uplink: uplink, clock: clock, logger: logger)
             }, report: { dialer.heard($0) })
         (id, self.client, self.dialer) = (identity.id, client, dialer)
         dialer.state.withLock { ($0.transport, $0.client) = (transport, client) }

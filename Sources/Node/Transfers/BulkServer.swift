@@ -3,7 +3,7 @@ import Files
 import Foundation
 package import Logging
 import Platform
-import Threads
+package import Threads
 package import Transport
 import Wire
 
@@ -22,6 +22,7 @@ package final class BulkServer: BulkReceiver, Sendable {
     private let tally: NodeCounters
     private let threads: TransferQueue
     private let uplink: UplinkWatch
+    private let clock: NodeClock
     private let logger: Logger
     private let ended = StopSignal()
 
@@ -31,7 +32,8 @@ package final class BulkServer: BulkReceiver, Sendable {
 
     package init(
         _ link: BulkLink, items: LocalItems, instructions: @escaping PeerInstructions, tally: NodeCounters,
-        threads: TransferQueue, uplink: UplinkWatch, logger: Logger, testPort: PortTester? = nil
+        threads: TransferQueue, uplink: UplinkWatch, clock: NodeClock, logger: Logger,
+        testPort: PortTester? = nil
     ) {
         self.link = link
         self.items = items
@@ -40,6 +42,7 @@ package final class BulkServer: BulkReceiver, Sendable {
         self.tally = tally
         self.threads = threads
         self.uplink = uplink
+        self.clock = clock
         self.logger = logger
     }
 
@@ -48,7 +51,7 @@ package final class BulkServer: BulkReceiver, Sendable {
         guard kind == .control else { return link.close() }
         do {
             let request = try WireBulk.request([UInt8](payload))
-            threads.add { Self.reading(for: request) { self.answer(request, stream) } }
+            threads.add { self.reading(for: request) { self.answer(request, stream) } }
         } catch {
             logger.warning("cannot read a bulk request of node \(link.peer.id): \(error)")
             link.close()
@@ -62,12 +65,15 @@ package final class BulkServer: BulkReceiver, Sendable {
         uplink.ended(link)
     }
 
-    /// Runs one step of a response. A request for a scene on a hung disk is left unanswered, so that it does
-    /// not block another thread.
-    private static func reading(for request: BulkRequest, _ step: () -> Void) {
+    /// Runs one step of a response. A step for a scene on a hung disk is postponed, so that it does not block
+    /// another thread. It must not be dropped, because the peer waits for as long as the link has traffic.
+    private func reading(for request: BulkRequest, _ step: @escaping @Sendable () -> Void) {
         switch request {
         case .sceneStatus(let path), .sceneFolder(let path), .sceneRange(let path, _, _, _):
-            if HungReads.now.blocker(of: [path]) == nil { Waits.reading(path, step) }
+            guard HungReads.now.blocker(of: [path]) != nil else { return Waits.reading(path, step) }
+            clock.after(.seconds(0.5)) { [self] in
+                if !ended.isSet { threads.add { self.reading(for: request, step) } }
+            }
         default: step()
         }
     }
@@ -117,7 +123,7 @@ package final class BulkServer: BulkReceiver, Sendable {
             item.start > 0
             ? .restFollows(length: item.length, from: item.start) : .follows(length: item.length)
         sendReply(reply, stream) { [self] in
-            Self.reading(for: request) { sendNext(of: item, request, stream) }
+            reading(for: request) { self.sendNext(of: item, request, stream) }
         }
     }
 
@@ -133,7 +139,7 @@ package final class BulkServer: BulkReceiver, Sendable {
         if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
         send(.data, stream, piece) { [self] in
             Self.frames.recycle(piece)
-            Self.reading(for: request) { sendNext(of: item, request, stream) }
+            reading(for: request) { self.sendNext(of: item, request, stream) }
         }
     }
 

@@ -125,7 +125,7 @@ final class NodeNetwork: Sendable {
         guard let services = services() else { return nil }
         return BulkServer(
             link, items: services.items, instructions: services.instructions, tally: tally,
-            threads: servingThreads, uplink: uplink, logger: logger
+            threads: servingThreads, uplink: uplink, clock: clock, logger: logger
         ) { [links, source = link.seenAt] asked, reply in
             let address = asked.text.hasPrefix(":") ? source.with(port: asked.port ?? 0) : asked
             links.testPort(at: address) { reply(PortTestOutcome($0, at: address).encoded) }
