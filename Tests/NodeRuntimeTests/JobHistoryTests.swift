@@ -105,9 +105,9 @@ import Testing
     }
 
     /// Both nodes have the same name, and only one of them goes down.
-    @Test func theTimelineHasTheOutagesOfEachNode() throws {
+    @Test(arguments: [true, false]) func theTimelineHasTheOutagesOfEachNode(isWorkRecorded: Bool) throws {
         var writer = writer()
-        record([.joined(a, slots: 1), .joined(b, slots: 1)], in: &writer, at: 102)
+        record((isWorkRecorded ? [a, b] : [a]).map { .joined($0, slots: 1) }, in: &writer, at: 102)
         for (state, time) in [("dead", 104.0), ("alive", 107.0), ("dead", 115.0)] {
             writer.record(MemberUpdate(node: "\(b)", state: state, epoch: 1), at: time)
         }

@@ -85,6 +85,11 @@ public struct JobTimeline: Codable, Equatable, Sendable {
             }
         }
         let memberSteps = steps.filter { $0.kind == .member }
+        // A coordinator that dies early takes the record of its work with it.
+        let participants = Set(all.keys)
+        for node in memberSteps.filter({ $0.text == "dead" }).compactMap(\.node) where all[node] == nil {
+            all[node] = (1, [])
+        }
         rows = all.map { node, part in
             let missing = Self.absences(memberSteps.filter { $0.node == node }, names, since: begin)
             let busy = part.work.filter { !["transfer", "reused"].contains($0.kind) }
@@ -95,7 +100,8 @@ public struct JobTimeline: Codable, Equatable, Sendable {
                 outages: missing.compactMap { Self.outage($0, within: duration) })
         }.sorted { ($0.name, $0.node) < ($1.name, $1.node) }
         let delays = DelayAnalysis(
-            seconds: duration, phases: phases, rows: rows, missing: Self.absences(steps, names, since: begin))
+            seconds: duration, phases: phases, rows: rows.filter { participants.contains($0.node) },
+            missing: Self.absences(steps, names, since: begin))
         reason = isLive ? nil : delays.sentence
     }
 
