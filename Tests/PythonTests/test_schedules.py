@@ -10,7 +10,7 @@ import xarray as xr
 from administration import attempt, succeed, token_options
 from cluster import until
 from harness import WORK
-from rain_jobs import RAIN, Nodes, call, read, write_raster
+from rain_jobs import RAIN, Nodes, assert_same_files, call, read, write_raster
 
 SUM = [*RAIN, "--select", "sum"]
 
@@ -63,6 +63,22 @@ def test_an_update_renders_only_the_month_of_a_new_scene(nodes, tmp_path):
     assert len(rasters) == 12
     for path in rasters:
         assert path.read_bytes() == (tmp_path / "updated" / path.name).read_bytes()
+
+
+def test_a_new_colour_range_renders_no_other_month(nodes, tmp_path):
+    values = np.random.default_rng(1).random((530, 1100), "float32")
+    values[:512, :600] = np.nan
+    for month in 1, 2, 3:
+        write_raster(WORK / f"wetter/rain_2024-0{month}-10.tif", values * month)
+    request = [WORK / "wetter", "--index", "rain", "--select", "sum", "--each", "month"]
+    nodes.call("fetch", schedule(nodes, "wetter", *request), "--out", tmp_path / "first")
+    write_raster(WORK / "wetter/rain_2024-03-20.tif", values * 20)
+    summary = json.loads(nodes.read(f"/jobs/{update(nodes, 'wetter')}/summary"))
+    assert 3 * summary["tasksReused"] == 2 * summary["tasks"]
+    nodes.call("fetch", "wetter", "--out", tmp_path / "updated")
+    call("run", *request, "--out", tmp_path / "new")
+    assert_same_files(tmp_path / "new", tmp_path / "updated")
+    assert len({path.read_bytes() for path in tmp_path.glob("*/rain_2024-01.png")}) == 2
 
 
 def test_a_schedule_notices_overwritten_chunks_of_a_zarr_store(nodes):

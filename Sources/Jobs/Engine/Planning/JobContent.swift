@@ -40,6 +40,8 @@ public struct JobContent: Codable, Sendable {
         public let node: String
         /// The hash of the result, in hexadecimal.
         public let digest: String
+        /// The key under which it is cached, if it was made with other colour ranges than the task's.
+        public var earlierKey: String?
 
         public init(node: String, digest: String) {
             self.node = node

@@ -24,7 +24,9 @@ extension MosaicRequest {
                     + "with a name, and read job:NAME")
         }
         // An invalid output has already been refused.
-        if each != nil, !makesTables, function == nil, let output = try? OutputLayer.unranged(self).first {
+        if each != nil, !makesTables, function == nil,
+            let output = try? OutputLayer.unranged(self).first(where: \.isTrueColour)
+        {
             warnings.append(
                 "the colour range of \(output.name) follows the scenes, and all periods are computed again "
                     + "when it changes; set `range` to avoid that")

@@ -1,13 +1,16 @@
 import Cluster
 
 extension Node {
-    /// Returns whether a job makes all or part of a new version of a name that already has a result.
-    func isUpdate(_ job: JobID) -> Bool {
+    /// Returns the version of a name that a job, or the job of which it is a part, is to replace.
+    func version(before job: JobID) -> JobHeader? {
         var root = job
         while let parent = jobs?.jobTable[root]?.origin?.parent { root = parent }
-        return names.names.compactMap { names[$0] }.contains { record in
-            record.versions.count > 1 && record.versions.contains { $0.job == root }
+        let records = names.names.compactMap { names[$0] }
+        guard let record = records.first(where: { $0.versions.contains { $0.job == root } }) else {
+            return nil
         }
+        let candidates = [record.current].compactMap(\.self) + record.versions
+        return candidates.filter { $0.job != root }.compactMap { jobs?.jobTable[$0.job] }.first
     }
 
     /// Returns the plans whose task results the next updates of schedules will reuse.

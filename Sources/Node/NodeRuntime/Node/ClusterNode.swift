@@ -148,7 +148,9 @@ public final class ClusterNode: Sendable {
         calls.stage = { origin, request in
             node.target?.loop.readStateBlocking { $0.jobs?.stage(origin, request: request) } ?? nil
         }
-        calls.isUpdate = { job in node.target?.loop.readStateBlocking { $0.isUpdate(job) } ?? true }
+        calls.earlierVersion = { job in
+            node.target?.loop.readStateBlocking(within: .seconds(10)) { $0.version(before: job) } ?? nil
+        }
         calls.scheduledPlans = { job in
             node.target?.loop.readStateBlocking { $0.scheduledPlans(like: job) } ?? []
         }

@@ -80,8 +80,8 @@ package struct ClusterCalls: Sendable {
     /// Looks up a stage with its request. It may block, and returns nil on a timeout.
     package var stage: @Sendable (ChildOrigin, Digest) -> StageState? = { _, _ in nil }
 
-    /// Returns whether a job follows an earlier version of a name. It may block.
-    package var isUpdate: @Sendable (JobID) -> Bool = { _ in false }
+    /// Returns the version of a name that a job is to replace, if any. It may block.
+    package var earlierVersion: @Sendable (JobID) -> JobHeader? = { _ in nil }
 
     /// Returns the plans of schedules that may share task results with a deleted job. It may block.
     package var scheduledPlans: @Sendable (JobID) -> [(plan: Digest, job: JobID)] = { _ in [] }

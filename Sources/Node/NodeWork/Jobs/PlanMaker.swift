@@ -152,13 +152,35 @@ package final class PlanMaker: Sendable {
         if resources.delegate == nil, content.cut == nil {
             content = try sheets.cutIfNeeded(content) { formerContent(of: job)?.request }
         }
-        if resources.delegate == nil, cluster.isUpdate(job) {
-            let keys = content.job.keys.map(\.description)
-            content.cachedResults = PeerPlanning(resources.scenes).cachedResults(
-                of: keys, local: service.cachedDigests(of: keys))
+        if resources.delegate == nil, let earlier = cluster.earlierVersion(job) {
+            content.cachedResults = cachedResults(of: content.job, after: earlier)
         }
         if !planning.isIsolated { TaskHold.wait(in: "planning") }
         return try contents.keep(content, of: job, compacts: true)
+    }
+
+    /// Finds the task results that an update can take from an earlier version.
+    private func cachedResults(of update: RenderPlan, after earlier: JobHeader) -> [Int: JobContent
+        .CachedResult]
+    {
+        let keys = update.keys.map(\.description)
+        let otherKeys = outputs(of: earlier).flatMap(update.keys(withRangesOf:))?.map(\.description) ?? []
+        let found = PeerPlanning(resources.scenes).cachedResults(
+            of: keys + otherKeys, local: service.cachedDigests(of: keys + otherKeys))
+        var results = found.filter { $0.key < keys.count }
+        for (task, key) in otherKeys.enumerated() where results[task] == nil {
+            results[task] = found[keys.count + task]
+            results[task]?.earlierKey = key
+        }
+        return results
+    }
+
+    /// Returns nil if no live node has the job's plan.
+    private func outputs(of job: JobHeader) -> [OutputLayer]? {
+        let nodes = JobView(job).planProviders.filter(resources.scenes.members().contains)
+        return job.termState.plan.flatMap {
+            try? contents.plan($0, of: job.id, from: nodes).content.plan.layers
+        }
     }
 
     private func request(of job: JobID) throws -> MosaicRequest {

@@ -33,23 +33,40 @@ final class ResultDownloads: Sendable {
         transfers.add { self.pull(result, job, plan, nodes) }
     }
 
-    /// Copies a result that another node has cached, and then calls `next` whether or not that has worked.
+    /// Takes over a cached result, and then calls `next` whether or not that has worked.
     func reuse(
         _ cached: JobContent.CachedResult, for task: TaskID, _ job: JobID, _ plan: Digest,
         then next: @escaping @Sendable () -> Void
     ) {
         transfers.add { [self] in
             defer { next() }
-            guard let key = contents.key(of: task, plan, job),
-                resources.store.find(key, verify: false) == nil,
-                let node = NodeID(cached.node), node != resources.localID,
-                resources.scenes.members().contains(node),
-                let digest = ContentHash(hexadecimal: cached.digest)
-            else { return }
-            if (try? copy(key, digest, from: [node]))?.isStored == true {
+            let store = resources.store
+            guard let key = contents.key(of: task, plan, job), store.find(key, verify: false) == nil else {
+                return
+            }
+            guard let earlier = cached.earlierKey.flatMap({ ContentHash(hexadecimal: $0) }) else {
+                if download(cached, as: key) { pins.adopt(key, plan: plan, of: job) }
+                return
+            }
+            let isCopy = store.find(earlier, verify: false) == nil && download(cached, as: earlier)
+            if let entry = store.find(earlier),
+                (try? contents.plan(plan, of: job).renderPlan.recolour(entry, asTask: task.index, in: store))
+                    != nil
+            {
                 pins.adopt(key, plan: plan, of: job)
             }
+            guard isCopy else { return }
+            store.unpin(earlier)
+            store.removeUnused([earlier])
         }
+    }
+
+    /// Returns whether the result has been copied from another node, and pinned.
+    private func download(_ cached: JobContent.CachedResult, as key: ContentHash) -> Bool {
+        guard let node = NodeID(cached.node), node != resources.localID,
+            resources.scenes.members().contains(node), let digest = ContentHash(hexadecimal: cached.digest)
+        else { return false }
+        return (try? copy(key, digest, from: [node]))?.isStored == true
     }
 
     func shutDown() { transfers.shutDown() }

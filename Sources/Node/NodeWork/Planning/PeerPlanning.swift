@@ -81,21 +81,12 @@ package struct PeerPlanning: PlanningPeers {
     /// Returns, for each file, the nodes that would read it from their own disks.
     func readers(of files: [SourceFile]) -> [Set<UInt64>] {
         let own = files.map(scenes.readsLocally)
-        let answers = Monitor(["\(scenes.localID)": own])
-        let threads = TransferQueue(atOnce: min(nodes.count, 32))
-        defer { threads.close() }
-        for node in nodes {
-            threads.add {
-                let found = ask(.reads(files), node).found ?? []
-                answers.change { $0[node] = found }
-            }
-        }
         // Far nodes get ranges of tasks only if they have files that the near ones lack.
-        let awaited = own.contains(false) ? nodes : nodes.filter { !isFar($0) }
-        _ = scenes.clock.wait(on: answers, atMost: Self.surveyTime) { answers in
-            awaited.allSatisfy { answers[$0] != nil } ? true : nil
+        let awaits = { (node: String) in own.contains(false) || !isFar(node) }
+        let answers = askAll(within: Self.surveyTime, awaits: awaits) {
+            ask(.reads(files), $0).found ?? []
         }
-        let found = answers.withLock { $0 }.filter { $1.count == files.count }
+        let found = answers.merging(["\(scenes.localID)": own]) { $1 }.filter { $1.count == files.count }
         return files.indices.map { file in Set(found.compactMap { $1[file] ? NodeID($0)?.short : nil }) }
     }
 
@@ -103,26 +94,43 @@ package struct PeerPlanning: PlanningPeers {
     ///
     /// - Parameter local: the hashes of the results in this node's cache, by task.
     func cachedResults(of keys: [String], local: [Int: String]) -> [Int: JobContent.CachedResult] {
-        let own = local.mapValues { JobContent.CachedResult(node: "\(scenes.localID)", digest: $0) }
-        let survey = Monitor((results: own, pending: nodes.count))
+        let answers = askAll(within: Self.cacheSurveyTime) { node in
+            var found: [Int: String] = [:]
+            for first in stride(from: 0, to: keys.count, by: Self.keysPerQuestion) {
+                let part = Array(keys[first...].prefix(Self.keysPerQuestion))
+                guard let digests = ask(.cached(keys: part), node).digests else { break }
+                for (number, digest) in digests where part.indices.contains(number) {
+                    found[first + number] = digest
+                }
+            }
+            return found
+        }
+        var results = local.mapValues { JobContent.CachedResult(node: "\(scenes.localID)", digest: $0) }
+        for (node, digests) in answers {
+            results.merge(digests.mapValues { JobContent.CachedResult(node: node, digest: $0) }) { $1 }
+        }
+        return results
+    }
+
+    /// Asks all nodes in parallel, and returns what has arrived once the awaited ones have answered.
+    private func askAll<Answer: Sendable>(
+        within timeout: Duration, awaits: (String) -> Bool = { _ in true },
+        _ ask: @escaping @Sendable (String) -> Answer
+    ) -> [String: Answer] {
+        let answers = Monitor<[String: Answer]>([:])
         let threads = TransferQueue(atOnce: min(nodes.count, 32))
         defer { threads.close() }
         for node in nodes {
             threads.add {
-                for first in stride(from: 0, to: keys.count, by: Self.keysPerQuestion) {
-                    let part = Array(keys[first...].prefix(Self.keysPerQuestion))
-                    guard let digests = ask(.cached(keys: part), node).digests else { break }
-                    survey.withLock {
-                        for (number, digest) in digests where part.indices.contains(number) {
-                            $0.results[first + number] = JobContent.CachedResult(node: node, digest: digest)
-                        }
-                    }
-                }
-                survey.change { $0.pending -= 1 }
+                let answer = ask(node)
+                answers.change { $0[node] = answer }
             }
         }
-        _ = scenes.clock.wait(on: survey, atMost: Self.cacheSurveyTime) { $0.pending == 0 ? true : nil }
-        return survey.withLock { $0.results }
+        let awaited = nodes.filter(awaits)
+        _ = scenes.clock.wait(on: answers, atMost: timeout) { answers in
+            awaited.allSatisfy { answers[$0] != nil } ? true : nil
+        }
+        return answers.withLock { $0 }
     }
 
     private func ask(_ question: PlanningQuestion, _ node: String) -> PlanningAnswer {
