@@ -128,6 +128,25 @@ def test_the_monthly_series_of_the_manual_computes_only_what_has_changed(catalog
     assert_same_files(tmp_path / "new", tmp_path / "updated")
 
 
+@pytest.mark.filterwarnings("ignore")
+def test_sheets_that_search_compute_only_what_has_changed(catalogue, tmp_path):
+    for month in range(1, 5):
+        add_scene(catalogue, f"2024-{month:02}-10", month / 20)
+    variables = {number: {"ARBUTUS_PLAN_SCENES": "0"} for number in range(2)}
+    with Nodes(tmp_path, 2, WORK, variables) as nodes:
+        lab = ab.Client(nodes.address(0))
+        grid = {"crs": "EPSG:32633", "resolution": 0.5, "sheets": 512}
+        first = lab.submit(**SEARCH, **grid, datetime="2024-01/now", each="month", name="large", every="1d")
+        first.wait(progress=False)
+        catalogue.reads = []
+        assert lab.schedule("large").run().id == first.id and not catalogue.reads
+        add_scene(catalogue, "2024-02-20", 0.9)
+        (update := lab.schedule("large").run()).wait(progress=False)
+        sheets = lab.ask(f"/jobs/{update.id}/sheets")["sheets"]
+        summaries = [lab.ask(f"/jobs/{sheet['jobID']}/summary") for sheet in sheets]
+        assert [(summary["tasks"], summary["tasksReused"]) for summary in summaries] == [(4, 3)] * 4
+
+
 def test_a_job_stays_with_its_version_while_the_schedule_is_controlled(catalogue, lab):
     add_scene(catalogue, days_ago(9), 0.2)
     first = lab.submit(**SEARCH, datetime="P30D/now", name="recent", every="1d")

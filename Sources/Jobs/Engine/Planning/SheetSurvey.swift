@@ -1,4 +1,5 @@
 public import Basics
+import Blobs
 import Plans
 import Projection
 public import Requests
@@ -162,5 +163,43 @@ public struct SheetSurvey: Sendable {
         let column = max(0, min(Double(grid.columns - 1), (best.x - grid.originX) / grid.pixelWidth))
         let row = max(0, min(Double(grid.rows - 1), (grid.originY - best.y) / grid.pixelHeight))
         return (best.scene, PixelWindow(x: Int(column), y: Int(row), width: 1, height: 1))
+    }
+}
+
+extension SheetSurvey {
+    /// A search is meant to return at most this many scenes.
+    private static let scenesPerSearch = 4000
+    private static let daysPerSearch = 0.125...32.0
+
+    /// Returns a hash of all scenes of the job. It searches a few days at a time, so that it needs memory
+    /// only for one number per scene.
+    package func hashOfScenes(find: SceneSearching) throws -> UInt64 {
+        guard var start = request.search?.datetime?.start, let end = request.search?.datetime?.end else {
+            preconditionFailure("a survey has fixed dates")
+        }
+        var part = request
+        part.found = nil
+        part.search?.scope = .part
+        let (timeline, bands) = (try request.timeline(), try request.neededBands())
+        // A scene that covers a period is found by several searches.
+        var hashes: Set<UInt64> = []
+        var days = 1.0
+        repeat {
+            let next = min(end, start + days * 86_400)
+            part.search?.datetime = DateRange(from: start, to: next)
+            let found = try find(part, area, bands).request.found ?? []
+            hashes.formUnion(found.filter { $0.acquired.map(timeline.needs) != false }.map(Self.hash(of:)))
+            if found.count > Self.scenesPerSearch { days = max(days / 2, Self.daysPerSearch.lowerBound) }
+            if found.count < Self.scenesPerSearch / 2 { days = min(days * 2, Self.daysPerSearch.upperBound) }
+            start = next
+        } while start < end
+        return hashes.reduce(0, &+)
+    }
+
+    private static func hash(of scene: FoundScene) -> UInt64 {
+        // The address of a `SourceFile` has no signature.
+        let files = scene.bands.values.map { SourceFile(address: $0.href).address }.sorted()
+        let text = "\(scene.id) \([scene.acquired, scene.cloudCover, scene.generated]) \(files)"
+        return ContentHash(of: Array(text.utf8)).bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 }

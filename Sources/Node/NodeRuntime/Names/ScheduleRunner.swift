@@ -118,7 +118,12 @@ final class ScheduleRunner: Sendable {
             })
         else { return true }
         guard plan.jobWarnings?.contains(where: { $0.code == .scenesUnusable }) == true else { return false }
-        return try resources.scenes.usableSceneCount(of: request) > plan.scenes.count
+        do {
+            return try resources.scenes.usableSceneCount(of: request) > plan.scenes.count
+        } catch is TooManyScenes {
+            // Only the sheets could open that many scenes.
+            return false
+        }
     }
 
     /// Returns the state of a name, and whether its schedule is about to be checked. Blocks.

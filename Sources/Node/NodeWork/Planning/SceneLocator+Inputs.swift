@@ -1,6 +1,7 @@
 import Basics
 package import Cluster
 import Engine
+import NodeScenes
 import NodeState
 import Plans
 import Platform
@@ -11,7 +12,6 @@ import Transfers
 
 extension SceneLocator {
     /// Repeats a request's search, and returns a hash of all that its job would read (`NameVersion.inputs`).
-    /// The hash is 0 if there are too many scenes to list on one node.
     ///
     /// - Parameter template: identifies the request apart from its dates and the jobs that it reads.
     /// - Throws: the errors of planning, and an error if a node that alone has some scenes is offline.
@@ -32,15 +32,17 @@ extension SceneLocator {
         {
             lines.append(Timestamp.day((request.datetime ?? request.search?.datetime)?.start ?? 0))
         }
-        do {
-            lines += try withPlanner(of: request, Self.inventory)
-        } catch is TooManyScenes { return 0 }
+        let (searched, survey) = try resolveOrSurvey(request)
+        lines += try withPlanner(of: searched, Self.inventory)
+        if let survey { lines.append("\(try survey.hashOfScenes(find: services.find))") }
         return Digest(of: Array(lines.joined(separator: "\n").utf8)).words.0
     }
 
     /// Opens the scenes of a request, and returns how many a job could use.
     package func usableSceneCount(of request: MosaicRequest) throws -> Int {
-        try withPlanner(of: request) { try $0.draft(work: $1, checkRadiometry: false).plan.scenes.count }
+        try withPlanner(of: resolveSearch(request).request) {
+            try $0.draft(work: $1, checkRadiometry: false).plan.scenes.count
+        }
     }
 
     /// Zarr stores and VRTs keep their pixels in other files, whose versions only planning finds.
@@ -56,9 +58,8 @@ extension SceneLocator {
     }
 
     private func withPlanner<Value>(
-        of request: MosaicRequest, _ body: (JobPlanner, PlanningWork) throws -> Value
+        of searched: MosaicRequest, _ body: (JobPlanner, PlanningWork) throws -> Value
     ) throws -> Value {
-        let searched = try resolveSearch(request).request
         let planner = try JobPlanner(searched, providers: fileProviders(of: searched), signer: services)
         let never = { @Sendable in false }
         return try MemoryAccount.run(.preparation, isStopped: never) {
