@@ -4,10 +4,12 @@ import csv
 import io
 import json
 import re
+import sys
 import urllib.request
 
 import pytest
 from cluster import until
+from function_jobs import HAS_SANDBOX
 from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, at_rest, estimate, shoot, skip_backdrop
 from playwright.sync_api import expect
 
@@ -185,3 +187,26 @@ def test_the_next_search_requests_a_failed_thumbnail_again(page, form):
     page.unroute("**/search/quicklook")
     page.get_by_role("button", name="Find scenes").click()
     until("both thumbnails are shown", lambda: shows(".found .thumb img"))
+
+
+@pytest.mark.skipif(not HAS_SANDBOX, reason="this system allows no user namespaces")
+def test_a_function_is_previewed_and_started(page, start_nodes, sample, shots):
+    settings = {"SCENE_ROOTS": str(sample(256)), "PYTHON": sys.executable, "MEMORY": "2GB"}
+    [node] = start_nodes(1, {f"ARBUTUS_WORK_{name}": value for name, value in settings.items()})
+    until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
+    page.goto(f"{node.address}/#/new/{OVERLAP}")
+    page.get_by_text("Python function", exact=True).click()
+    code, good = (
+        page.get_by_label("Python code"),
+        "def höher(ds): pass\ndef f(ds):\n    return ds.assign(raised=ds.ndvi + 5)",
+    )
+    code.fill(good.replace("ndvi", "snow"))
+    expect(page.locator(".preview-message")).to_contain_text("(line 3)")
+    code.fill(good)
+    page.get_by_label("Previewed output").select_option("raised")
+    expect(page.locator(".preview-state")).to_have_text("Exact")
+    assert "base64" not in page.url
+    shoot(page, shots, "function")
+    page.get_by_role("button", name="Start", exact=True).click()
+    ndvi, raised = node.get(f"/jobs/{finished_job(page, node)}/summary")["products"]
+    assert raised["mean"] == pytest.approx(ndvi["mean"] + 5)

@@ -62,15 +62,15 @@ package struct Preview: Sendable {
         ).draft(work: work)
         self.view = view
         request = draft.request
-        job =
-            try submitted.function == nil
-            ? draft.plan : Self.applyFunction(of: submitted, to: draft.plan, host)
+        let function =
+            try submitted.function == nil ? nil : Self.applyFunction(of: submitted, to: draft, host, stop)
+        job = function?.plan ?? draft.plan
         frame = try ViewFrame(view, on: job.grid)
         choice = try OutputChoice(view, of: job, in: frame.window)
         approximations = search.approximations
         renderer = PreviewRenderer(
             sources: CachingSourceOpener(draft.sources), cache: cache, blocks: cache.blocks(for: job),
-            python: host.python, stop: stop)
+            function: function?.session, stop: stop)
     }
 
     /// Keeps each further preview from losing a thread to a disk that is known to hang.
@@ -80,19 +80,28 @@ package struct Preview: Sendable {
         if let hung { throw PreviewRefusal.hangs(hung.source) }
     }
 
-    private static func applyFunction(of request: MosaicRequest, to plan: MosaicPlan, _ host: PreviewHost)
-        throws -> MosaicPlan
+    private static func applyFunction(
+        of request: MosaicRequest, to draft: JobPlanner.Draft, _ host: PreviewHost, _ stop: StopSignal
+    )
+        throws -> (plan: MosaicPlan, session: FunctionSession)
     {
-        guard let environment = host.python?.setup.environment else {
+        guard let pool = host.python, let environment = pool.setup.environment else {
             throw RequestError(
                 "this node runs no functions; send the preview to a node with the setting work.python")
         }
         if let obstacle = environment.obstacle(to: request) {
             throw RequestError("the function cannot run on this node: \(obstacle)")
         }
-        return try plan.applying(
-            FunctionFiles.program(of: request, readsPaths: false), of: request,
-            environment: environment.fingerprint)
+        let program = try FunctionFiles.program(of: request, readsPaths: false)
+        let session = FunctionSession(program, in: pool) { _ in }
+        var request = request
+        if request.functionProbe == nil {
+            let sample = try FunctionChunks(draft.plan, of: request, from: draft.sources).sample().bytes
+            do {
+                request.functionProbe = try session.probeOnNode(sample, for: request) { stop.isSet }
+            } catch is CancellationError { throw JobCancelled() }
+        }
+        return (try draft.plan.applying(program, of: request, environment: environment.fingerprint), session)
     }
 
     /// Computes the chosen output in the view, and draws it.

@@ -14,7 +14,7 @@ struct PreviewRenderer: Sendable {
     let sources: any SourceOpener
     let cache: PreviewCache
     let blocks: BlockCache
-    let python: PythonPool?
+    let function: FunctionSession?
     let stop: StopSignal
 
     /// Returns the planes of one output in a window, and the errors of the sources that could not be read.
@@ -85,9 +85,7 @@ struct PreviewRenderer: Sendable {
             [context], readsPeers: plan.scenes.contains { $0.allBands.contains { sources.isOnPeer($0.file) } }
         )
         ahead?.add(context.plan.tasks.indices)
-        let function = plan.functionProgram.flatMap { program in
-            python.map { FunctionSession(program, in: $0) { _ in } }
-        }
+        let function = plan.hasFunction ? function : nil
         let outcome = Mutex<(failures: [RasterError], error: (any Error)?)>(([], nil))
         let isCancelled: @Sendable () -> Bool = { stop.isSet || outcome.withLock { $0.error != nil } }
 

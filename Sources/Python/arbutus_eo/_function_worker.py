@@ -112,6 +112,9 @@ def failure(error: BaseException) -> dict[str, Any]:
     lines = traceback.TracebackException(type(error), error, trace, limit=-40)
     lines.stack[:] = [frame for frame in lines.stack if os.path.dirname(frame.filename) != here]
     summary = f"{type(error).__name__}: {' '.join(str(error).split())[:300]}"
+    if lines.stack and not isinstance(error, ModuleNotFoundError):
+        # A preview shows no traceback.
+        summary += f" (line {lines.stack[0].lineno})"
     if isinstance(error, ModuleNotFoundError):
         summary += f"; install it for {sys.executable}, or copy its code into the function's file"
     text = "".join(lines.format())[-16_000:]

@@ -25,6 +25,8 @@ public struct FunctionProbe: Codable, Hashable, Sendable {
     public let localModules: String
     /// The memory of the function's process after the probe, and what each pixel of a chunk adds to it.
     public let baseBytes, bytesPerPixel: Int
+    /// The warnings of a probe that a node has run. A client shows those of its own probe at once.
+    public var warnings: [String]?
 
     /// - Throws: `RequestError` for a name, a text or a size that no probe reports.
     public func validate() throws {

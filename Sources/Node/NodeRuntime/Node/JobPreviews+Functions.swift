@@ -3,6 +3,7 @@ import Basics
 import Cluster
 import Engine
 import Foundation
+import Functions
 public import NodeState
 import NodeWork
 import Plans
@@ -11,7 +12,7 @@ public import Requests
 import Scenes
 import Threads
 
-/// Serves the clients of jobs with a user's function. Nothing here runs the function.
+/// Serves the clients of jobs with a user's function.
 extension JobPreviews {
     /// Returns a small window of a request's outputs as a chunk, on which a client tries its function.
     ///
@@ -37,6 +38,21 @@ extension JobPreviews {
             ) {
                 try FunctionChunks(plan, of: resolved, from: sources).sample().bytes
             }
+        }
+    }
+
+    /// Tries a request's function in this node's sandbox, and returns its `function_probe`.
+    ///
+    /// - Throws: `FunctionFailure`, and the errors of `sample`.
+    public func probe(_ request: MosaicRequest) async throws -> FunctionProbe {
+        guard let pool = node.resources.functions?.pool else {
+            throw RequestError("this node runs no functions; use a node with the setting work.python")
+        }
+        try request.validate()
+        let program = try FunctionFiles.program(of: request, readsPaths: false)
+        let sample = try await sample(of: request.withoutFunction)
+        return try await node.peerQueries.blocking {
+            try FunctionSession(program, in: pool) { _ in }.probeOnNode(sample, for: request) { false }
         }
     }
 

@@ -9,14 +9,15 @@ const longest = 4000;
 const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /**
- * Replaces embedded models with file names, which the command and Python embed again.
+ * Replaces embedded models and code with file names, which the command and Python embed again.
  * @returns {{ request: object, notes: string[] }}
  */
-function withModelFiles(request) {
+function withModelFiles({ function_code: code, ...request }) {
+  const notes = code ? ['# First save the Python code as methods.py.'] : [];
   const names = Object.keys(request.models ?? {}).filter((name) => isEmbedded(request.models[name]));
-  if (!names.length) return { request, notes: [] };
+  if (!names.length) return { request, notes };
   const files = Object.fromEntries(names.map((name) => [name, `${name}.onnx`]));
-  const notes = Object.values(files).map((file) => `# First download ${file} from the section Trained models.`);
+  for (const file of Object.values(files)) notes.push(`# First download ${file} from the section Trained models.`);
   return { request: { ...request, models: { ...request.models, ...files } }, notes };
 }
 
@@ -69,6 +70,7 @@ function flags(name, value) {
 export function command(request, isChosen, schedule) {
   const start = ['arbutus submit', ...Object.entries(schedule ?? {}).flatMap((pair) => flags(...pair))];
   if (isChosen) {
+    if (request.function) start.push('--allow-function');
     const { request: short, notes } = withModelFiles(request);
     return [...notes, `${start.join(' ')} --request - <<'END'`, JSON.stringify(short), 'END'].join('\n');
   }

@@ -416,6 +416,7 @@ function buildForm(parts, offers) {
       clipFields(parts),
       tableFields(parts),
       parts.models.element,
+      functionFields(),
       ruleFields(offers),
       timeFields(offers),
       rareFields(offers),
@@ -446,5 +447,18 @@ function layOut(parts) {
     h('section', { class: 'place', 'aria-label': 'Area on the map' }, parts.map, tools, parts.preview),
     parts.aside,
     parts.form,
+  );
+}
+
+function functionFields() {
+  const placeholder = 'def peak(ds):\n    return ds.ndvi.max("time")';
+  const code = h('textarea', { name: 'python', rows: 8, wrap: 'off', spellcheck: false, placeholder });
+  const help = 'The last function receives the outputs as an xarray Dataset, and its result replaces them.';
+  return h(
+    'details',
+    { class: 'formulas' },
+    h('summary', {}, 'Python function'),
+    h('div', { class: 'rule' }, h('label', {}, 'Python code', code), h('p', { class: 'small soft' }, help)),
+    ruleField('margin', 'Margin in pixels', 'A spatial filter needs pixels around each chunk.', figure('0')),
   );
 }

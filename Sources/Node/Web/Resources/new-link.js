@@ -13,12 +13,12 @@ const prefix = '?draft=';
 const maxLength = 8000;
 
 /**
- * Returns the fragment of the URL. It omits a request that is too long, or whose URLs may hold credentials.
+ * Returns the fragment of the URL. It omits a request that is too long, or that may hold credentials.
  * @param {Link} link
  */
 export function addressOf(link) {
   const text = JSON.stringify(link);
-  const isOmitted = text.length > maxLength || /(:\/\/|\/vsi)[^"]*[?@]/.test(text);
+  const isOmitted = link.inputs.function || text.length > maxLength || /(:\/\/|\/vsi)[^"]*[?@]/.test(text);
   return isOmitted ? '#/new' : `#/new/${prefix}${encodeURIComponent(text).replaceAll("'", '%27')}`;
 }
 

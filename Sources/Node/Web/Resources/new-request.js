@@ -1,5 +1,6 @@
 // @ts-check
 // The request that the form describes. The search, the preview and the job all derive from this one value.
+import { functionOf } from './new-function.js';
 import { modelsOf } from './new-models.js';
 import { asksFormula } from './new-question.js';
 import { datetimeOf } from './new-range.js';
@@ -77,6 +78,7 @@ export function readDraft(form, place, rules) {
     indices: data.getAll('index').filter((name) => !asksFormula(form) || name === 'truecolor'),
     ...omit(rules.values(), isTable ? [] : tableRules),
     models: modelsOf(form),
+    ...functionOf(String(data.get('python'))),
     // The zones decide the area of a table.
     bbox: box && !fields && !further.fields ? [box.west, box.south, box.east, box.north] : undefined,
     fields,

@@ -3,6 +3,7 @@
 import { Failure, send } from './api.js';
 import { say } from './dom.js';
 import { findName, scheduleWarnings } from './names.js';
+import { withProbe } from './new-function.js';
 
 /** Returns 32 hexadecimal digits. `crypto.randomUUID` is missing on pages without HTTPS. */
 export const randomID = () =>
@@ -10,7 +11,7 @@ export const randomID = () =>
 
 /**
  * The last submission that the node has not confirmed.
- * @type {{ text: string, id: string } | undefined}
+ * @type {{ text: string, id: string, inputs: object } | undefined}
  */
 let attempt;
 
@@ -33,8 +34,8 @@ async function confirmName(name) {
 export async function submit(inputs, status, schedule) {
   if (schedule) await confirmName(schedule.name);
   const text = JSON.stringify([inputs, schedule]);
-  if (attempt?.text !== text) attempt = { text, id: randomID() };
-  const execution = { inputs, jobID: attempt.id, every: schedule?.every };
+  if (attempt?.text !== text) attempt = { text, id: randomID(), inputs: await withProbe(inputs) };
+  const execution = { inputs: attempt.inputs, jobID: attempt.id, every: schedule?.every };
   const route = schedule ? `/names/${schedule.name}` : '/processes/mosaic/execution';
   for (;;) {
     try {

@@ -37,7 +37,7 @@ export function ruleTexts({ margin, months, where, step, fill: gaps, each, selec
 /** Nodes return only a digest of a function, because its code may contain secrets. */
 export const functionNote =
   'A job with a Python function cannot be edited here, because nodes do not disclose its code. ' +
-  'Submit it again from Python or the command line.';
+  'Submit the code again in a new job.';
 
 /**
  * The formulas and rules of a job, and the way back to the form. The element fills itself.

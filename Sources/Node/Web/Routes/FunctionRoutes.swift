@@ -22,6 +22,13 @@ extension WebServer {
                 throw Problem(.badRequest, "\(error)")
             }
         }
+        router.post("processes/mosaic/probe") { request, _ in
+            try self.checkFunctionPermission()
+            let inputs = try await self.inputs(request)
+            do { return try Self.json(await self.node.previews.probe(inputs)) } catch {
+                throw Problem(.badRequest, "\(error)")
+            }
+        }
         // Tracebacks quote the code, and printed text may hold secrets, so only the owner and admins read
         // them.
         router.get("jobs/:id/log") { _, context in
