@@ -84,6 +84,12 @@ import Yams
     @Test(arguments: try shippedFiles())
     func aShippedFileIsAccepted(path: String) throws {
         let text = try Repository.text(path)
+        if path.hasSuffix("/functions.yaml") {
+            // This file only amends the deployment beside it.
+            let folder = String(path.dropLast("functions.yaml".count))
+            let all = try Self.shippedFiles().filter { $0.hasPrefix(folder) }.map { try Repository.text($0) }
+            return try loadVariables(ofDeployment: all.joined(separator: "\n---\n"))
+        }
         guard isSettings(text) else { return try loadVariables(ofDeployment: text) }
         let settings = try load(yaml: text)
         #expect((settings.keyFile == nil) == settings.listen.isLoopback)

@@ -217,6 +217,6 @@ def test_only_permitted_tokens_run_functions_and_these_see_nothing(scenes, tmp_p
         report = json.loads(as_user(trusted, "log", identifier).stdout.splitlines()[0].removeprefix("vm0: "))
     # The descriptors are the standard three, two for the socket, /dev/null and the listing itself.
     assert report == {
-        "read": [], "written": ["/tmp/x"], "connected": False, "forked": False, "variables": [],
+        "read": [], "written": ["/dev/shm/x", "/tmp/x"], "connected": False, "forked": False, "variables": [],
         "descriptors": 7, "processes": ["1"], "weights": "1 2 3",
     }  # fmt: skip

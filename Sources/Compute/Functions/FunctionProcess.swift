@@ -45,6 +45,8 @@ public final class FunctionProcess: @unchecked Sendable {
     private let child: SpawnedPython
     private let files: FunctionFiles
     private let isSandboxed: Bool
+    /// The writable folders of a sandbox that cannot limit them itself.
+    private var watchedFolders: [(path: String, bytes: Int, handle: FileHandle)] = []
     private var limits = Limits(bytes: .max, seconds: 120)
     /// The time that the current call has waited for the process, and when its usage was last checked.
     private var timeWaited = Duration.zero
@@ -60,6 +62,8 @@ public final class FunctionProcess: @unchecked Sendable {
             let sandboxNote = isSandboxed ? " in the sandbox" : ""
             throw FunctionFailure("cannot start \(setup.python)\(sandboxNote): \(child.ending().text)")
         }
+        guard setup.sandbox?.limitsFolders == false else { return }
+        watchedFolders = try Sandbox.writable.map { ($0.path, $0.bytes, try child.folder($0.path)) }
     }
 
     /// Applies limits while `body` talks to the process, and counts its CPU time for the current task.
@@ -87,6 +91,7 @@ public final class FunctionProcess: @unchecked Sendable {
         // Libraries map far more than they use, so this only stops allocations between two memory checks.
         let sandboxLimits = [
             "RLIMIT_AS": 2 * limits.bytes + (4 << 30), "RLIMIT_NOFILE": 256, "RLIMIT_CORE": 0,
+            "RLIMIT_FSIZE": Sandbox.temporaryBytes,
         ]
         try send(
             ChunkMessage.frame(
@@ -200,6 +205,14 @@ public final class FunctionProcess: @unchecked Sendable {
             throw FunctionFailure(
                 "the function was stopped because its process took more than "
                     + "\((bytes ?? limits.bytes) / 1_000_000) MB of memory; raise `function_memory`")
+        }
+        for (path, bytes, handle) in watchedFolders {
+            var disk = statvfs()
+            fstatvfs(handle.fileDescriptor, &disk)
+            guard Int(disk.f_blocks - disk.f_bfree) * Int(disk.f_frsize) <= bytes else {
+                throw FunctionFailure(
+                    "the function was stopped because it wrote over \(bytes >> 20) MiB to \(path)")
+            }
         }
         guard usage.threads <= Self.maxThreads else {
             throw FunctionFailure(

@@ -30,10 +30,15 @@ public struct PythonSetup: Codable, Sendable {
     /// - Throws: `FunctionFailure` if the sandbox or the interpreter does not work.
     public init(sandboxed python: String, hiding hidden: [String], folder: String) throws {
         guard let path = Self.find(python) else { throw FunctionFailure("\(python) is not a program") }
-        self.python = path
-        sandbox = try Sandbox(for: path, hiding: hidden)
+        // The folder holds the code of other jobs.
+        let sandbox = try Sandbox(for: path, hiding: hidden + [folder])
+        self.python = sandbox.python
+        self.sandbox = sandbox
         self.folder = folder
-        try readEnvironment()
+        do { try readEnvironment() } catch let failure as FunctionFailure {
+            throw SandboxObstacle(of: "\(failure)").map { FunctionFailure("\(failure). \($0.advice)") }
+                ?? failure
+        }
     }
 
     /// Starts the interpreter once to learn its environment.
@@ -59,7 +64,10 @@ public struct PythonSetup: Codable, Sendable {
         var variables =
             sandbox == nil
             ? ProcessInfo.processInfo.environment
-            : ["HOME": "/tmp", "PATH": "/usr/bin:/bin", "LANG": "C.UTF-8", "PYTHONNOUSERSITE": "1"]
+            : [
+                "HOME": "/tmp", "USER": "nobody", "PATH": "/usr/bin:/bin", "LANG": "C.UTF-8",
+                "PYTHONNOUSERSITE": "1",
+            ]
         for name in ["OMP", "OPENBLAS", "MKL", "BLIS", "NUMEXPR", "NUMBA", "GDAL"] {
             variables["\(name)_NUM_THREADS"] = "1"
         }

@@ -9,11 +9,17 @@ public struct Sandbox: Codable, Sendable {
     static let jobFolder = "/job"
     /// The size of `/tmp`, which is memory.
     public static let temporaryBytes = 64 << 20
+    /// The writable folders and their sizes. Python keeps its semaphores in `/dev/shm`.
+    static let writable = [(path: "/tmp", bytes: temporaryBytes), (path: "/dev/shm", bytes: 1 << 20)]
 
+    /// The interpreter as it names itself, which is not the shim that may have started it.
+    let python: String
+    /// Bubblewrap limits the size of a folder since version 0.7. With an older one, the node watches it.
+    let limitsFolders: Bool
     private let bubblewrap: String
-    /// The folders of the interpreter and its packages.
+    /// The interpreter, and the folders of its environment.
     private let environment: [String]
-    /// The node's own files and folders, which are covered if they are inside a visible folder.
+    /// The node's own files and folders.
     private let hidden: [String]
 
     private static let system = [
@@ -27,23 +33,31 @@ public struct Sandbox: Codable, Sendable {
         guard let bubblewrap = PythonSetup.find("bwrap") else {
             throw FunctionFailure("bubblewrap is not installed; install it with: apt-get install bubblewrap")
         }
-        let process = Process()
-        let output = Pipe()
-        process.executableURL = URL(filePath: python)
-        process.arguments = ["-Ic", "import sys; print(sys.prefix, sys.base_prefix, sep=chr(10))"]
-        process.standardOutput = output
-        process.environment = [:]
-        do { try process.run() } catch {
-            throw FunctionFailure("cannot start \(python): \(error.localizedDescription)")
-        }
-        let lines = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.waitUntilExit()
-        environment = Set(lines.split(separator: "\n").map(String.init)).sorted()
-        guard !environment.isEmpty, environment.allSatisfy({ $0.hasPrefix("/") && $0 != "/" }) else {
+        let script =
+            "import site, sys; "
+            + "print(sys.executable, sys.prefix, sys.base_prefix, *site.getsitepackages(), sep=chr(10))"
+        environment = try Self.output(of: python, "-Ic", script).split(separator: "\n").map(String.init)
+        guard environment.count >= 3, environment.allSatisfy({ $0.hasPrefix("/") && $0 != "/" }) else {
             throw FunctionFailure("\(python) is not a Python 3 interpreter installed in its own folder")
         }
+        self.python = environment[0]
+        limitsFolders = try Self.output(of: bubblewrap, "--help").contains("--size")
         self.bubblewrap = bubblewrap
         self.hidden = hidden
+    }
+
+    private static func output(of program: String, _ arguments: String...) throws -> String {
+        let process = Process()
+        let output = Pipe()
+        process.executableURL = URL(filePath: program)
+        process.arguments = arguments
+        process.standardOutput = output
+        process.standardError = FileHandle.nullDevice
+        do { try process.run() } catch {
+            throw FunctionFailure("cannot start \(program): \(error.localizedDescription)")
+        }
+        defer { process.waitUntilExit() }
+        return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
     }
 
     /// Returns the command that precedes the interpreter's.
@@ -56,33 +70,14 @@ public struct Sandbox: Codable, Sendable {
             bubblewrap, "--unshare-all", "--unshare-user", "--uid", "65534", "--gid", "65534",
             "--cap-drop", "ALL", "--hostname", "arbutus", "--die-with-parent", "--new-session", "--as-pid-1",
             "--seccomp", "\(filter)", "--info-fd", "\(info)", "--proc", "/proc", "--dev", "/dev",
-            "--size", "\(Self.temporaryBytes)", "--tmpfs", "/tmp",
         ]
-        let visible = Self.system + environment
-        for path in visible { arguments += ["--ro-bind-try", path, path] }
-        for secret in hidden.map(Self.resolved) {
-            var status = stat()
-            guard stat(secret, &status) == 0 else { continue }
-            let mountPoints = visible.compactMap { folder -> String? in
-                let real = Self.resolved(folder)
-                return secret.hasPrefix(real + "/") ? folder + secret.dropFirst(real.count) : nil
-            }
-            for mountPoint in Set(mountPoints).sorted() {
-                let isFolder = status.st_mode & S_IFMT == S_IFDIR
-                arguments +=
-                    isFolder
-                    ? ["--tmpfs", mountPoint, "--remount-ro", mountPoint]
-                    : ["--ro-bind", "/dev/null", mountPoint]
-            }
+        for (path, bytes) in Self.writable {
+            arguments += (limitsFolders ? ["--size", "\(bytes)"] : []) + ["--tmpfs", path]
         }
-        arguments += ["--ro-bind", job, Self.jobFolder, "--chdir", "/tmp"]
-        return arguments + ["/dev", "/proc", "/"].flatMap { ["--remount-ro", $0] } + ["--"]
-    }
-
-    private static func resolved(_ path: String) -> String {
-        guard let real = realpath(path, nil) else { return path }
-        defer { free(real) }
-        return String(cString: real)
+        let mounts = SandboxMounts(visible: Self.system + environment, hidden: hidden)
+        arguments += mounts.arguments + ["--ro-bind", job, Self.jobFolder, "--chdir", "/tmp"]
+        for path in mounts.rebuilt + ["/dev", "/proc", "/"] { arguments += ["--remount-ro", path] }
+        return arguments + ["--"]
     }
 
     /// A seccomp program that allows threads but no further processes, and no memory outside the process. One

@@ -103,6 +103,16 @@ final class SpawnedPython: Sendable {
         return (statFields[22] * sysconf(Int32(_SC_PAGESIZE)), statFields[18], cpuSeconds)
     }
 
+    /// Opens a folder as the process sees it.
+    func folder(_ path: String) throws -> FileHandle {
+        let folder = open("/proc/\(interpreter)/root\(path)", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard folder >= 0 else {
+            throw FunctionFailure(
+                "cannot limit the size of the sandbox's \(path); install bubblewrap 0.7 or newer")
+        }
+        return FileHandle(fileDescriptor: folder, closeOnDealloc: true)
+    }
+
     private static func pair() throws -> (ours: Int32, theirs: Int32) {
         var ends: [Int32] = [0, 0]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
@@ -135,7 +145,7 @@ final class SpawnedPython: Sendable {
             guard let end = line.lastIndex(of: 0x0A) ?? (line.count > 4096 ? line.count - 1 : nil) else {
                 continue
             }
-            state.withLock { [tail = Array(line[...end].suffix(200))] in $0.lastOutput = tail }
+            state.withLock { [tail = Array(line[...end].suffix(400))] in $0.lastOutput = tail }
             printed(String(decoding: line[...end], as: UTF8.self))
             line.removeSubrange(...end)
         }

@@ -109,6 +109,8 @@ struct NodeSettings: Equatable {
     /// The settings of the data share.
     var share: ShareExtension
     var logLevel: Logger.Level
+    /// The values of all settings as they were given, apart from the interpreter.
+    let texts: [String]
 
     /// Maps every key to a description of its valid values.
     static let validValues = ShareExtension.validValues.merging(SettingsTable.nodeKeys) { $1 }
@@ -127,6 +129,7 @@ struct NodeSettings: Equatable {
     ) throws {
         var table = table
         table.home = home
+        texts = table.values.filter { $0.key != "work.python" }.flatMap(\.value.texts) + table.services.texts
         name = try table.text("node.name") ?? Self.plainName(hostName)
         guard Self.isName(name) else { throw table.invalidValue("node.name", name) }
         data = try table.path("node.data") ?? home + "/.local/share/arbutus"

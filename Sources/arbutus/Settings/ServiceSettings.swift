@@ -11,6 +11,9 @@ import Yams
 struct ServiceSettings: Equatable {
     private var services = SceneService.builtIn
 
+    /// Every value that was set.
+    private(set) var texts: [String] = []
+
     var list: ServiceList { ServiceList(services) }
 
     /// Maps each key of a catalogue to a description of its valid values.
@@ -90,6 +93,7 @@ struct ServiceSettings: Equatable {
             throw wrong(
                 "there is no such setting; use one of \(Self.known.keys.sorted().joined(separator: ", "))")
         }
+        self.texts += texts
         let text = texts.first ?? ""
         guard !text.isEmpty, texts.count == 1 || ["collections", "token_hosts"].contains(key) else {
             throw wrong("use \(meaning)")
