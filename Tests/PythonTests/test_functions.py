@@ -5,6 +5,7 @@ import json
 import random
 import re
 import runpy
+import signal
 import subprocess
 import sys
 import warnings
@@ -243,6 +244,17 @@ def test_a_later_failure_names_its_chunk(how, message, scenes, tmp_path):
     point = re.search(r"in the chunk [\d.,]+: .* arbutus chunk --at (\S+),", done.stderr)[1]
     if how == "raise":
         assert message in attempt("chunk", *job, "--at", point).stderr
+
+
+def test_a_chunk_is_repeated_after_a_signal_from_outside(scenes, run, tmp_path):
+    def stopped_once(ds):
+        if ds.sizes["x"] > 100 and not (tmp_path / "stopped").exists():
+            (tmp_path / "stopped").touch()
+            signal.raise_signal(signal.SIGTERM)
+        return ds
+
+    xr.testing.assert_equal(run(scenes, function=stopped_once).to_xarray(), run(scenes).to_xarray())
+    assert (tmp_path / "stopped").exists()
 
 
 def test_opening_a_request_or_a_result_runs_no_code(scenes, tmp_path):

@@ -9,6 +9,8 @@ public struct FunctionFailure: Error, Sendable, CustomStringConvertible {
     public package(set) var description: String
     /// The user's part of the Python traceback, in several lines. It is empty unless an exception was raised.
     public let traceback: String
+    /// Whether another process has ended the function's, as a service manager does when it stops a node.
+    package var isInterruption = false
 
     package init(_ description: String, traceback: String = "") {
         self.description = description

@@ -58,9 +58,10 @@ public final class FunctionProcess: @unchecked Sendable {
         self.files = files
         isSandboxed = setup.sandbox != nil
         child = try SpawnedPython(setup, job: files.folder, printed: printed)
-        do { environment = try receive().environment ?? environment } catch is FunctionFailure {
+        do { environment = try receive().environment ?? environment } catch var failure as FunctionFailure {
             let sandboxNote = isSandboxed ? " in the sandbox" : ""
-            throw FunctionFailure("cannot start \(setup.python)\(sandboxNote): \(child.ending().text)")
+            failure.description = "cannot start \(setup.python)\(sandboxNote): \(child.ending().text)"
+            throw failure
         }
         guard setup.sandbox?.limitsFolders == false else { return }
         watchedFolders = try Sandbox.writable.map { ($0.path, $0.bytes, try child.folder($0.path)) }
@@ -151,9 +152,11 @@ public final class FunctionProcess: @unchecked Sendable {
         }
         guard !isRead else { return }
         let ending = child.ending()
-        throw FunctionFailure(
+        var failure = FunctionFailure(
             "the function's process ended (\(ending.text.onOneLine))"
-                + (ending.isKilled ? "; the machine may be out of memory" : ""))
+                + (ending.signal == SIGKILL ? "; the machine may be out of memory" : ""))
+        failure.isInterruption = [SIGTERM, SIGINT, SIGHUP, SIGKILL].contains(ending.signal ?? 0)
+        throw failure
     }
 
     private func receive() throws -> Reply {

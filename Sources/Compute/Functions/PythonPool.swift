@@ -71,6 +71,7 @@ public final class PythonPool: Sendable {
 public final class FunctionSession: Sendable {
     /// The most bytes of printed text that a job passes on.
     private static let maxPrintedBytes = 32 << 10
+    private static let maxInterruptions = 2
 
     private let pool: PythonPool
     private let program: PlannedFunction.Program
@@ -100,13 +101,29 @@ public final class FunctionSession: Sendable {
         pool.drop { $0.session == session }
     }
 
-    /// Lends `body` a process that has loaded the function. A process that throws is killed.
+    /// Lends `body` a process that has loaded the function. A process that throws is killed. If a signal from
+    /// outside ends it, `body` is repeated with a new one.
     ///
     /// - Parameter function: the function as it is planned, or nil for the probe.
     /// - Throws: `FunctionFailure`, also if the packages differ from the plan's; `CancellationError`.
     public func withProcess<T>(
         for function: PlannedFunction?, _ limits: FunctionProcess.Limits,
         _ body: (FunctionProcess) throws -> T
+    ) throws -> T {
+        for _ in 0..<Self.maxInterruptions {
+            do { return try attempt(function, limits, body) } catch let failure as FunctionFailure
+                where failure.isInterruption
+            {
+                // The same signal may be about to stop this program.
+                Thread.sleep(forTimeInterval: 0.5)
+                if limits.isStopped() { throw CancellationError() }
+            }
+        }
+        return try attempt(function, limits, body)
+    }
+
+    private func attempt<T>(
+        _ function: PlannedFunction?, _ limits: FunctionProcess.Limits, _ body: (FunctionProcess) throws -> T
     ) throws -> T {
         let reused = pool.take(for: ObjectIdentifier(self))
         var idle: PythonPool.IdleProcess?

@@ -76,15 +76,16 @@ final class SpawnedPython: Sendable {
     }
 
     /// Ends the process unless it ends by itself at once, and says how it ended and what it printed last.
-    func ending() -> (isKilled: Bool, text: String) {
+    func ending() -> (signal: Int32?, text: String) {
         let ending = state.wait(atMost: .seconds(2)) { $0.ending }
         kill()
         let last = String(decoding: state.withLock { $0.lastOutput }, as: UTF8.self)
             .split(separator: "\n").last.map { "; its last output: \($0)" }
-        guard var ending else { return (false, "it closed its connection" + (last ?? "")) }
+        guard var ending else { return (nil, "it closed its connection" + (last ?? "")) }
         // Bubblewrap passes a signal on as an exit code above 128.
         if case .exited(let code) = ending, code > 128, code < 160 { ending = .killed(signal: code - 128) }
-        return (ending == .killed(signal: SIGKILL), ending.description + (last ?? ""))
+        let signal: Int32? = if case .killed(let signal) = ending { signal } else { nil }
+        return (signal, ending.description + (last ?? ""))
     }
 
     /// The resident memory, the threads and the CPU time of the process, or nil after its end.

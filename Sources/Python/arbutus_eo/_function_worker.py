@@ -151,6 +151,8 @@ def main() -> None:
     if sys.platform == "linux":
         # PR_SET_PDEATHSIG ends this process when its parent is killed.
         ctypes.CDLL(None).prctl(1, signal.SIGKILL)
+    # A KeyboardInterrupt would count as an error of the function.
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
     reader, writer = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(0), "wb")
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     # Modules of the working folder would change results without changing the keys of tasks.
