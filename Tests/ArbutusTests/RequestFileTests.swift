@@ -159,6 +159,7 @@ import Testing
         (request.function, request.functionCode, request.margin) = ("m.py:f", "e30=", 1)
         (request.functionArguments, request.functionFiles) = (["a": "1"], ["w": "w.bin"])
         (request.functionMemory, request.functionTimeout) = (100, 10)
+        (request.chunk, request.pad) = (64, true)
         let probe = """
             {"outputs": [], "imports": [], "python": "3.11", "localModules": "", "baseBytes": 0,
             "bytesPerPixel": 0}

@@ -132,6 +132,7 @@ import Testing
         (request.function, request.functionCode, request.margin) = ("m.py:f", "e30=", 1)
         (request.functionArguments, request.functionFiles) = (["a": "1"], ["w": "w.bin"])
         (request.functionMemory, request.functionTimeout) = (100, 10)
+        (request.chunk, request.pad) = (64, true)
         let probe = """
             {"outputs": [], "imports": [], "python": "3.11", "localModules": "", "baseBytes": 0,
             "bytesPerPixel": 0}
@@ -177,7 +178,7 @@ import Testing
                 + "radius, pixels, keep, columns, by, select, each, mask, mask_file, "
                 + "mask_kind, mask_buffer, offset, scale, nodata, valid, clamp, resampling, averaging, "
                 + "on_error, months, "
-                + "where, step, fill, layers, function, margin, function_args, function_files, "
+                + "where, step, fill, layers, function, margin, chunk, pad, function_args, function_files, "
                 + "function_memory, function_timeout, function_code, function_probe, "
                 + "colormap, range, png, overlay, provenance, sheets, sheet")
         #expect(

@@ -86,6 +86,24 @@ def test_the_overview_shrinks_the_results(nodes, tmp_path):
         np.testing.assert_allclose(overview.read(1), expected, rtol=1e-5)
 
 
+def test_sheets_get_coordinates_files_and_their_own_times(nodes, scenes, tmp_path, capsys):
+    client, options = ab.Client(nodes.address(0)), {"index": "rain", "each": "month", "crs": 4326}
+    cube = client.submit(scenes, **options).wait(progress=False).to_xarray().load()
+    east = cube.longitude.copy(data=np.arange(cube.sizes["longitude"]))
+
+    def function(ds, table):
+        print(os.path.basename(table))
+        return (ds.rain + east).rename("moved").resample(time="YS").max()
+
+    (table := tmp_path / "gains.csv.gz").touch()
+    job = client.submit(
+        scenes, function=function, function_file={"table": table}, sheets=512, chunk=300, **options
+    )
+    actual = job.wait(progress=False).to_xarray().moved
+    assert "gains.csv.gz" in capsys.readouterr().err
+    np.testing.assert_allclose(actual, function(cube, ""), atol=0.2)
+
+
 def test_a_closure_is_sent_and_never_shown(nodes, scenes):
     secret = "a-secret-of-the-closure"
     client = ab.Client(nodes.address(0))
@@ -100,7 +118,7 @@ def test_a_closure_is_sent_and_never_shown(nodes, scenes):
 
 @pytest.mark.parametrize(
     ("how", "message"),
-    [("raise", "in unlucky\n    return 1 / 0"), ("crash", "signal 11"), ("memory", "--function-memory")],
+    [("raise", "in unlucky\n    return 1 / 0"), ("crash", "signal 11"), ("memory", "raise --memory")],
 )
 def test_a_failure_ends_the_job_and_no_node(how, message, nodes, scenes):
     function = "--function", "methods.py:unlucky", "--function-arg", f"how={how}", *PYTHON

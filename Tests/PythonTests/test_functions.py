@@ -21,6 +21,7 @@ import shapely
 import xarray as xr
 from function_jobs import INTERPRETER, PYTHON, attempt, install_python, write_scenes
 from harness import PROGRAM, ROOT, WORK
+from onnx import TensorProto, helper, numpy_helper
 from rain_jobs import assert_same_files, call
 
 DAYS = "--index", "rain", "--each", "date"
@@ -97,7 +98,9 @@ def test_chunks_give_what_the_whole_cube_gives(seed, run, tmp_path):
     expected = reaching(margin)(cube)
     with warnings.catch_warnings():
         warnings.filterwarnings("error", "the function")
-        actual = run(folder, function=reaching(margin), margin=margin, **OPTIONS[seed]).to_xarray()
+        actual = run(
+            folder, function=reaching(margin), margin=margin, chunk=[200, None][seed % 2], **OPTIONS[seed]
+        ).to_xarray()
     assert list(actual.data_vars) == ["near", "place"] and actual.place.ndim == 2
     assert actual.odc.geobox == cube.odc.geobox and actual.indexes["time"].equals(cube.indexes["time"])
     seen = cube.rain.notnull().any("time")
@@ -192,7 +195,7 @@ def test_bytes_do_not_depend_on_threads_or_processes(scenes, tmp_path):
         ("import a_missing_package", "No module named 'a_missing_package'; install it"),
         ("return ds.rain.values", "returned ndarray; return a Dataset"),
         ("return ds.isel(x=slice(1, None))", "values along x, and the input has"),
-        ("return ds.isel(time=[0, 1])", "has 2 values along time"),
+        ("return ds.isel(time=[1, 0])", "time axis must ascend"),
         ("return ds.mean('x')", "has the dimensions (time, y)"),
         ("return ds.sortby('y')", "other coordinates along y"),
         ("return ds.rename(rain='../rain')", "cannot name a file"),
@@ -229,13 +232,13 @@ def test_seams_are_announced(function, scenes, monkeypatch):
         ("raise", 'File "methods.py", line 19, in unlucky\n    return 1 / 0'),
         ("crash", "signal 11"),
         ("loop", "look for an endless loop"),
-        ("memory", "raise --function-memory"),
+        ("memory", "raise --memory"),
         ("rename", "returned other (time) here, but rain (time) before"),
     ],
 )
 def test_a_later_failure_names_its_chunk(how, message, scenes, tmp_path):
     job = scenes, *DAYS, "--function", "methods.py:unlucky", "--function-arg", f"how={how}", *PYTHON
-    limit = ("--function-timeout", 20) if how == "loop" else ()
+    limit = ("--function-timeout", 20) if how == "loop" else ("--memory", "1GB")
     done = attempt(
         "run", *job, *limit, "--threads", 1, "--out", tmp_path / "out", "--store", tmp_path / "store"
     )
@@ -281,6 +284,27 @@ def test_opening_a_request_or_a_result_runs_no_code(scenes, tmp_path):
     assert mark.exists()
 
 
+def write_network(path):
+    """Saves a network for 256 x 256 pixels that adds both bands over 3 x 3 pixels."""
+    ends = [
+        [helper.make_tensor_value_info(name, TensorProto.FLOAT, [1, depth, 256, 256])]
+        for name, depth in (("image", 2), ("score", 1))
+    ]
+    weights = numpy_helper.from_array(np.ones((1, 2, 3, 3), "float32"), "weights")
+    layer = helper.make_node("Conv", ["image", "weights"], ["score"], pads=[1] * 4)
+    graph = helper.make_graph([layer], "network", *ends, [weights])
+    path.write_bytes(
+        helper.make_model(
+            graph, ir_version=8, opset_imports=[helper.make_opsetid("", 13)]
+        ).SerializeToString()
+    )
+
+
+def box_sum(cube):
+    total = (cube.red + cube.nir).isel(time=0)
+    return total * 0 + scipy.ndimage.convolve(total.fillna(0), np.ones((3, 3)), mode="constant")
+
+
 def test_the_examples_of_the_manual_run(tmp_path):
     page = (ROOT / "docs/how-to/Functions.md").read_text()
     (tmp_path / "methods.py").write_text("\n\n".join(re.findall(r"```python\n(.*?)```", page, re.S)))
@@ -292,17 +316,18 @@ def test_the_examples_of_the_manual_run(tmp_path):
     methods["train"](table, tmp_path / "svm.joblib")
     commands = re.findall(r"^    arbutus (run .*) --out (\w+)$", page, re.M)
     arguments = {"smooth": {"window": 7}, "classify": {"model": tmp_path / "svm.joblib"}}
-    assert len(commands) == 4
+    write_network(tmp_path / "network.onnx")
+    assert len(commands) == 6
     for command, out in commands:
         inputs, name = re.match(r"(.*) --function methods.py:(\w+)", command).groups()
-        python = sys.executable if name == "classify" else INTERPRETER
+        python = sys.executable if name in ("classify", "segment") else INTERPRETER
         for words in f"{command} --out {out} --python {python}", f"{inputs} --out input":
             done = subprocess.run(
                 f"{PROGRAM} {words}", shell=True, cwd=tmp_path, capture_output=True, text=True
             )
             assert done.returncode == 0 and "warning: the function" not in done.stderr, done.stderr
         cube = ab.Mosaic(tmp_path / "input").to_xarray().load()
-        expected = methods[name](cube, **arguments.get(name, {}))
+        expected = methods[name](cube, **arguments.get(name, {})) if name != "segment" else box_sum(cube)
         for variable, actual in ab.Mosaic(tmp_path / out).to_xarray().items():
             wanted = expected if isinstance(expected, xr.DataArray) else expected[variable]
             assert actual.notnull().mean() > 0.2

@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Foundation
 public import Plans
 import Projection
@@ -19,20 +19,32 @@ public struct ChunkMessage: Encodable {
         let columns, rows: Int
         /// The position of the chunk, in the order of GDAL.
         let transform: [Double]
+        let origin: [Double]
+        let properties: [[String: JSONValue]]
+        /// These properties exist in every chunk, whichever scenes it has.
+        let propertyNames: [String]?
         let crs, wkt, unit: String
         let isGeographic: Bool
     }
 
     private let chunk: Header
-    private let margin: Int
+    private let margin, size: Int
+    private let isPadded: Bool?
+    /// The function's own time axis, if it has one.
+    private let times: [Double]?
     /// The chunk without its margin, in the chunk's pixels.
     private let inner: PixelWindow
     /// The variables that the function has to return. Without them, it is probed.
     private let outputs: [FunctionProbe.Output]?
 
+    /// - Parameter piece: the chunk without its margin, which is all or some of `part.inner`.
     /// - Throws: `RasterError` if PROJ does not know the CRS.
-    public init(_ part: FunctionInput.Chunk, of function: PlannedFunction) throws {
-        let grid = part.grid.part(part.window)
+    public init(
+        _ piece: PixelWindow, of part: FunctionInput.Chunk, properties: [[String: JSONValue]],
+        for function: PlannedFunction
+    ) throws {
+        let window = piece.padded(by: function.margin).intersection(part.window)
+        let grid = part.grid.part(window)
         let system = try CoordinateSystem(grid.crs)
         var variables: [Variable] = []
         for layer in function.inputs {
@@ -51,11 +63,15 @@ public struct ChunkMessage: Encodable {
             periods: function.periods == nil ? nil : function.steps.compactMap(\.period),
             columns: grid.columns, rows: grid.rows,
             transform: [grid.originX, grid.pixelWidth, 0, grid.originY, 0, -grid.pixelHeight],
+            origin: part.origin, properties: properties, propertyNames: function.probe?.properties,
             crs: grid.crs.name, wkt: system.wkt, unit: system.metresPerUnit == 1 ? "metre" : "unknown",
             isGeographic: system.isGeographic)
         margin = function.margin
         outputs = function.probe?.outputs
-        inner = part.inner.offset(x: -part.window.x, y: -part.window.y)
+        size = function.chunkSide
+        isPadded = function.isPadded
+        times = function.probe?.times
+        inner = piece.offset(x: -window.x, y: -window.y)
     }
 
     /// The message with its length.

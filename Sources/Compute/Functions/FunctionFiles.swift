@@ -26,8 +26,11 @@ public final class FunctionFiles: Sendable {
             }
             for (name, text) in embeddedModules { try write(Data(text.utf8), "arbutus_worker/\(name)") }
             guard let program else { return }
-            try write(Self.content(of: program.code), "code")
-            for (name, file) in program.files { try write(Self.content(of: file), Self.name(ofFile: name)) }
+            let paths = Self.paths(of: program)
+            try write(Self.content(of: program.code), paths.code)
+            for (keyword, path) in paths.files {
+                if let file = program.files[keyword] { try write(Self.content(of: file), path) }
+            }
         } catch let error as CocoaError {
             throw FunctionFailure(
                 "cannot write the function's files to \(parent): \(error.localizedDescription)")
@@ -50,11 +53,34 @@ public final class FunctionFiles: Sendable {
         }
     }
 
-    /// Returns the file name for the keyword argument `name`.
-    static func name(ofFile name: String) -> String { "file-" + name.filter { $0 != "/" } }
+    /// Returns where the code and each file are, relative to the folder. They keep their names and lie side
+    /// by side, unless two have the same name.
+    static func paths(of program: PlannedFunction.Program) -> (code: String, files: [String: String]) {
+        let source = program.name.split(separator: ":").dropLast().joined(separator: ":")
+        let code = "uploaded/" + (plainName(source) ?? "code")
+        var files: [String: String] = [:]
+        for (keyword, file) in program.files.sorted(by: { $0.key < $1.key }) {
+            let own = "file-" + keyword.filter { $0 != "/" }
+            let name = file.name.flatMap(plainName) ?? own
+            let path = "uploaded/\(name)"
+            files[keyword] = path == code || files.values.contains(path) ? "\(own)/\(name)" : path
+        }
+        return (code, files)
+    }
+
+    /// Returns the last component of an untrusted path, if it can name a file.
+    private static func plainName(_ path: String) -> String? {
+        let bytes = path.utf8.split(separator: UInt8(ascii: "/")).last.map(Array.init) ?? []
+        let name = String(decoding: bytes, as: UTF8.self)
+        return ["", ".", ".."].contains(name) || bytes.contains(0) || bytes.count > 255 ? nil : name
+    }
 
     private func write(_ content: Data, _ name: String) throws {
-        try Self.folders.withLock { _ in try content.write(to: URL(filePath: "\(folder)/\(name)")) }
+        try Self.folders.withLock { _ in
+            let file = URL(filePath: "\(folder)/\(name)")
+            mkdir(file.deletingLastPathComponent().path, 0o700)
+            try content.write(to: file)
+        }
         chmod("\(folder)/\(name)", 0o400)
     }
 
@@ -124,9 +150,15 @@ public final class FunctionFiles: Sendable {
             }
             return PlannedFunction.File(source: source, digest: digest(of: try content(at: source)))
         }
+        var files = try (request.functionFiles ?? [:]).mapValues { try file($0, isPathAllowed: readsPaths) }
+        for (keyword, source) in request.functionFiles ?? [:] {
+            files[keyword]?.name =
+                PlannedModel.isAddress(source)
+                ? plainName(source) : request.functionProbe?.fileNames?[keyword]
+        }
         return PlannedFunction.Program(
             name: request.function ?? "", code: try file(request.functionCode, isPathAllowed: false),
             arguments: request.functionArguments ?? [:],
-            files: try (request.functionFiles ?? [:]).mapValues { try file($0, isPathAllowed: readsPaths) })
+            files: files)
     }
 }

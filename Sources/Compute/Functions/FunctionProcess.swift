@@ -12,14 +12,19 @@ import Threads
 public final class FunctionProcess: @unchecked Sendable {
     /// The limits of one call.
     public struct Limits {
-        let bytes: Int
-        let seconds: Double
+        var bytes: Int
+        /// Whether the process may take more than `bytes` from the memory budget.
+        let mayGrow: Bool
+        var seconds: Double
         let isStopped: () -> Bool
 
         /// - Parameter isStopped: is asked several times a second; true ends the call with
         ///   `CancellationError`.
-        public init(bytes: Int, seconds: Double, isStopped: @escaping () -> Bool = { false }) {
+        public init(
+            bytes: Int, mayGrow: Bool = false, seconds: Double, isStopped: @escaping () -> Bool = { false }
+        ) {
             self.bytes = bytes
+            self.mayGrow = mayGrow
             self.seconds = seconds
             self.isStopped = isStopped
         }
@@ -68,10 +73,12 @@ public final class FunctionProcess: @unchecked Sendable {
     }
 
     /// Applies limits while `body` talks to the process, and counts its CPU time for the current task.
-    func withLimits<T>(_ limits: Limits, _ body: () throws -> T) rethrows -> T {
+    /// The memory limit in `limits` rises by what the process has reserved meanwhile.
+    func withLimits<T>(_ limits: inout Limits, _ body: () throws -> T) rethrows -> T {
         self.limits = limits
         timeWaited = .zero
         defer {
+            limits.bytes = self.limits.bytes
             self.limits = Limits(bytes: .max, seconds: 0)
             if let seconds = child.usage?.seconds {
                 TaskMeter.add(cpuSeconds: seconds - exchange(&cpuSeconds, with: seconds))
@@ -89,18 +96,18 @@ public final class FunctionProcess: @unchecked Sendable {
             let limits: [String: Int]
         }
         let folder = isSandboxed ? Sandbox.jobFolder : files.folder
+        let paths = FunctionFiles.paths(of: program)
+        let bytes = limits.bytes + (limits.mayGrow ? MemoryAccount.headroom : 0)
         // Libraries map far more than they use, so this only stops allocations between two memory checks.
         let sandboxLimits = [
-            "RLIMIT_AS": 2 * limits.bytes + (4 << 30), "RLIMIT_NOFILE": 256, "RLIMIT_CORE": 0,
+            "RLIMIT_AS": 2 * bytes + (4 << 30), "RLIMIT_NOFILE": 256, "RLIMIT_CORE": 0,
             "RLIMIT_FSIZE": Sandbox.temporaryBytes,
         ]
         try send(
             ChunkMessage.frame(
                 LoadCommand(
-                    name: program.name, code: "\(folder)/code", arguments: program.arguments,
-                    files: program.files.keys.reduce(into: [:]) {
-                        $0[$1] = "\(folder)/\(FunctionFiles.name(ofFile: $1))"
-                    },
+                    name: program.name, code: "\(folder)/\(paths.code)", arguments: program.arguments,
+                    files: paths.files.mapValues { "\(folder)/\($0)" },
                     imports: imports, limits: isSandboxed ? sandboxLimits : ["RLIMIT_CORE": 0])))
         _ = try receive()
     }
@@ -124,6 +131,8 @@ public final class FunctionProcess: @unchecked Sendable {
     /// Waits for the function to end, and checks that it announces the planes that the job expects.
     public func awaitResult(planes: Int) throws {
         guard try receive().planes == planes else { throw Self.invalidMessage }
+        // The next chunk of the task has its own time.
+        timeWaited = .zero
     }
 
     // MARK: Bytes
@@ -167,7 +176,7 @@ public final class FunctionProcess: @unchecked Sendable {
         try text.withUnsafeMutableBytes { try read(into: $0) }
         guard let reply = try? JSONDecoder().decode(Reply.self, from: text) else { throw Self.invalidMessage }
         guard let failure = reply.failure else { return reply }
-        let remedy = failure.isMemory == true ? "; raise `function_memory`" : ""
+        let remedy = failure.isMemory == true ? "; \(memoryRemedy)" : ""
         throw FunctionFailure(
             String(failure.summary.prefix(500)).onOneLine + remedy,
             traceback: String(failure.traceback.suffix(20_000)))
@@ -201,13 +210,28 @@ public final class FunctionProcess: @unchecked Sendable {
         try checkUsage()
     }
 
+    private var memoryRemedy: String {
+        "raise `\(limits.mayGrow ? "memory" : "function_memory")`, or use a smaller `chunk`"
+    }
+
+    /// Reserves more memory for a process that has outgrown its limit. It is paused while that has to wait.
+    private func grow(to bytes: Int) throws {
+        let more = min(bytes + bytes / 8 - limits.bytes, MemoryAccount.headroom)
+        guard more > 0 else { return }
+        child.signal(SIGSTOP)
+        defer { child.signal(SIGCONT) }
+        try MemoryAccount.reserve(more, for: "the function")
+        limits.bytes += more
+    }
+
     /// - Throws: `FunctionFailure` if the process has more memory or threads than it may.
     func checkUsage(bytes: Int? = nil) throws {
         guard let usage = child.usage else { return }
+        if limits.mayGrow, usage.bytes > limits.bytes { try grow(to: usage.bytes) }
         guard usage.bytes <= bytes ?? limits.bytes else {
             throw FunctionFailure(
                 "the function was stopped because its process took more than "
-                    + "\((bytes ?? limits.bytes) / 1_000_000) MB of memory; raise `function_memory`")
+                    + "\((bytes ?? limits.bytes) / 1_000_000) MB of memory; \(memoryRemedy)")
         }
         for (path, bytes, handle) in watchedFolders {
             var disk = statvfs()

@@ -128,8 +128,9 @@ public final class FunctionSession: Sendable {
         let reused = pool.take(for: ObjectIdentifier(self))
         var idle: PythonPool.IdleProcess?
         defer { pool.giveBack(idle) }
-        let process = try reused ?? start(for: function, limits)
-        let result = try process.withLimits(limits) { try body(process) }
+        var limits = limits
+        let process = try reused ?? start(for: function, &limits)
+        let result = try process.withLimits(&limits) { try body(process) }
         idle = PythonPool.IdleProcess(process: process, session: ObjectIdentifier(self), bytes: limits.bytes)
         return result
     }
@@ -138,7 +139,7 @@ public final class FunctionSession: Sendable {
     public var environment: PythonEnvironment? { lastEnvironment.withLock { $0 } }
     private let lastEnvironment = Mutex<PythonEnvironment?>(nil)
 
-    private func start(for function: PlannedFunction?, _ limits: FunctionProcess.Limits) throws
+    private func start(for function: PlannedFunction?, _ limits: inout FunctionProcess.Limits) throws
         -> FunctionProcess
     {
         let files = try files.withLock { files in
@@ -160,9 +161,10 @@ public final class FunctionSession: Sendable {
         }
         lastEnvironment.withLock { $0 = found }
         // Importing large libraries may take longer than a short limit for one chunk.
-        let loading = FunctionProcess.Limits(
-            bytes: limits.bytes, seconds: max(120, limits.seconds), isStopped: limits.isStopped)
-        try process.withLimits(loading) { try process.load(program, imports: function?.probe?.imports ?? []) }
+        let seconds = limits.seconds
+        limits.seconds = max(120, seconds)
+        defer { limits.seconds = seconds }
+        try process.withLimits(&limits) { try process.load(program, imports: function?.probe?.imports ?? []) }
         return process
     }
 }

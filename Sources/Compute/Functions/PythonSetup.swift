@@ -1,5 +1,6 @@
 import Basics
 import Foundation
+import Platform
 
 /// Says how this process starts Python for users' functions: as the user in `run`, or in a sandbox on a node.
 public struct PythonSetup: Codable, Sendable {
@@ -63,7 +64,7 @@ public struct PythonSetup: Codable, Sendable {
     var variables: [String: String] {
         var variables =
             sandbox == nil
-            ? ProcessInfo.processInfo.environment
+            ? ProgramFiles.userVariables
             : [
                 "HOME": "/tmp", "USER": "nobody", "PATH": "/usr/bin:/bin", "LANG": "C.UTF-8",
                 "PYTHONNOUSERSITE": "1",

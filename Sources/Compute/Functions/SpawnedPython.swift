@@ -75,6 +75,10 @@ final class SpawnedPython: Sendable {
         state.withLock { if $0.ending == nil { $0.child?.kill() } }
     }
 
+    func signal(_ number: Int32) {
+        state.withLock { if $0.ending == nil { _ = Foundation.kill(interpreter, number) } }
+    }
+
     /// Ends the process unless it ends by itself at once, and says how it ended and what it printed last.
     func ending() -> (signal: Int32?, text: String) {
         let ending = state.wait(atMost: .seconds(2)) { $0.ending }

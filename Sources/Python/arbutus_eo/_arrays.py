@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -41,6 +42,28 @@ def dataset(
         names = pandas.Series(list(periods.values()), times).sort_index()
         data = data.reindex(time=names.index.union(data.indexes["time"]))
         data = data.assign_coords(period=("time", names.reindex(data.indexes["time"]).to_numpy(dtype=str)))
+    return data
+
+
+def joined_slices(data: xarray.Dataset, item: dict[str, Any]) -> xarray.Dataset:
+    """Joins the outputs that were one variable with a further dimension in a function's result."""
+    import numpy
+    import xarray
+
+    groups: dict[tuple[str, str], dict[str, Any]] = {}
+    for part in item["properties"].get("arbutus:function", {}).get("slices", ()):
+        groups.setdefault((part["variable"], part["dimension"]), {})[part["output"]] = json.loads(
+            part["label"]
+        )
+    for (variable, dimension), labels in groups.items():
+        # An output without a valid pixel has no file.
+        if present := [name for name in labels if name in data]:
+            empty = xarray.full_like(data[present[0]], numpy.nan)
+            axis = xarray.DataArray(list(labels.values()), dims=dimension, name=dimension)
+            joined = xarray.concat(
+                [data.get(name, empty) for name in labels], axis, coords="minimal", compat="override"
+            )
+            data = data.drop_vars(present).assign({variable: joined.assign_attrs(long_name=variable)})
     return data
 
 

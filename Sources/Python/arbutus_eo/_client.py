@@ -23,6 +23,7 @@ from ._job_inputs import JobInput, access
 from ._models import for_nodes
 from ._mosaic import Mosaic
 from ._options import Names, Options
+from ._prints import Prints
 from ._program import answer as program_answer
 from ._progress import Progress
 from ._request import Scenes, dumps, fields, view_fields
@@ -187,7 +188,9 @@ class Client:
         body = {"inputs": self._inputs(request), "jobID": job} | ({} if every is None else {"every": every})
         # The node runs a schedule's search before it responds.
         warn_about(json.loads(self.read(route, body, timeout=30 if every is None else 60)), stacklevel=2)
-        return Job(self, job)
+        submitted = Job(self, job)
+        submitted._prints = Prints(lambda: self.ask(f"/jobs/{job}/log")) if "function" in request else None
+        return submitted
 
     def preview(
         self,
@@ -251,12 +254,12 @@ class Client:
             if isinstance(path, str) and os.path.isfile(path):
                 request |= self._shapes(name, path, request)
         if "function" in request:
-            embed(request)
+            file_names = embed(request)
             inputs = {name: value for name, value in request.items() if not name.startswith("function")}
             if view and "search" in inputs and not inputs.keys() & {"bbox", "clip", "like"}:
                 inputs["bbox"] = view
             sample = self.read("/processes/mosaic/sample", {"inputs": inputs}, timeout=900)
-            request["function_probe"] = probed(request, sample)
+            request["function_probe"] = probed(request, file_names, sample)
         return request
 
     def _shapes(self, name: str, path: str, request: dict[str, Any]) -> dict[str, str]:
@@ -310,6 +313,8 @@ class Client:
 class Job(JobInput):
     """A job on a cluster. It keeps running if your Python process exits or if a node fails."""
 
+    _prints: Prints | None = None
+
     def __init__(self, client: Client, id: str) -> None:
         self.client, self.id = client, job_id(client, id)
         super().__init__(client, f"job:{self.id}")
@@ -350,9 +355,13 @@ class Job(JobInput):
                 percent = status.get("progress")  # of the tasks; the files are written after them
                 share = f"{percent} %" if status["phase"] == "running" and percent is not None else None
                 bar.show(percent, ", ".join(filter(None, [status["phase"], share, status.get("message")])))
+                if self._prints:
+                    self._prints.show(after_seconds=2)
                 time.sleep(0.5)
         finally:
             bar.finish()
+        if self._prints and status["status"] == "successful":
+            self._prints.show(after_seconds=0)
         if status["status"] != "successful":
             reason = status.get("message") or "no reason was reported"
             with suppress(ArbutusError):  # only a job with a function has a log, and only for its owner

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import builtins
+import copy
 import hashlib
+import itertools
 import os
 import resource
 import sys
 import tracemalloc
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ._function_results import axes, compare, describe, variables
+from ._function_chunks import Chunk, Window
+from ._function_loading import UserFunction
+from ._function_results import ResultError, axes, compare, describe, own_times, pixels, variables
 
 if TYPE_CHECKING:
     import xarray
@@ -45,50 +49,117 @@ def recording_imports(names: set[str]) -> Iterator[None]:
         builtins.__import__ = original
 
 
-def probe(
-    function: Callable[[xarray.Dataset], Any], chunk: xarray.Dataset, margin: int, imports: set[str]
-) -> dict[str, Any]:
+class _Trial(NamedTuple):
+    """The outcome of one call of the function."""
+
+    given: xarray.Dataset
+    found: dict[str, xarray.DataArray]
+    # These are the pixels that a job would store.
+    values: dict[str, Any]
+    # This is the most memory that the function's arrays took.
+    peak: int
+
+
+def _run(function: UserFunction, chunk: Chunk, inner: Window) -> _Trial:
+    given = chunk.dataset(inner)
+    own = given.copy(deep=True)
+    before = tracemalloc.get_traced_memory()[0]
+    tracemalloc.reset_peak()
+    found = {name: array.load() for name, array in variables(function(own), given).items()}
+    values = {name: pixels(name, array, chunk.trimmed(array.values, inner)) for name, array in found.items()}
+    return _Trial(given, found, values, tracemalloc.get_traced_memory()[1] - before)
+
+
+def probe(function: UserFunction, chunk: Chunk, imports: set[str]) -> dict[str, Any]:
     """Runs the function on the quarters of a window and on all of it. Returns the request's description."""
-    y, x = axes(chunk)
-
-    def run(window: dict[str, slice]) -> tuple[dict[str, xarray.DataArray], int]:
-        """Returns the result for a window, and the most memory that its arrays took."""
-        part = chunk.isel(window).copy(deep=True)
-        before = tracemalloc.get_traced_memory()[0]
-        tracemalloc.reset_peak()
-        found = {name: array.load() for name, array in variables(function(part), chunk.isel(window)).items()}
-        return found, tracemalloc.get_traced_memory()[1] - before
-
-    halves = [list(_halves(chunk.sizes[axis], margin)) for axis in (y, x)]
-    quarters = [
-        ({y: rows, x: columns}, {y: inner_rows, x: inner_columns})
-        for rows, inner_rows in halves[0]
-        for columns, inner_columns in halves[1]
-    ]
-    with recording_imports(imports):
-        parts = [run(window) for window, _ in quarters[:-1]]
+    quarters = list(itertools.product(_halves(chunk.inner[0]), _halves(chunk.inner[1])))
+    with recording_imports(imports), _advising_padding(function, chunk):
+        parts = [_run(function, chunk, window) for window in quarters[:-1]]
         # The first calls have loaded what the function keeps, so only its work per pixel is traced.
         tracemalloc.start()
         try:
-            parts.append(run(quarters[-1][0]))
-            whole, peak = run({})
+            parts.append(_run(function, chunk, quarters[-1]))
+            whole = _run(function, chunk, chunk.inner)
         finally:
             tracemalloc.stop()
-    outputs = [describe(name, array) for name, array in whole.items()]
-    differing = set()
-    for (window, inner), (part, _) in zip(quarters, parts):
-        compare(part, outputs)
-        differing |= {name for name in whole if _differ(whole[name].isel(window), part[name], inner)}
-    pixels, smaller = (data.sizes[y] * data.sizes[x] for data in (chunk, chunk.isel(quarters[-1][0])))
+    y, x = axes(whole.given)
+    count, fewer = (trial.given.sizes[y] * trial.given.sizes[x] for trial in (whole, parts[-1]))
+    uploaded = {Path(name).stem for name in os.listdir(function.folder) if name.endswith(".py")}
     description = {
-        "outputs": outputs,
-        "imports": sorted(imports - {"__main__", "__future__", "builtins"} - set(_standard_modules())),
+        "outputs": [describe(name, array, whole.values[name]) for name, array in whole.found.items()],
+        "times": own_times(whole.found, whole.given),
+        "imports": sorted(imports - uploaded - {"__main__", "__future__", "builtins", *_standard_modules()}),
         "python": "{}.{}".format(*sys.version_info),
-        "localModules": _local_modules_digest(),
+        "localModules": _local_modules_digest(function.folder),
+        "fileNames": {name: os.path.basename(path) for name, path in function.files.items()} or None,
+        "properties": list(chunk.properties()) if function.takes_properties else None,
         "baseBytes": _peak_memory(),
-        "bytesPerPixel": max(0, peak - parts[-1][1]) // max(1, pixels - smaller),
+        # Calls with padding have the size of those in the job, so the peak includes their work.
+        "bytesPerPixel": max(0, whole.peak - parts[-1].peak) // (count - fewer) if count > fewer else 0,
     }
-    return {"description": description, "warnings": _warnings(chunk, whole, sorted(differing), margin)}
+    differing = set()
+    for window, part in zip(quarters, parts):
+        compare(part.found, part.given, description)
+        rows, columns = (
+            slice(own.start - axis.start, own.stop - axis.start) for own, axis in zip(window, chunk.inner)
+        )
+        differing |= {
+            name for name, own in part.values.items() if _differ(whole.values[name][..., rows, columns], own)
+        }
+    warnings = _warnings(whole, sorted(differing), chunk.margin) + _nodata_warnings(function, chunk, whole)
+    return {"description": description, "warnings": warnings}
+
+
+@contextmanager
+def _advising_padding(function: UserFunction, chunk: Chunk) -> Iterator[None]:
+    """Replaces an error with advice if the function works on a chunk of the full size."""
+    try:
+        yield
+    except Exception as error:
+        side, padded = chunk.size + 2 * chunk.margin, copy.copy(chunk)
+        padded.is_padded = True
+        if chunk.is_padded or 4 * side * side * sum(map(len, chunk.cubes)) > 128 << 20:
+            raise
+        if not _works(function, padded):
+            raise
+        raise ResultError(
+            f"the function works on {side} × {side} pixels, but the trial and the edges of the mosaic have "
+            f"smaller chunks; add `pad=true`. The error was {type(error).__name__}: {error}"
+        ) from None
+
+
+def _works(function: UserFunction, chunk: Chunk) -> bool:
+    with suppress(Exception):
+        _run(function, chunk, chunk.inner)
+        return True
+    return False
+
+
+def _nodata_warnings(function: UserFunction, chunk: Chunk, whole: _Trial) -> list[str]:
+    """Warns of booleans and integers that stand for nodata. It masks a quarter of the chunk itself."""
+    import numpy
+
+    names = [name for name, array in whole.found.items() if array.dtype.kind in "biu"]
+    if not names:
+        return []
+    rows, columns = (_halves(axis)[0] for axis in chunk.inner)
+    for cube in chunk.cubes:
+        cube[:, rows.start : rows.stop, columns.start : columns.stop] = numpy.nan
+    try:
+        values = _run(function, chunk, chunk.inner).values
+    except Exception:  # The job reports this error if its scenes have nodata.
+        return []
+    names = [
+        name
+        for name in names
+        if name in values and numpy.isfinite(values[name][..., : len(rows), : len(columns)]).all()
+    ]
+    warning = (
+        f"the function gives {', '.join(names[:5])} a value where all its inputs are nodata, because "
+        "booleans and integers have no NaN, so any clouds and gaps count as valid pixels. To exclude them, "
+        "mask the result with .where(), or declare a code in its attribute nodata"
+    )
+    return [warning] if names else []
 
 
 def _peak_memory() -> int:
@@ -102,29 +173,22 @@ def _standard_modules() -> frozenset[str]:
     return getattr(sys, "stdlib_module_names", frozenset())
 
 
-def _halves(size: int, margin: int) -> Iterator[tuple[slice, slice]]:
-    """Yields each half of an axis with its margin, and the half's own place within that."""
-    middle = size // 2
-    if middle == 0:
-        yield slice(None), slice(None)
-        return
-    start = max(0, middle - margin)
-    yield slice(0, middle + margin), slice(0, middle)
-    yield slice(start, size), slice(middle - start, None)
+def _halves(axis: range) -> list[range]:
+    middle = len(axis) // 2
+    return [axis[:middle], axis[middle:]] if middle else [axis]
 
 
-def _differ(whole: xarray.DataArray, part: xarray.DataArray, inner: dict[str, slice]) -> bool:
+def _differ(first: Any, second: Any) -> bool:
     """Returns whether two results differ by more than the rounding of float32 sums."""
     import numpy
 
-    first, second = (array.isel(inner).values.astype(float) for array in (whole, part))
     scale = numpy.abs(first[numpy.isfinite(first)]).max(initial=0)
     return not numpy.allclose(first, second, rtol=1e-4, atol=1e-5 * scale, equal_nan=True)
 
 
-def _warnings(
-    chunk: xarray.Dataset, whole: dict[str, xarray.DataArray], differing: list[str], margin: int
-) -> list[str]:
+def _warnings(whole: _Trial, differing: list[str], margin: int) -> list[str]:
+    import numpy
+
     warnings = []
     if differing:
         warnings.append(
@@ -132,9 +196,9 @@ def _warnings(
             f"where the chunk boundaries are. Either `margin={margin}` is too small, or the function uses "
             "random numbers or a statistic of the whole chunk"
         )
-    if not any(array.notnull().any() for array in chunk.data_vars.values()):
+    if not any(array.notnull().any() for array in whole.given.data_vars.values()):
         warnings.append("the function was tested on nodata only, because no area with valid data was found")
-    elif empty := [name for name, array in whole.items() if not array.notnull().any()]:
+    elif empty := [name for name, values in whole.values.items() if numpy.isnan(values).all()]:
         warnings.append(
             f"the function returned only NaN for {', '.join(empty)} in a test area with valid data; masked "
             "pixels are NaN in its input, and NaN spreads through sums and filters"
@@ -142,11 +206,11 @@ def _warnings(
     return warnings
 
 
-def _local_modules_digest() -> str:
+def _local_modules_digest(uploaded: str) -> str:
     """Hashes the imported modules that have no version, so that a change to one discards cached results."""
     files = {getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())}
     digest = hashlib.sha256()
     for path in sorted(path for path in files if isinstance(path, str) and not is_library(path)):
-        if os.path.isfile(path) and os.path.dirname(path) != os.path.dirname(__file__):
+        if os.path.isfile(path) and os.path.dirname(path) not in (os.path.dirname(__file__), uploaded):
             digest.update(Path(path).read_bytes())
     return digest.hexdigest()

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import re
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -19,7 +21,7 @@ def axes(chunk: xarray.Dataset) -> tuple[str, str]:
 
 
 def variables(result: Any, chunk: xarray.Dataset) -> dict[str, xarray.DataArray]:
-    """Returns the variables of a result by name, with their dimensions in the order of the input."""
+    """Returns the rasters of a result by name, with their dimensions in the order of the input."""
     import xarray
 
     if isinstance(result, xarray.DataArray):
@@ -31,7 +33,45 @@ def variables(result: Any, chunk: xarray.Dataset) -> dict[str, xarray.DataArray]
         )
     if not result.data_vars:
         raise ResultError("the function returned a Dataset without variables")
-    return {str(name): _checked(str(name), array, chunk) for name, array in result.data_vars.items()}
+    found = {}
+    for key, variable in result.data_vars.items():
+        for name, array in _split(key if isinstance(key, str) else _word(key), variable, chunk):
+            if name in found:
+                raise ResultError(f"two outputs would have the name {name}; rename a variable or a label")
+            found[name] = _checked(name, array, chunk)
+    return found
+
+
+def _word(label: Any) -> str:
+    """Returns a label as a part of a file name, such as `0p25` for 0.25."""
+    text = f"{label:.6g}".replace(".", "p") if isinstance(label, float) else str(label)
+    return re.sub("[^a-z0-9_-]+", "-", text.lower())
+
+
+def _split(
+    name: str, array: xarray.DataArray, chunk: xarray.Dataset
+) -> Iterator[tuple[str, xarray.DataArray]]:
+    """Yields a variable, or its slices if it has a dimension that the input lacks."""
+    others = [axis for axis in array.dims if axis not in ("time", *axes(chunk))]
+    if len(others) > 1 or not set(axes(chunk)) <= set(array.dims):
+        raise ResultError(
+            f"the variable {name} has the dimensions ({', '.join(map(str, array.dims))}); it must have "
+            f"({', '.join(axes(chunk))}), and may also have time and one other dimension"
+        )
+    if not array.size:
+        raise ResultError(f"the variable {name} has no values")
+    if not others:
+        yield name, array
+        return
+    if array[axis := others[0]].dtype.kind == "M":
+        raise ResultError(
+            f'the dimension {axis} of {name} has dates; call it time, with .rename({axis}="time")'
+        )
+    for number, value in enumerate(array[axis].values.tolist()):
+        label = value if isinstance(value, (int, float)) else str(value)
+        part = array.isel({axis: number}).copy(deep=False)
+        part.encoding["slice"] = {"variable": name, "dimension": str(axis), "label": json.dumps(label)}
+        yield f"{name}_{_word(label)}", part
 
 
 def _checked(name: str, array: xarray.DataArray, chunk: xarray.Dataset) -> xarray.DataArray:
@@ -41,23 +81,11 @@ def _checked(name: str, array: xarray.DataArray, chunk: xarray.Dataset) -> xarra
         raise ResultError(
             f"the variable {name!r} cannot name a file; use 1 to 40 characters from a-z, 0-9, _ and -"
         )
-    wanted = ("time", *axes(chunk)) if "time" in array.dims else axes(chunk)
-    if set(array.dims) != set(wanted):
-        raise ResultError(
-            f"the variable {name} has the dimensions ({', '.join(map(str, array.dims))}); it must have "
-            f"({', '.join(axes(chunk))}), and may also have time. To write another dimension as separate "
-            "outputs, use to_dataset(dim)"
-        )
-    for axis in wanted:
+    for axis in axes(chunk):
         if array.sizes[axis] != chunk.sizes[axis]:
-            remedy = (
-                "return all time steps, or separate variables without time"
-                if axis == "time"
-                else "return the whole chunk, including its margin"
-            )
             raise ResultError(
                 f"the variable {name} has {array.sizes[axis]} values along {axis}, and the input has "
-                f"{chunk.sizes[axis]}; {remedy}"
+                f"{chunk.sizes[axis]}; return the whole chunk, including its margin"
             )
         if axis in array.coords and not numpy.array_equal(array[axis].values, chunk[axis].values):
             raise ResultError(
@@ -67,34 +95,80 @@ def _checked(name: str, array: xarray.DataArray, chunk: xarray.Dataset) -> xarra
     if array.dtype.kind not in "biuf":
         remedy = ", such as days of the year with .dt.dayofyear" if array.dtype.kind in "mM" else ""
         raise ResultError(f"the variable {name} has the type {array.dtype}; return numbers{remedy}")
-    if array.dtype.kind in "iu" and max(int(array.max()), -int(array.min())) > 1 << 24:
+    return array.transpose(..., *axes(chunk))
+
+
+def pixels(name: str, array: xarray.DataArray, values: Any) -> Any:
+    """Converts values of a variable to float32, with NaN in place of the nodata that it declares."""
+    import numpy
+
+    # A float array whose encoding has a fill value has been masked already.
+    declared = [array.attrs, array.encoding if values.dtype.kind in "iu" else {}]
+    codes = [facts.get(key) for facts in declared for key in ("nodata", "_FillValue", "missing_value")]
+    is_nodata = numpy.zeros((), bool)
+    for code in (
+        one for some in codes if some is not None for one in numpy.ravel(some).astype(float).tolist()
+    ):
+        if not numpy.isnan(code):
+            is_nodata = is_nodata | (values == code)
+    if values.dtype.kind in "iu" and ((abs(values.astype(float)) > 1 << 24) & ~is_nodata).any():
         raise ResultError(
             f"the variable {name} has integers beyond {1 << 24}, which float32 would round; use smaller "
             "codes, or convert it with astype(float). Casting NaN to an integer also produces such values"
         )
-    return array.transpose(*wanted)
+    values = values.astype("float32", copy=False)
+    return numpy.where(is_nodata, numpy.float32("nan"), values) if is_nodata.any() else values
 
 
-def compare(found: dict[str, xarray.DataArray], outputs: list[dict[str, Any]]) -> None:
-    """Raises an error unless a chunk gives the variables that the job expects."""
+def own_times(found: dict[str, xarray.DataArray], chunk: xarray.Dataset) -> list[int] | None:
+    """Returns the time axis of a result in seconds since 1970, or None unless it differs from the input's."""
+    import numpy
+
+    series = next((array for array in found.values() if "time" in array.dims), None)
+    if series is None or ("time" not in series.coords and series.sizes["time"] == chunk.sizes["time"]):
+        return None
+    times = series["time"].values
+    if times.dtype.kind != "M":
+        raise ResultError(
+            "the result has its own time axis without dates; "
+            'add them with .assign_coords(time=numpy.array(dates, "datetime64[s]"))'
+        )
+    if numpy.array_equal(times, chunk["time"].values):
+        return None
+    days = times.astype("datetime64[D]")
+    if numpy.isnat(days).any() or not (days[1:] > days[:-1]).all():
+        raise ResultError("the result's own time axis must ascend, with at most one time on each day")
+    return list(times.astype("datetime64[s]").astype("int64").tolist())
+
+
+def compare(found: dict[str, xarray.DataArray], chunk: xarray.Dataset, expected: dict[str, Any]) -> None:
+    """Raises an error unless a chunk gives the `outputs` and the `times` that the job expects."""
 
     def text(series: dict[str, bool]) -> str:
         return ", ".join(name + (" (time)" if series[name] else "") for name in sorted(series))
 
     actual = {name: "time" in array.dims for name, array in found.items()}
-    expected = {output["name"]: output["hasTime"] for output in outputs}
-    if actual != expected:
+    wanted = {output["name"]: output["hasTime"] for output in expected["outputs"]}
+    if actual != wanted:
         raise ResultError(
-            f"the function returned {text(actual)} here, but {text(expected)} before; "
+            f"the function returned {text(actual)} here, but {text(wanted)} before; "
             "return the same variables for every chunk, including chunks without valid data"
+        )
+    usual = chunk["time"].values.astype("datetime64[s]").astype("int64").tolist()
+    if (own_times(found, chunk) or usual) != (expected.get("times") or usual):
+        raise ResultError(
+            "the function returned other times here than before; return the same times for every chunk, "
+            "as with .reindex(time=…)"
         )
 
 
-def describe(name: str, array: xarray.DataArray) -> dict[str, Any]:
-    """Returns an output as the request lists it. Its range of values is a sample for the colours."""
+def describe(name: str, array: xarray.DataArray, values: Any) -> dict[str, Any]:
+    """Returns an output as the request lists it. The range of its values is a sample for the colours."""
     import numpy
 
     output: dict[str, Any] = {"name": name, "hasTime": "time" in array.dims}
+    if "slice" in array.encoding:
+        output["slice"] = array.encoding["slice"]
     for key, attribute in ("title", "long_name"), ("unit", "units"):
         if attribute in array.attrs:
             output[key] = " ".join(str(array.attrs[attribute]).split())[:200]
@@ -111,7 +185,6 @@ def describe(name: str, array: xarray.DataArray) -> dict[str, Any]:
         output["classes"] = [
             {"value": int(code), "name": label and str(label)} for code, label in zip(codes, names)
         ]
-    values = array.values.astype("float32")
     if (values := values[numpy.isfinite(values)]).size:
         output["quantiles"] = numpy.percentile(values.astype(float), [0, 2, 98, 100]).tolist()
     return output

@@ -5,30 +5,27 @@ It first reports its environment. Then it loads one function, and calls it for e
 
 from __future__ import annotations
 
-import functools
-import gc
-import importlib
-import linecache
 import os
-import pickle
 import pkgutil
 import platform
+import re
 import resource
 import sys
 import traceback
-import types
-from collections.abc import Callable
-from pathlib import Path
 from typing import Any, BinaryIO
 
-from ._function_chunks import read_chunk, receive, send
+from ._function_chunks import Chunk, receive, send
+from ._function_loading import UserFunction
 from ._function_probe import probe, recording_imports
-from ._function_results import ResultError, axes, compare, variables
+from ._function_results import ResultError, compare, pixels, variables
+
+# This counts as the version of a package. Raise it when these modules give a function other results.
+VERSION = "2"
 
 
 def environment() -> dict[str, Any]:
     """Lists the installed packages by the names of their folders, which is faster than reading them."""
-    packages: dict[str, str] = {}
+    packages = {"arbutus_worker": VERSION}
     for folder in filter(os.path.isdir, sys.path):
         for entry in sorted(os.listdir(folder)):
             if entry.endswith((".dist-info", ".egg-info")):
@@ -41,61 +38,18 @@ def environment() -> dict[str, Any]:
     return {"python": platform.python_version(), "packages": packages, "modules": names}
 
 
-def unpickle(code: bytes) -> Any:
-    return pickle.loads(code)
-
-
-def load(order: dict[str, Any]) -> Callable[[Any], Any]:
-    """Returns the user's function with its arguments and the paths of its files."""
-    # The libraries stay until the process ends, so searching them for garbage would only take time.
-    gc.disable()
-    for name in "numpy", "xarray", *order["imports"]:
-        importlib.import_module(name)
-    gc.freeze()
-    gc.enable()
-    code = Path(order["code"]).read_bytes()
-    file, _, name = order["name"].rpartition(":")
-    if not file:
-        function = unpickle(code)
-    else:
-        module = sys.modules["user_function"] = types.ModuleType("user_function")
-        linecache.cache[file] = len(code), None, code.decode(errors="replace").splitlines(True), file
-        exec(compile(code, file, "exec", dont_inherit=True), vars(module))
-        function = getattr(module, name, None)
-        if not callable(function):
-            defined = [key for key, value in vars(module).items() if isinstance(value, types.FunctionType)]
-            raise ResultError(f"{file} has no function {name}; it has {', '.join(defined) or 'none'}")
-    return functools.partial(function, **{**_arguments(order["arguments"]), **order["files"]})
-
-
-def _arguments(texts: dict[str, str]) -> dict[str, Any]:
-    """Reads each text as a Python literal, such as 7 or [1, 2], or else keeps it as a string."""
-    import ast
-
-    values = {}
-    for name, text in texts.items():
-        try:
-            values[name] = ast.literal_eval({"true": "True", "false": "False"}.get(text, text))
-        except (ValueError, SyntaxError):
-            values[name] = text
-    return values
-
-
-def compute(function: Callable[[Any], Any], chunk: Any, order: dict[str, Any], stream: BinaryIO) -> None:
+def compute(function: UserFunction, chunk: Chunk, order: dict[str, Any], stream: BinaryIO) -> None:
     """Sends the planes of the result without their margin: first those without time, then time by time."""
     import numpy
 
-    (y, x), inner = axes(chunk), order["inner"]
-    frame = chunk.drop_vars(list(chunk.data_vars)).copy(deep=True)
-    found = variables(function(chunk), frame)
-    compare(found, order["outputs"])
-    window = {
-        y: slice(inner["y"], inner["y"] + inner["height"]),
-        x: slice(inner["x"], inner["x"] + inner["width"]),
-    }
-    arrays = [found[output["name"]].isel(window).values for output in order["outputs"]]
+    given = chunk.dataset(chunk.inner)
+    frame = given.drop_vars(list(given.data_vars)).copy(deep=True)
+    found = variables(function(given), frame)
+    compare(found, frame, order)
+    names = [output["name"] for output in order["outputs"]]
+    arrays = [pixels(name, found[name], chunk.trimmed(found[name].values, chunk.inner)) for name in names]
     planes = [array for array in arrays if array.ndim == 2]
-    planes += [array[time] for time in range(frame.sizes["time"]) for array in arrays if array.ndim == 3]
+    planes += [plane for step in zip(*(array for array in arrays if array.ndim == 3)) for plane in step]
     send(stream, {"planes": len(planes)})
     for plane in planes:
         stream.write(numpy.ascontiguousarray(plane, "float32").data.cast("B"))
@@ -111,13 +65,15 @@ def failure(error: BaseException) -> dict[str, Any]:
         trace = trace.tb_next
     lines = traceback.TracebackException(type(error), error, trace, limit=-40)
     lines.stack[:] = [frame for frame in lines.stack if os.path.dirname(frame.filename) != here]
+    lines.stack[:] = [frame for frame in lines.stack if not frame.filename.startswith("<frozen importlib")]
     summary = f"{type(error).__name__}: {' '.join(str(error).split())[:300]}"
     if lines.stack and not isinstance(error, ModuleNotFoundError):
         # A preview shows no traceback.
         summary += f" (line {lines.stack[0].lineno})"
     if isinstance(error, ModuleNotFoundError):
-        summary += f"; install it for {sys.executable}, or copy its code into the function's file"
-    text = "".join(lines.format())[-16_000:]
+        summary += f"; install it for {sys.executable}, or pass its file with `function_files`"
+    # The user knows their files by name, and not by the temporary folder of the copies.
+    text = re.sub(r'File "[^"]*/uploaded/', 'File "', "".join(lines.format()))[-16_000:]
     return {"summary": summary, "traceback": text, "isMemory": isinstance(error, MemoryError)}
 
 
@@ -132,14 +88,14 @@ def serve(reader: BinaryIO, writer: BinaryIO) -> None:
         resource.setrlimit(kind, (limit if hard < 0 else min(limit, hard),) * 2)
     imports: set[str] = set()
     with recording_imports(imports):
-        function = load(order)
+        function = UserFunction(order)
     send(writer, {})
     while (order := receive(reader)) is not None:
-        chunk = read_chunk(reader, order["chunk"])
+        chunk = Chunk(reader, order, function.axes)
         if "outputs" in order:
             compute(function, chunk, order, writer)
         else:
-            send(writer, probe(function, chunk, order["margin"], imports))
+            send(writer, probe(function, chunk, imports))
         del chunk
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import inspect
 import io
 import os
 import socket
@@ -16,9 +15,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from ._errors import ArbutusError, missing_package
+from ._errors import ArbutusError
 from ._function_chunks import receive, send
-from ._function_probe import is_library
+from ._grids import frame_of
+from ._pickles import pickled
 
 INLINE = "data:;base64,"
 
@@ -34,9 +34,15 @@ def function_fields(request: dict[str, Any]) -> None:
     if callable(function := request.get("function")):
         name = getattr(getattr(function, "func", function), "__name__", type(function).__name__)
         request["function"] = name if name.isidentifier() else "function"
-        request["function_code"] = _inline(_pickled(function))
+        request["function_code"] = _inline(pickled(function, axes_of(request.get("like"))))
     elif function is not None:
         request["function"] = os.path.expanduser(function)
+
+
+def axes_of(like: Any) -> list[list[float]] | None:
+    """Returns the y and x coordinates that the argument `like` gives a result, if any."""
+    frame = frame_of(like)
+    return [axis.tolist() for axis in frame.values()] if frame else None
 
 
 def _literal(name: str, value: Any) -> str:
@@ -55,38 +61,9 @@ def _inline(content: bytes) -> str:
     return INLINE + b64encode(content).decode()
 
 
-def _pickled(function: Any) -> bytes:
-    """Pickles a function together with the user's own modules, which no other process can import."""
-    try:
-        import cloudpickle
-    except ImportError as error:
-        raise missing_package(error) from None
-    registered = cloudpickle.list_registry_pickle_by_value()
-    modules = [
-        module
-        for name, module in list(sys.modules.items())
-        if inspect.ismodule(module)
-        and name == vars(module).get("__name__") != "__main__"
-        and name not in registered
-        and str(path := vars(module).get("__file__")).endswith(".py")
-        and not is_library(str(path))
-    ]
-    for module in modules:
-        cloudpickle.register_pickle_by_value(module)
-    try:
-        return bytes(cloudpickle.dumps(function))
-    except Exception as error:
-        raise ArbutusError(
-            f"cannot pickle the function: {error}; "
-            "if it uses open files or connections, open them inside the function"
-        ) from None
-    finally:
-        for module in modules:
-            cloudpickle.unregister_pickle_by_value(module)
-
-
-def embed(request: dict[str, Any]) -> None:
-    """Puts the function's source and files into the request, because nodes read none of their paths."""
+def embed(request: dict[str, Any]) -> dict[str, str]:
+    """Puts the function's source and files into the request, and returns the names that the files had."""
+    names = {name: os.path.basename(path) for name, path in request.get("function_files", {}).items()}
 
     def content(path: str) -> str:
         try:
@@ -103,24 +80,34 @@ def embed(request: dict[str, Any]) -> None:
         request["function_files"] = {name: content(path) for name, path in request["function_files"].items()}
     if sum(map(len, [request["function_code"], *request.get("function_files", {}).values()])) > 60 << 20:
         raise ArbutusError("the function and its files exceed the limit of 45 MiB per request")
+    return names
 
 
-def probed(request: dict[str, Any], sample: bytes) -> dict[str, Any]:
+def probed(request: dict[str, Any], file_names: dict[str, str], sample: bytes) -> dict[str, Any]:
     """Tries an embedded function on a sample from a node, in a process of its own, and describes it."""
     with TemporaryDirectory(prefix="arbutus-") as folder:
 
-        def written(name: str, text: str) -> str:
-            Path(folder, name).write_bytes(b64decode(text.removeprefix(INLINE)))
-            return f"{folder}/{name}"
+        def written(keyword: str, name: str, text: str) -> str:
+            """Places a file as `FunctionFiles.swift` does."""
+            if (path := Path(folder, "uploaded", name)).exists():
+                path = Path(folder, f"file-{keyword}", name)
+            path.parent.mkdir(exist_ok=True)
+            path.write_bytes(b64decode(text.removeprefix(INLINE)))
+            return str(path)
 
+        code = written("", request["function"].rpartition(":")[0] or "code", request["function_code"])
         files = {
-            name: written(f"file-{name}", text) for name, text in request.get("function_files", {}).items()
+            key: written(key, name, request["function_files"][key])
+            for key, name in sorted(file_names.items())
         }
-        order = {"name": request["function"], "code": written("code", request["function_code"])}
+        order = {"name": request["function"], "code": code}
         order |= {"arguments": request.get("function_args", {}), "files": files, "imports": [], "limits": {}}
         answer = _ask_worker(order, sample, request.get("function_timeout"))
     if failure := answer.get("failure"):
-        raise ArbutusError(f"the function failed: {failure['summary']}\n{failure['traceback']}".strip())
+        summary = (
+            failure["summary"].replace("`pad=true`", "pad=True").replace("`function_files`", "function_file")
+        )
+        raise ArbutusError(f"the function failed: {summary}\n{failure['traceback']}".strip())
     for text in answer["warnings"]:
         warnings.warn(text.replace("`", ""), stacklevel=4)
     return dict(answer["description"])

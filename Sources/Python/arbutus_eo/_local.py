@@ -11,7 +11,8 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 from ._cubes import write_cube
-from ._function_chunks import read_chunk, receive
+from ._function_chunks import Chunk, receive
+from ._functions import axes_of
 from ._grids import empty_raster, frame_of
 from ._job_inputs import access
 from ._mosaic import Mosaic
@@ -111,7 +112,8 @@ def chunk(
 ) -> xarray.Dataset:
     """Returns one chunk of a job as an xarray Dataset, exactly as the job's function would receive it.
 
-    Use the result to develop or debug a function for `run(function=…)`.
+    Use the result to develop or debug a function for `run(function=…)`. Its `encoding["properties"]` is
+    what a function receives as `properties`.
 
     Args:
         at: The longitude and latitude of a point in the chunk (default: a chunk that has valid data).
@@ -124,7 +126,8 @@ def chunk(
         words += ["--save", f"{folder}/chunk"]
         answer("chunk", "--request", "-", *words, text=text, variables=access(scenes, options))
         with open(f"{folder}/chunk", "rb") as file:
-            return read_chunk(file, (receive(file) or {})["chunk"])
+            found = Chunk(file, receive(file) or {}, axes_of(options.get("like")))
+    return found.dataset(found.inner)
 
 
 def allowing(options: Mapping[str, Any]) -> list[str]:

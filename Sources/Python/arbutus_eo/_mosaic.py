@@ -13,7 +13,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
-from ._arrays import dataset
+from ._arrays import dataset, joined_slices
 from ._errors import ArbutusError, missing_package
 from ._grids import aligned
 from ._kept import KeptFiles
@@ -115,10 +115,11 @@ class Mosaic:
           array as `like`, they have the same names as in that array.
         - The time of a composite is the time of its first scene. A time series also has the coordinate
           `period`.
-        - If a Python function returned a variable without time, that variable has only y and x.
+        - If a Python function returned a variable without time, that variable has only y and x. A further
+          dimension of its result is restored.
         - True colour is returned as the variables `red`, `green` and `blue`, which hold reflectance.
         """
-        data = self._dataset(chunks)
+        data = joined_slices(self._dataset(chunks), self.item)
         return aligned(data, self._like) if self._like else data
 
     def _dataset(self, chunks: int) -> xarray.Dataset:

@@ -63,6 +63,8 @@ class Options(TypedDict, total=False):
     layer: Names | Mapping[str, Any]
     function: Any
     margin: int
+    chunk: int
+    pad: bool
     function_arg: Mapping[str, Any]
     function_file: Mapping[str, Path]
     function_memory: float

@@ -8,11 +8,11 @@ import shutil
 import subprocess
 import sys
 import warnings
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from subprocess import PIPE, Popen
-from tempfile import TemporaryFile
+from threading import Thread
 from typing import Any
 
 from ._errors import ArbutusError
@@ -38,7 +38,8 @@ def program() -> str:
 def environment() -> dict[str, str]:
     # The data of this Python's GDAL and PROJ, as conda names them, may be too new for those of the program.
     foreign = [name for name in _DATA if os.environ.get(name, "").startswith(sys.prefix + os.sep)]
-    return {name: value for name, value in os.environ.items() if name not in foreign}
+    # The program gives them back to a function (ProgramFiles.swift).
+    return {"_ARBUTUS_SAVED_" * (name in foreign) + name: value for name, value in os.environ.items()}
 
 
 def failure(lines: list[str], code: int) -> ArbutusError:
@@ -65,38 +66,46 @@ def call(
 ) -> None:
     """Runs a command of the program with `text` as its input, and shows its progress and warnings."""
     bar, doubts = Progress(progress), list[str]()
-    with TemporaryFile("w+", encoding="utf-8") as said:
-        command, own = [program(), *words, "--json-lines"], {**environment(), **(variables or {})}
-        child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=own)
-        assert child.stdin and child.stdout
-        try:
-            bar.show(None, "planning")
-            with suppress(BrokenPipeError), child.stdin as stdin:  # it may have ended, and says why below
-                stdin.write(text)
-            for event in map(json.loads, child.stdout):
-                if event["event"] == "progress":
-                    bar.show(event["percent"], _progress_words(event))
-                elif event["event"] == "warning":
-                    doubts.append(event["text"])
-            code = child.wait()
-        except BaseException:  # an interrupted cell; what is finished is kept
-            child.terminate()
-            child.wait()
-            raise
-        finally:
-            bar.finish()
-            child.stdout.close()
-        if code not in (0, 3):
-            said.seek(0)
-            raise failure([*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()], code)
-        said.seek(0)
-        for line in said:
-            if line.startswith("function: "):
-                print(line.removeprefix("function: "), end="", file=sys.stderr)
+    command, own = [program(), *words, "--json-lines"], {**environment(), **(variables or {})}
+    child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=PIPE, encoding="utf-8", errors="replace", env=own)
+    assert child.stdin and child.stdout and child.stderr
+    said: list[str] = []
+    relay = Thread(target=_relay, args=(child.stderr, said), daemon=True)
+    relay.start()
+    try:
+        bar.show(None, "planning")
+        with suppress(BrokenPipeError), child.stdin as stdin:  # it may have ended, and says why below
+            stdin.write(text)
+        for event in map(json.loads, child.stdout):
+            if event["event"] == "progress":
+                bar.show(event["percent"], _progress_words(event))
+            elif event["event"] == "warning":
+                doubts.append(event["text"])
+        code = child.wait()
+    except BaseException:  # an interrupted cell; what is finished is kept
+        child.terminate()
+        child.wait()
+        raise
+    finally:
+        bar.finish()
+        child.stdout.close()
+        relay.join()
+        child.stderr.close()
+    if code not in (0, 3):
+        raise failure([*(f"warning: {doubt}" for doubt in doubts), *said], code)
     if code == 3:
         doubts.append("some tasks failed, so the result has gaps; provenance.json lists them")
     for doubt in doubts:
         warnings.warn(doubt, stacklevel=3)
+
+
+def _relay(lines: Iterable[str], kept: list[str]) -> None:
+    """Collects the program's messages, and shows at once what the user's function prints."""
+    for line in lines:
+        kept.append(line)
+        if line.startswith("function: "):
+            with suppress(OSError, ValueError):  # The program would block if its pipe were not emptied.
+                print(line.removeprefix("function: "), end="", file=sys.stderr, flush=True)
 
 
 def _progress_words(event: dict[str, Any]) -> str:

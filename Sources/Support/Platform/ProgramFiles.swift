@@ -45,7 +45,22 @@ public enum ProgramFiles {
     /// Sets these variables. `setenv` is not thread-safe, so call this before any other thread starts.
     public static func configureLibraries() {
         for (name, value) in variables(ProcessInfo.processInfo.environment, in: folder) {
+            setenv(savedPrefix + name, ProcessInfo.processInfo.environment[name] ?? "", 0)
             setenv(name, value, 1)
         }
+    }
+
+    /// Marks the user's value of a variable that was replaced or removed for this program. It is empty if
+    /// there was none.
+    private static let savedPrefix = "_ARBUTUS_SAVED_"
+
+    /// The environment variables for a program of the user, which has its own GDAL and PROJ.
+    public static var userVariables: [String: String] {
+        var variables = ProcessInfo.processInfo.environment
+        for (name, value) in variables where name.hasPrefix(savedPrefix) {
+            variables[name] = nil
+            variables[String(name.dropFirst(savedPrefix.count))] = value.isEmpty ? nil : value
+        }
+        return variables
     }
 }

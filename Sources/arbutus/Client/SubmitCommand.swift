@@ -76,8 +76,8 @@ struct SubmitCommand: RequestCommand {
     /// Embeds the function's files, and tries the function here on a small window that a node supplies.
     private func probed(_ wanted: MosaicRequest) throws -> MosaicRequest {
         var wanted = wanted
-        try wanted.embedFunctionFiles()
         guard let host = try request.interpreter.host(for: wanted, slots: 1) else { return wanted }
+        try wanted.embedFunctionFiles()
         var call = ClusterClient.Call.anywhere("/processes/mosaic/sample")
         call.method = "POST"
         call.body = Data(try JSONText.of(["inputs": wanted.withoutFunction]).utf8)

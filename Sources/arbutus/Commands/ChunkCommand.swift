@@ -49,7 +49,7 @@ struct ChunkCommand: RequestCommand {
 
     mutating func run() throws {
         guard try !request.printIfRequested() else { return }
-        let wanted = try save == nil ? request.runnable() : request.request()
+        let wanted = try save == nil ? request.runnable() : request.request().asFunctionInput
         guard wanted.function != nil || save != nil else {
             throw RequestError("chunk needs a function: `function=FILE.py:NAME`")
         }

@@ -156,6 +156,7 @@ extension RequestOptions {
     func runnable(_ template: MosaicRequest? = nil) throws -> MosaicRequest {
         var request = try (template ?? self.template()).resolvingDates(at: Date().timeIntervalSince1970)
         try request.validateNew()
+        try request.checkChunkOptions()
         if let name = request.function, function.given["function"] == nil, !interpreter.allowFunction {
             throw RequestError(
                 "the request file runs the Python function \(RequestError.quoted(name)) with your "

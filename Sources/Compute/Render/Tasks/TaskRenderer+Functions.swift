@@ -33,19 +33,33 @@ extension TaskRenderer {
                 plane.values.update(repeating: .nan, count: plane.count)
             }
         }
+        var split: SplitChunk?
         do {
             return try withoutActuallyEscaping(isCancelled) { isCancelled in
                 let limits = FunctionProcess.Limits(
-                    bytes: function.memoryLimit(for: task.window), seconds: function.timeout,
+                    bytes: function.memoryLimit(for: task.window), mayGrow: function.allowance == nil,
+                    seconds: function.timeout,
                     isStopped: isCancelled)
                 return try session.withProcess(for: function, limits) { process in
+                    split = try SplitChunk(
+                        chunk, of: function, outputCount: plan.layers.count,
+                        file: blocks.context.resources.spill)
+                    let properties = input.properties(of: chunk)
+                    if split == nil {
+                        try ChunkMessage(chunk.inner, of: chunk, properties: properties, for: function).bytes
+                            .withUnsafeBytes(process.send)
+                    }
                     let reasons = try write(
-                        chunk, of: input, function, progress: progress, isCancelled: isCancelled,
-                        to: process.send)
-                    try process.awaitResult(planes: plan.layers.count)
+                        chunk, of: input, function, progress: progress, isCancelled: isCancelled
+                    ) {
+                        try split?.add($0) ?? process.send($0)
+                    }
+                    try split?.compute(in: process, properties: properties, progress: progress)
+                        ?? process.awaitResult(planes: plan.layers.count)
                     return try encode(task, clipMask: clipMask) { output, plane in
-                        try process.read(
-                            into: UnsafeMutableRawBufferPointer(start: plane.values, count: 4 * plane.count))
+                        let target = UnsafeMutableRawBufferPointer(
+                            start: plane.values, count: 4 * plane.count)
+                        try split?.read(into: target) ?? process.read(into: target)
                         let step = function.steps.firstIndex { $0.period == output.result?.period }
                         arb_settle_result(
                             plane.values, reasons.all, step.map { reasons.steps[$0] } ?? reasons.all,
@@ -59,7 +73,9 @@ extension TaskRenderer {
             sink.truncate()
             return RenderedTask(blob: sink, counts: [], failures: unreadable.failures)
         } catch let failure as FunctionFailure {
-            throw try located(failure, at: task)
+            var failed = task
+            failed.window = split?.current?.offset(x: task.window.x, y: task.window.y) ?? task.window
+            throw try located(failure, at: failed)
         }
     }
 
@@ -87,10 +103,13 @@ extension TaskRenderer {
         guard let input = planContext.input, case .function(let function) = plan.computation else {
             preconditionFailure("the plan has no function")
         }
-        if let failure = switchToZone(input.chunks[number].zone) { throw failure }
+        let chunk = input.chunks[number]
+        if let failure = switchToZone(chunk.zone) { throw failure }
+        try ChunkMessage(chunk.inner, of: chunk, properties: input.properties(of: chunk), for: function).bytes
+            .withUnsafeBytes(output)
         do {
             let all = try write(
-                input.chunks[number], of: input, function, progress: { _ in }, isCancelled: { false },
+                chunk, of: input, function, progress: { _ in }, isCancelled: { false },
                 to: output
             ).all
             return Double(arb_count_reason(all, Reason.valid.rawValue, all.count)) / Double(all.count)
@@ -99,6 +118,8 @@ extension TaskRenderer {
         }
     }
 
+    /// Renders the planes of a chunk, time by time.
+    ///
     /// - Returns: the reasons of the input's pixels without the margin, for each time and merged over all
     ///   times.
     private func write(
@@ -106,7 +127,6 @@ extension TaskRenderer {
         progress: (Double) -> Void, isCancelled: () -> Bool,
         to output: (UnsafeRawBufferPointer) throws -> Void
     ) throws -> (steps: [[UInt8]], all: [UInt8]) {
-        try ChunkMessage(chunk, of: function).bytes.withUnsafeBytes(output)
         let window = chunk.window
         let inner = chunk.inner
         let depth = function.inputPlanes / function.steps.count

@@ -42,7 +42,9 @@ public struct ItemPaging {
         self.root = try APIRoot(root)
         var reader = reader
         var search = search
-        search.properties = reader.keepsProperties ? nil : reader.readOptions.filter?.names ?? []
+        search.properties =
+            reader.keepsProperties || reader.readOptions.needsItemProperties
+            ? nil : reader.readOptions.filter?.names ?? []
         reader.root = self.root
         self.search = search
         self.reader = reader

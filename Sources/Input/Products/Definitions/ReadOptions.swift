@@ -13,6 +13,8 @@ package struct ReadOptions: Sendable {
     /// Whether scenes keep all properties of their items, and not only those of the filter.
     package var keepsProperties = false
 
+    /// Whether scenes get `Scene.itemProperties`.
+    package private(set) var needsItemProperties = false
     /// Whether the request maps band names to band numbers itself.
     package private(set) var assignsBands = false
     package private(set) var readsMasks = true
@@ -28,6 +30,7 @@ package struct ReadOptions: Sendable {
         product = try request.product.map(Product.init(requested:))
         identifiers = try request.bandIdentifiers()
         maskFile = request.maskFile
+        needsItemProperties = request.needsItemProperties
         filter = try request.filter.map(ItemFilter.init)
         assignsBands = !request.bands.isEmpty
         readsMasks = request.mask != .none && maskFile == nil

@@ -40,6 +40,8 @@ package struct Acquisition: Codable, Equatable {
     var dateOrigin = FactOrigin.file
     /// The STAC properties that the request needs, or nil without an item.
     var properties: [String: ItemFilter.Value]?
+    /// See `Scene.itemProperties`.
+    var itemProperties: String?
     /// A rule for grouping scenes into passes, which overrides the product's.
     var pass: PassRule?
 
@@ -68,6 +70,7 @@ package struct Acquisition: Codable, Equatable {
         var scene = Scene(
             id: id, sensor: sensor, level: level, acquired: acquired, cloudCover: cloudCover, tile: tile,
             datatake: datatake, baseline: baseline, bands: [:])
+        scene.itemProperties = itemProperties
         let isUnknownLandsat = product == nil && sensor == .landsat
         scene.reading = SceneRecognition(
             product: isUnknownLandsat ? "landsat" : profile.name,

@@ -185,6 +185,7 @@ extension FoundScene {
         (cloudCover, tile, datatake, strip) = (about.cloudCover, about.tile, about.datatake, about.strip)
         (generated, baseline, isOffsetApplied) = (about.generated, about.baseline, item.isOffsetApplied)
         footprint = Footprint(of: json)
+        itemProperties = about.itemProperties
         // A period of up to an hour is a single image, not a composite.
         period = DateRange(of: json).flatMap { ($0.end ?? 0) - ($0.start ?? 0) > 3600 ? $0 : nil }
     }
@@ -208,6 +209,7 @@ extension FoundScene {
         about.tile = tile
         about.datatake = datatake
         about.strip = strip
+        about.itemProperties = itemProperties
         about.generated = generated
         about.baseline = baseline
         return about

@@ -79,6 +79,7 @@ package struct StacItem: Equatable {
             }
         }
         about.properties = readOptions.filter.map { Self.properties(of: json, $0.names) }
+        if readOptions.needsItemProperties { about.itemProperties = Self.scalarProperties(of: json) }
         if readOptions.keepsProperties {
             about.properties = Self.properties(of: json, nil).merging(about.properties ?? [:]) { $1 }
         }
@@ -129,6 +130,17 @@ package struct StacItem: Equatable {
                 all[name] = .text(String(decoding: geometry.text, as: UTF8.self))
             }
         }
+    }
+
+    /// Returns `Scene.itemProperties`. URLs are left out, because they may be signed.
+    private static func scalarProperties(of json: Json) -> String {
+        let members = (json["properties"]?.fields ?? []).filter { name, value in
+            let isShortText = value.string.map { $0.utf8.count <= 200 && !$0.contains("://") } == true
+            return name.allSatisfy { $0.isLetter || $0.isNumber || ":_-. ".contains($0) }
+                && (isShortText || value.number?.isFinite == true || value.bool != nil)
+        }
+        let pairs = members.map { "\"\($0.key)\":\(String(decoding: $0.value.text, as: UTF8.self))" }
+        return "{\(pairs.sorted().joined(separator: ","))}"
     }
 
     private static func acquisition(_ json: Json, of sensor: Scene.Sensor, called name: String) -> Acquisition

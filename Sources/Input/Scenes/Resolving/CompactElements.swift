@@ -14,6 +14,8 @@ extension Scene: CompactElement {
         for name in movedBands.keys.sorted() { movedBands[name]?.move(&coder) }
         bands = movedBands
         classification?.move(&coder)
+        // This comes last, where a release that does not know it ignores it.
+        coder.move(&itemProperties)
     }
 
     fileprivate mutating func moveNamesAndDates(_ coder: inout FieldCoder) {
@@ -36,6 +38,7 @@ extension CompactList<Scene> {
         scenes.reserveCapacity(count)
         for index in 0..<count {
             guard var scene = element(index, by: { $0.moveNamesAndDates(&$1) }) else { return nil }
+            if scene.itemProperties != nil { scene.itemProperties = element(index)?.itemProperties }
             scene.deferBands { [outline = scene] in
                 guard let whole = element(index), (try? MosaicPlan.checkBands(of: whole)) != nil else {
                     return outline
@@ -108,6 +111,7 @@ extension FoundScene: CompactElement {
             footprint?.rings = rings
         }
         for name in bands.keys.sorted() { bands[name]?.move(&coder) }
+        coder.move(&itemProperties)
     }
 }
 

@@ -195,13 +195,7 @@ struct StacItemWriter {
         let series = outputs.filter { $0.period != nil }
         if !series.isEmpty { properties["arbutus:mosaics"] = .list(series.map(Self.mosaic)) }
         if case .function(let function) = plan.computation, let program = function.program {
-            properties["arbutus:function"] = [
-                "name": .text(program.name), "digest": .text(program.code.digest),
-                "arguments": .object(program.arguments.mapValues(JSONValue.text)),
-                "files": .object(program.files.mapValues { .text($0.digest) }),
-                "margin": .integer(function.margin),
-                "outputs": .texts(function.probe?.outputs.map(\.name) ?? []),
-            ]
+            properties["arbutus:function"] = Self.facts(of: function, program)
         }
         if times.count == 2 {
             properties["start_datetime"] = .text(times[0])
@@ -275,6 +269,26 @@ struct StacItemWriter {
         fields.merge(time(of: output)) { $1 }
         if let cog = output.cog { fields["href"] = "./\(cog.name)" }
         return .object(fields)
+    }
+
+    private static func facts(of function: PlannedFunction, _ program: PlannedFunction.Program) -> JSONValue {
+        var facts: [String: JSONValue] = [
+            "name": .text(program.name), "digest": .text(program.code.digest),
+            "arguments": .object(program.arguments.mapValues(JSONValue.text)),
+            "files": .object(program.files.mapValues { .text($0.digest) }),
+            "margin": .integer(function.margin),
+            "outputs": .texts(function.probe?.outputs.map(\.name) ?? []),
+        ]
+        let slices = (function.probe?.outputs ?? []).compactMap { output -> JSONValue? in
+            guard let slice = output.slice else { return nil }
+            let texts = [
+                "output": output.name, "variable": slice.variable, "dimension": slice.dimension,
+                "label": slice.label,
+            ]
+            return .object(texts.mapValues(JSONValue.text))
+        }
+        if !slices.isEmpty { facts["slices"] = .list(slices) }
+        return .object(facts)
     }
 
     /// Returns the STAC time fields of a period's mosaic: `datetime` for one instant, or else a range.

@@ -17,17 +17,19 @@ public struct FunctionChunks {
 
     /// A plan with the job's chunks, whose function has neither code nor outputs.
     public let plan: MosaicPlan
+    private let function: PlannedFunction
     private let sources: any SourceOpener
 
     /// - Parameter input: the plan of the job without its function.
     /// - Throws: `PlanError` if the job would have too many chunks.
     public init(_ input: MosaicPlan, of request: MosaicRequest, from sources: any SourceOpener) throws {
         let input = try input.estimatingAreaStatistics(from: sources)
-        plan = try input.applying(PlannedFunction(input: input, of: request), giving: [])
+        function = PlannedFunction(input: input, of: request)
+        plan = try input.applying(function, giving: [])
         self.sources = sources
     }
 
-    /// Returns a small window with data as a chunk, and the task in which it lies.
+    /// Returns a small window with data as a chunk, and the chunk of the job in which it begins.
     ///
     /// - Throws: `RasterError` if a source cannot be read; `MemoryShortage`.
     public func sample() throws -> (bytes: [UInt8], task: MosaicTask) {
@@ -39,13 +41,15 @@ public struct FunctionChunks {
             let fraction = try MemoryAccount.holding(3 * size, for: "a sample for the function") {
                 try write(task) { bytes += $0 }
             }
-            if fraction > best?.fraction ?? -1 { best = (bytes, plan.tasks[task.number], fraction) }
+            if fraction > best?.fraction ?? -1 {
+                best = (bytes, chunk(of: plan.tasks[task.number], at: task.window), fraction)
+            }
         }
         guard let best else { throw EngineError("no scene overlaps the area, so the function has no input") }
         return (best.bytes, best.task)
     }
 
-    /// Returns the task whose chunk contains a point in degrees.
+    /// Returns the chunk that contains a point in degrees, as a task.
     ///
     /// - Throws: `RequestError` if there is none.
     public func task(longitude: Double, latitude: Double) throws -> MosaicTask {
@@ -56,10 +60,18 @@ public struct FunctionChunks {
                     part.grid.pixel),
                 let task = plan.tasks.first(where: { $0.zone ?? 0 == zone && $0.window.contains(pixel) })
             else { continue }
-            return task
+            return chunk(of: task, at: pixel)
         }
         throw RequestError(
             "the job has no chunk at \(longitude),\(latitude); give longitude first, then latitude")
+    }
+
+    /// Cuts a task down to its first chunk that touches a window.
+    private func chunk(of task: MosaicTask, at window: PixelWindow) -> MosaicTask {
+        var chunk = task
+        chunk.window =
+            function.chunks(of: task.window).first { !$0.intersection(window).isEmpty } ?? task.window
+        return chunk
     }
 
     /// Passes the input of a task to `output`, piece by piece.
@@ -108,7 +120,7 @@ public struct FunctionChunks {
             found.append(
                 points.map { row, column in
                     let whole = task.window
-                    let side = Self.sampleSide
+                    let side = min(Self.sampleSide, function.chunkSide)
                     var small = task
                     small.window = PixelWindow(
                         x: max(whole.x, min(area.x + column - side / 2, whole.endX - side)),

@@ -88,7 +88,10 @@ public struct MemoryNeed: Sendable {
                 max(0, min($0.loadingBytes ?? 0, 1 << 40) - $0.signature.bytes)
             }.max() ?? 0)
         let remedies: [(applies: Bool, text: String)] = [
-            (function > worker / 2, "give the function fewer periods or inputs, or lower `function_memory`"),
+            (
+                function > worker / 2,
+                "use a smaller `chunk`, give the function fewer periods or inputs, or lower `function_memory`"
+            ),
             (loading > worker, loading > 2 * clip ? "use a smaller model" : "simplify the clip"),
             (source > worker / 2, "store the scenes in smaller tiles, band by band"),
             (

@@ -21,6 +21,7 @@ extension MosaicRequest {
         }
         request.found = request.found?.map { scene in
             var scene = scene
+            scene.itemProperties = nil
             scene.service = scene.service?.withoutSecrets
             for (name, band) in scene.bands { scene.bands[name]?.href = band.href.withoutSecrets }
             return scene

@@ -14,6 +14,8 @@ public struct FunctionInput: Sendable {
         public let steps: [Int?]
         /// The grid of `window` and `inner`.
         public let grid: Grid
+        /// The x and y of the mosaic's corner.
+        public let origin: [Double]
         /// The numbers of all its input tasks.
         public let tasks: Range<Int>
         public let zone: Int?
@@ -72,15 +74,31 @@ public struct FunctionInput: Sendable {
                         number: tasks.count, window: window, scenes: read,
                         period: periods[period].span == nil ? nil : name, zone: task.zone))
             }
+            let jobGrid = grids[task.zone ?? 0].0
             return Chunk(
                 window: window, inner: task.window.offset(x: -inputGridWindow.x, y: -inputGridWindow.y),
-                steps: steps, grid: grids[task.zone ?? 0].0.part(inputGridWindow),
-                tasks: first..<tasks.count, zone: task.zone)
+                steps: steps, grid: jobGrid.part(inputGridWindow),
+                origin: function.origin ?? [jobGrid.originX, jobGrid.originY], tasks: first..<tasks.count,
+                zone: task.zone)
         }
         plan.tasks = tasks
         let series = function.periods == nil ? nil : periods
         plan.result = zones.isEmpty ? .rasters(.init(periods: series)) : .chunks(zones, periods: series)
         self.plan = plan
+    }
+
+    /// Returns the properties of a chunk's scenes for each entry of the time axis. The first scene stands for
+    /// its day, and a period of several days has only the values that they share.
+    public func properties(of chunk: Chunk) -> [[String: JSONValue]] {
+        chunk.steps.map { task -> [String: JSONValue] in
+            var days: Set<String> = []
+            let scenes = (task.map { plan.tasks[$0].scenes } ?? []).map { plan.scenes[$0] }
+            let all = scenes.filter { days.insert(Timestamp.day($0.acquired ?? 0)).inserted }.map {
+                scene -> [String: JSONValue] in
+                scene.itemProperties.flatMap { try? JSONValue(parsing: $0.utf8) }?.fields ?? [:]
+            }
+            return (all.first ?? [:]).filter { name, value in all.allSatisfy { $0[name] == value } }
+        }
     }
 
     /// Extends a window up and to the left, to a multiple of `alignment`.

@@ -44,12 +44,13 @@ extension MosaicPlan {
     private func planned(_ function: PlannedFunction, giving variables: [OutputLayer], as result: PlanResult)
         throws -> MosaicPlan
     {
-        let series = function.periods == nil ? [] : variables.filter { $0.result?.hasTime == true }
+        let steps = function.outputSteps
+        let series = steps.isEmpty ? [] : variables.filter { $0.result?.hasTime == true }
         // The function sends its variables without time first.
         let single = [false, true].flatMap { hasTime in
             variables.filter { $0.result?.hasTime == hasTime && !series.contains($0) }
         }
-        let count = single.count + series.count * function.steps.count
+        let count = single.count + series.count * steps.count
         guard count <= PlannedFunction.maxRasters else {
             throw PlanError(
                 "the function would give \(count) rasters, and the limit is \(PlannedFunction.maxRasters); "
@@ -57,7 +58,7 @@ extension MosaicPlan {
         }
         let outputs =
             single
-            + function.steps.flatMap { step in
+            + steps.flatMap { step in
                 series.map { $0.during(functionPeriod: step.period ?? "") }
             }
         guard Set(outputs.map(\.name)).count == count else {
@@ -69,6 +70,10 @@ extension MosaicPlan {
         if !variables.isEmpty { try checkGroups(single: single.map(\.name), series: series.map(\.name)) }
         if !makesTables {
             try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: Grid.blockEdge)
+        }
+        var scenes = scenes
+        if let probe = function.probe, probe.properties == nil {
+            for number in scenes.indices { scenes[number].itemProperties = nil }
         }
         var plan = MosaicPlan(
             grid: grid, scenes: scenes, extents: extents, layers: outputs, rules: rules,
@@ -106,7 +111,7 @@ extension MosaicPlan {
     /// Returns the period of an output of one mosaic: that of the mosaic, or of a function's series.
     public func period(of output: OutputLayer) -> MosaicPeriod? {
         guard case .function(let function) = computation, let name = output.result?.period,
-            let step = function.steps.first(where: { $0.period == name })
+            let step = function.outputStep(named: name)
         else { return self.period }
         var period = function.periods?.first { $0.name == name } ?? MosaicPeriod(name: name, scenes: [])
         period.span = step.start...step.end
@@ -120,11 +125,10 @@ extension MosaicPlan {
 
     /// Returns a series with only the period of a function's output, which dates the rows of its table.
     public func during(periodOf output: OutputLayer) -> MosaicPlan {
-        guard case .function(let function) = computation,
-            let period = function.periods?.first(where: { $0.name == output.result?.period })
-        else {
+        guard case .function(let function) = computation, let name = output.result?.period else {
             return self
         }
+        let period = function.periods?.first { $0.name == name } ?? MosaicPeriod(name: name, scenes: [])
         var plan = self
         plan.result = result.fromScenes(periods: [period])
         return plan
@@ -142,6 +146,7 @@ extension MosaicPlan {
         let reach = function.whole ?? grid.window
         guard let probe = function.probe, function.program != nil, request.function != nil,
             (0...MosaicRequest.maxMargin).contains(function.margin), taskEdge == Grid.blockEdge,
+            MosaicRequest.chunkSides.contains(function.chunkSide),
             (0...1 << 44).contains(function.allowance ?? 0), (1...1e6).contains(function.timeout),
             [reach.x, reach.y, reach.width, reach.height].allSatisfy((-limit...limit).contains),
             reach.contains(grid.window), !function.steps.isEmpty,

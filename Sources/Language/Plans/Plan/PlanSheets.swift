@@ -85,6 +85,7 @@ extension MosaicPlan {
             let time = rules.time ?? TimeRules(each: function.periods == nil ? nil : rule)
             function.periods = try MosaicPeriod.all(of: scenes, time, layers: function.inputs)
             function.whole = isOverview ? nil : grid.window.offset(x: -part.window.x, y: -part.window.y)
+            function.origin = part.window.x == 0 && part.window.y == 0 ? nil : [grid.originX, grid.originY]
             computation = .function(function)
         } else {
             computation = .init(

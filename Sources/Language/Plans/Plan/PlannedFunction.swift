@@ -3,14 +3,16 @@ public import Requests
 
 /// A user's Python function in a plan, with the description of its input (Functions.md).
 ///
-/// Each task of such a plan is one chunk with all periods. The plan has no periods itself: its outputs are
-/// the function's variables, those with time once for each period.
+/// Each task of such a plan is one chunk with all periods, or several smaller ones. The plan has no periods
+/// itself: its outputs are the function's variables, those with time once for each period.
 public struct PlannedFunction: Codable, Hashable, Sendable {
     /// The code or a file of the function.
     public struct File: Codable, Hashable, Sendable {
         /// The content behind `PlannedModel.inlinePrefix`, or a path, which only `run` reads.
         public let source: String
         public let digest: String
+        /// The name that the user's file has. Release 0.6.0 did not keep it.
+        public var name: String?
 
         public init(source: String, digest: String) {
             self.source = source
@@ -35,7 +37,9 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
 
         /// A text that differs between programs that may give different results.
         public var identity: String {
-            let pairs = [arguments, files.mapValues(\.digest)].map { $0.sorted { $0.key < $1.key } }
+            let pairs = [arguments, files.mapValues { $0.digest + ($0.name ?? "") }].map {
+                $0.sorted { $0.key < $1.key }
+            }
             return "\(name) \(code.digest) \(pairs.map { $0.map { [$0.key, $0.value] } })"
         }
     }
@@ -60,6 +64,10 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
     public var allowance: Int?
     public var timeout = MosaicRequest.defaultFunctionTimeout
     public let margin: Int
+    /// The side of a chunk without its margin, if the request sets it.
+    var chunk: Int?
+    /// Is true if the function's process pads smaller chunks.
+    public internal(set) var isPadded: Bool?
     public let steps: [Step]
     /// The outputs that the job would have without the function.
     public let inputs: [OutputLayer]
@@ -67,15 +75,47 @@ public struct PlannedFunction: Codable, Hashable, Sendable {
     public internal(set) var periods: [MosaicPeriod]?
     /// The whole mosaic in the pixels of a sheet, whose margins reach into it.
     var whole: PixelWindow?
+    /// The x and y of the whole mosaic's corner, if a sheet begins elsewhere. Coordinates count from it.
+    var origin: [Double]?
     /// Is true if the grid ends at the outermost fields, whose margins then reach to the edge of the scenes.
     var readsBeyondGrid = false
 
     /// The number of planes in a chunk.
     public var inputPlanes: Int { steps.count * inputs.reduce(0) { $0 + $1.planeCount } }
 
-    /// Returns the most memory that the function's process may use for a chunk of this size.
+    /// The side of a full chunk without its margin.
+    public var chunkSide: Int { chunk ?? Grid.blockEdge }
+
+    /// The periods of the outputs that have a time dimension. It is empty if they are single rasters.
+    var outputSteps: [Step] {
+        guard let times = probe?.times else { return periods == nil ? [] : steps }
+        // A selection from the input's periods keeps their names.
+        let wanted = Set(times)
+        let kept = steps.filter { $0.period != nil && wanted.contains($0.start) }
+        return kept.count == times.count
+            ? kept : times.map { Step(period: Timestamp.day($0), start: $0, end: $0) }
+    }
+
+    /// Finds one of `outputSteps` without naming all days of a long series.
+    func outputStep(named name: String) -> Step? {
+        let start = (try? DateRange(name))?.start.flatMap { day in probe?.times?.first { $0 >= day } }
+        guard let start, Timestamp.day(start) == name else { return steps.first { $0.period == name } }
+        return Step(period: name, start: start, end: start)
+    }
+
+    /// Returns the chunks of a task without their margins, row by row.
+    public func chunks(of window: PixelWindow) -> [PixelWindow] {
+        stride(from: window.y, to: window.endY, by: chunkSide).flatMap { y in
+            stride(from: window.x, to: window.endX, by: chunkSide).map { x in
+                PixelWindow(x: x, y: y, width: chunkSide, height: chunkSide).intersection(window)
+            }
+        }
+    }
+
+    /// Returns the memory that is reserved for the function's process in a task of this size.
     public func memoryLimit(for window: PixelWindow) -> Int {
-        let pixels = window.padded(by: margin).count
+        let full = PixelWindow(x: window.x, y: window.y, width: chunkSide, height: chunkSide)
+        let pixels = (isPadded == true ? full : full.intersection(window)).padded(by: margin).count
         let chunk = 4 * pixels * inputPlanes
         // The probe sees neither the allocations of compiled libraries nor a chunk with other data,
         // so 128 MiB and a quarter are added to what it measured.
@@ -103,6 +143,8 @@ extension PlannedFunction {
                 ?? [step(nil, plan.scenes.compactMap(\.acquired))],
             inputs: plan.layers, periods: periods?.map(\.withoutTasks))
         readsBeyondGrid = request.fields != nil && request.area == nil && request.like == nil
+        chunk = request.chunk
+        isPadded = request.pad
         allowance = request.functionMemory.map { Int($0 * 1e6) }
         timeout = request.functionTimeout ?? timeout
     }

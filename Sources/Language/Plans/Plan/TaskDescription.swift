@@ -89,6 +89,12 @@ extension MosaicPlan {
             for value in [window.x, window.y, window.width, window.height] { bytes.append(value) }
         }
         for step in function.steps { bytes.append("\(step.period ?? "") \(step.start)") }
+        if function.chunk != nil || function.isPadded == true {
+            bytes.append("chunks of \(function.chunkSide), padded \(function.isPadded == true)")
+        }
+        for scene in task.scenes where function.probe?.properties != nil {
+            bytes.append(scenes[scene].itemProperties)
+        }
         for input in function.inputs { bytes.append("\(input.name) \(input.title) \(input.unit ?? "")") }
         for output in layers {
             bytes.append("\(output.name) \(output.classes?.map(\.value) ?? [])")

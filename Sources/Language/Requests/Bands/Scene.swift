@@ -196,6 +196,9 @@ public struct Scene: Codable, Hashable, Sendable {
     /// or split differently.
     public var tile: String?
     public var datatake: String?
+    /// The numbers, booleans and short texts among the properties of its STAC item, as a JSON object. Only a
+    /// job with a function has them.
+    public var itemProperties: String?
     /// Processing baseline as a number: 5.09.
     public var baseline: Double?
     /// The bands by common name (`red`, `nir`, …; see `BandName`), or by the name that the request uses.

@@ -4,6 +4,8 @@ import Basics
 extension MosaicRequest {
     /// The widest margin. A chunk with this margin has four times the pixels of one without.
     public static let maxMargin = Grid.blockEdge / 2
+    /// The sides that a chunk may have. The largest is that of a task.
+    public static let chunkSides = 16...Grid.blockEdge
     /// The limit for the function's code and files in a submitted request, which carries them in Base64.
     public static let maxFunctionBytes = 45 << 20
     /// The default time limit for one chunk, in seconds.
@@ -15,6 +17,29 @@ extension MosaicRequest {
 
     /// Whether failed tasks may leave gaps. A function's never do, because its errors are the user's to fix.
     public var allowsGaps: Bool { onError == .partial && function == nil }
+
+    /// Whether scenes keep the properties of their items. A margin without a function asks for a function's
+    /// input.
+    public var needsItemProperties: Bool {
+        functionProbe.map { $0.properties != nil } ?? (function != nil || margin != nil)
+    }
+
+    /// The request for a sample of the function's input.
+    public var asFunctionInput: MosaicRequest {
+        var request = self
+        request.margin = margin ?? 0
+        return request
+    }
+
+    /// - Throws: `RequestError` if a job would ignore the options of chunks. A request for a sample may have
+    ///   them.
+    public func checkChunkOptions() throws {
+        guard function == nil, chunk != nil || pad != nil else { return }
+        throw RequestError(
+            "`\(chunk != nil ? "chunk" : "pad")` applies only to a Python function; "
+                + "add `function=FILE.py:NAME`"
+        )
+    }
 
     /// The request for the function's input alone.
     public var withoutFunction: MosaicRequest {
@@ -94,6 +119,15 @@ extension RequestOption {
             }, Flag(.function, "pixels"),
             help: "Number of extra pixels that the function receives on each side of a chunk (default: 0)."),
         Self(
+            "chunk", \.chunk,
+            .count(of: "pixels", #""minimum": 16, "maximum": 512"#).validating {
+                MosaicRequest.chunkSides.contains($0) ? nil : "\($0) is out of range; use 16 to 512 pixels"
+            }, Flag(.function, "pixels"),
+            help: "Width and height of the function's chunks without their margin (default: 512)."),
+        Self(
+            "pad", \.pad, .present, Flag(.function),
+            help: "Pad every chunk with NaN to its full size and margin, as neural networks need."),
+        Self(
             "function_args", \.functionArguments,
             .json("object", limits: #""additionalProperties": {"type": "string"}"#).repeated { texts in
                 try texts.reduce(into: [:]) { all, text in
@@ -116,12 +150,12 @@ extension RequestOption {
             Flag(.function, "name=file", name: "function-file"),
             help:
                 "Pass a file to the function; repeatable. The keyword argument NAME receives the path of a "
-                + "read-only copy."
+                + "read-only copy with the same file name."
         ),
         Self(
             "function_memory", \.functionMemory, .number(of: "MB", in: 64...4_000_000), Flag(.function, "mb"),
             help:
-                "Memory for the function in addition to its chunk, in MB (default: estimated by a trial run)."
+                "Limit of the function's memory in addition to its chunk, in MB (default: what is free)."
         ),
         Self(
             "function_timeout", \.functionTimeout, .number(of: "seconds", in: 1...604_800),

@@ -6,7 +6,7 @@ public struct FunctionProbe: Codable, Hashable, Sendable {
     /// A variable of the function's result.
     public struct Output: Codable, Hashable, Sendable {
         public let name: String
-        /// Whether the variable has a value for each time of the input.
+        /// Whether the variable has a value for each time.
         public let hasTime: Bool
         public var title, unit: String?
         /// Is true for a variable of booleans.
@@ -14,6 +14,14 @@ public struct FunctionProbe: Codable, Hashable, Sendable {
         public var classes: [OutputClass]?
         /// The minimum, the 2nd and the 98th percentile, and the maximum of the window's values.
         public var quantiles: [Double]?
+        public var slice: Slice?
+    }
+
+    /// Places an output in a variable that has a further dimension, such as quantiles.
+    public struct Slice: Codable, Hashable, Sendable {
+        public let variable, dimension: String
+        /// The coordinate along that dimension, as JSON.
+        public let label: String
     }
 
     public let outputs: [Output]
@@ -25,6 +33,12 @@ public struct FunctionProbe: Codable, Hashable, Sendable {
     public let localModules: String
     /// The memory of the function's process after the probe, and what each pixel of a chunk adds to it.
     public let baseBytes, bytesPerPixel: Int
+    /// The time axis of the result in seconds since 1970, if it is not that of the input.
+    public var times: [Double]?
+    /// The name of each file by its keyword, which the inline data of a request lacks.
+    public var fileNames: [String: String]?
+    /// The names of the sample's scene properties. It is nil unless the function takes them.
+    public var properties: [String]?
     /// The warnings of a probe that a node has run. A client shows those of its own probe at once.
     public var warnings: [String]?
 
@@ -46,7 +60,10 @@ public struct FunctionProbe: Codable, Hashable, Sendable {
                 )
             }
             let classes = output.classes ?? [OutputClass(value: 0, name: nil)]
-            let texts = [output.title, output.unit] + classes.map(\.name)
+            let slice = output.slice
+            let texts: [String?] =
+                [output.title, output.unit, slice?.variable, slice?.dimension, slice?.label]
+                + classes.map(\.name)
             guard texts.allSatisfy({ $0.map { $0.count <= 200 && $0.allSatisfy(\.isPrintable) } ?? true }),
                 (1...OutputClass.maxCount).contains(classes.count),
                 Set(classes.map(\.value)).count == classes.count,
@@ -57,6 +74,13 @@ public struct FunctionProbe: Codable, Hashable, Sendable {
                     "the function's variable \(output.name) has invalid attributes; use printable strings of "
                         + "up to 200 characters, and different integers in flag_values"
                 )
+            }
+        }
+        if let times {
+            guard !times.isEmpty, times.allSatisfy({ CivilDate(secondsSince1970: $0) != nil }),
+                zip(times, times.dropFirst()).allSatisfy({ $0 < $1 })
+            else {
+                throw RequestError("the function's time axis must have ascending dates up to the year 9999")
             }
         }
         guard imports.count <= 1000, (imports + [python, localModules]).allSatisfy({ $0.utf8.count <= 200 }),
@@ -98,7 +122,8 @@ extension OutputLayer {
             $0.range.low <= sampled.low && sampled.high <= $0.range.high ? $0 : nil
         }
         self.init(
-            name: output.name, title: isCopied ? output.name : output.title ?? output.name,
+            name: output.name,
+            title: isCopied || output.slice != nil ? output.name : output.title ?? output.name,
             formula: .reflectance(["stored"]), formulaText: request.function ?? "",
             range: classRange ?? request.range ?? fitting?.range ?? sampled,
             basicColormap: request.colormap ?? fitting?.colormap ?? .viridis, canMaskSnow: true,

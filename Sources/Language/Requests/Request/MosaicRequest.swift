@@ -108,6 +108,10 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var functionProbe: FunctionProbe?
     /// The pixels that are added to each side of a function's chunk.
     public var margin: Int?
+    /// The side of a function's chunk without its margin, in pixels.
+    public var chunk: Int?
+    /// Is true if smaller chunks are padded to the full size.
+    public var pad: Bool?
     public var colormap: Colormap?
     /// The colour range. The default is −1 to 1, but for expressions it is estimated from the scenes.
     public var range: ValueRange?

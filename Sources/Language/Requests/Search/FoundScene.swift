@@ -43,6 +43,8 @@ public struct FoundScene: Codable, Hashable, Sendable {
     public var nodes: [String]?
     /// The bands at `address`, by common name.
     public var bandNames: [String]?
+    /// See `Scene.itemProperties`.
+    public var itemProperties: String?
 
     enum CodingKeys: String, CodingKey {
         case id, collection, service, sensor, satellite, product, level, datetime, period
@@ -51,6 +53,7 @@ public struct FoundScene: Codable, Hashable, Sendable {
         case isOffsetApplied = "offset_applied"
         case footprint, warnings, bands, address, nodes
         case bandNames = "band_names"
+        case itemProperties = "item_properties"
     }
 
     /// Creates a scene without bands or further metadata.

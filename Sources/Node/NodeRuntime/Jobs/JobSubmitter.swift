@@ -57,6 +57,7 @@ struct JobSubmitter: Sendable {
     ) async throws(SubmitError) -> Int {
         do {
             try request.validateNew()
+            try request.checkChunkOptions()
             if request.function != nil, resources.delegate == nil {
                 guard scenes == .all else { throw RequestError("the data share cannot run a `function`") }
                 _ = try FunctionFiles.program(of: request, readsPaths: false)

@@ -98,8 +98,11 @@ export function readDraft(form, place, rules) {
  * @param {Draft} draft
  * @param {number[]} bbox
  */
-export function searchOf({ inputs: { indices, expressions, lets, models, search }, further }, bbox) {
-  return { bbox, indices, expressions, lets, models, ...further, search };
+export function searchOf({ inputs, further }, bbox) {
+  const { indices, expressions, lets, models, search } = inputs;
+  // With a margin, the found scenes keep the properties that a function may ask for.
+  const margin = inputs.function ? 0 : undefined;
+  return { bbox, indices, expressions, lets, models, margin, ...further, search };
 }
 
 /**

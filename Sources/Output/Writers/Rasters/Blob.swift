@@ -178,7 +178,9 @@ extension Blob {
         rows = Int(try reader.uint32())
         taskEdge = Int(try reader.uint32())
         let provenance = try reader.uint32() != 0
-        guard (1...OutputLayer.maximumCount + OutputLayer.maxLets).contains(layerCount),
+        guard
+            (1...max(OutputLayer.maximumCount + OutputLayer.maxLets, PlannedFunction.maxRasters)).contains(
+                layerCount),
             (512...65_536).contains(taskEdge),
             taskEdge.nonzeroBitCount == 1, (1...taskEdge).contains(columns), (1...taskEdge).contains(rows)
         else {

@@ -75,6 +75,13 @@ public final class MemoryAccount: Sendable {
         }
     }
 
+    /// The bytes that the current work could still reserve if it were alone. It is 0 outside an account.
+    public static var headroom: Int {
+        current.map { account in
+            max(0, account.budget.capacity - account.state.withLock { $0.granted } - step)
+        } ?? 0
+    }
+
     /// Works like `holding`, but lets only one of the threads that share an account run `body` at a time.
     public static func holdingInTurn<Value>(_ bytes: Int, for purpose: String, _ body: () throws -> Value)
         throws -> Value
