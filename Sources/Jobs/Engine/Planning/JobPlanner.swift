@@ -123,7 +123,9 @@ public struct JobPlanner {
     public func planned(
         checkRadiometry: Bool = true, work: PlanningWork = PlanningWork(threads: MachineSize.cores)
     ) throws -> (plan: MosaicPlan, sources: PlanSources) {
-        let draft = try stableDraft(checkRadiometry: checkRadiometry, work: work) { draft in
+        let draft = try stableDraft(checkRadiometry: checkRadiometry, work: work) {
+            if case .job = scope, checkRadiometry { PixelCheck.prefetch(for: request, providers, found) }
+        } finish: { draft in
             // The job of a sheet has been checked as a whole, with its sample.
             if case .sheet = scope { return }
             try complete(
@@ -160,7 +162,10 @@ public struct JobPlanner {
         }
     }
 
-    private func stableDraft(checkRadiometry: Bool, work: PlanningWork, finish: (inout Draft) throws -> Void)
+    private func stableDraft(
+        checkRadiometry: Bool, work: PlanningWork, begin: () -> Void = {},
+        finish: (inout Draft) throws -> Void
+    )
         throws -> Draft
     {
         try PlanningAttempts.retryUntilStable(
@@ -168,6 +173,7 @@ public struct JobPlanner {
         ) { () -> Draft in
             try MemoryAccount.holding(Self.workingBytes, for: "planning") {
                 defer { Cube.clearSampleCache() }
+                begin()
                 var draft = try attempt(checkRadiometry: checkRadiometry, work: work)
                 try finish(&draft)
                 return draft

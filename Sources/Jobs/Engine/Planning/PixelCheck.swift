@@ -1,7 +1,11 @@
 import Basics
+import Files
 import Formats
+import Foundation
 import Plans
+import Products
 import Requests
+import Scenes
 
 /// Compares a plan's band metadata and formula thresholds with a sample of the pixels, to warn of wrong
 /// scales or nodata values (Description.md, Held against the pixels). It never changes the output.
@@ -18,6 +22,9 @@ struct PixelCheck {
     /// Reflectances and indices rarely exceed this magnitude, even over snow or in deep shadow.
     private static let maxRatio = 3.0
 
+    /// The headers of fewer scenes are read too quickly for a prefetch to pay.
+    private static let minPrefetchedScenes = 200
+
     /// The bands of scenes that `warnings` samples.
     var sampledBands: [Band] {
         plan.usedBands.sorted().flatMap { name in
@@ -26,8 +33,33 @@ struct PixelCheck {
         }
     }
 
-    private static func firstAndMiddle(of bands: [Band]) -> [Band] {
-        Set([0, bands.count / 2]).sorted().map { bands[$0] }
+    private static func firstAndMiddle<Item>(of items: [Item]) -> [Item] {
+        Set([0, items.count / 2]).sorted().map { items[$0] }
+    }
+
+    /// Starts to download the samples of a long list of GeoTIFFs on servers, so that they arrive while the
+    /// headers of the others are read. Errors are left to the check, which reads the same pixels.
+    static func prefetch(for request: MosaicRequest, _ providers: SceneProviders, _ found: FoundFiles) {
+        guard request.scenes.count >= minPrefetchedScenes, request.found == nil, request.items == nil,
+            let needed = try? request.neededBands(), let began = ReadWatch.current?.began
+        else { return }
+        for address in firstAndMiddle(of: request.scenes)
+        where (try? Location(SourceAddress.virtualPath(address)).isAtServer) == true
+            && address.lowercased().contains(".tif")
+        {
+            var single = request
+            single.scenes = [address]
+            let resolver = SceneResolver(request: single, needed: needed, providers: providers, found: found)
+            let thread = Thread {
+                let watch = ReadWatch(began: began)
+                let bands = (try? watch.watching { try resolver.resolve() })?.first?.bands ?? [:]
+                for band in bands.values where band.radiometry.keepsSign == true {
+                    _ = watch.watching { numbers(of: band, from: resolver.sources) }
+                }
+            }
+            thread.stackSize = 4 << 20
+            thread.start()
+        }
     }
 
     /// One warning for each suspected problem.
@@ -59,7 +91,10 @@ struct PixelCheck {
 
     /// Returns a sorted sample of valid raw values. It is empty for an unreadable file, which tasks report.
     func numbers(of band: Band) -> [Double] {
-        if let known = knownSamples[band] { return known }
+        knownSamples[band] ?? Self.numbers(of: band, from: sources)
+    }
+
+    private static func numbers(of band: Band, from sources: any SourceOpener) -> [Double] {
         let sample = try? sources.sampled(band.file).sparseSample(
             band: band.number, side: Self.side, rest: .nan)
         return (sample?.values ?? []).filter { band.reflectance(of: $0) != nil }.sorted()
