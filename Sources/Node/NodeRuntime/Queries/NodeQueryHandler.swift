@@ -65,9 +65,8 @@ final class NodeQueryHandler: Sendable {
         case .service(let question): return try json(services.answer(question))
         case .planning(let question): return Array(try JSONEncoder.planning.encode(planning.answer(question)))
         case .function(let question):
-            return try functions.map {
-                try json($0.answer(JSONDecoder().decode(FunctionQuestion.self, from: Data(question))))
-            }
+            let asked = try JSONDecoder().decode(FunctionQuestion.self, from: Data(question))
+            return try functions?.answer(asked).bytes(for: asked)
         case .stored(let change):
             return try json(status(JSONDecoder().decode(StateChange.self, from: Data(change))))
         case .scenes(let number): return try json(scenes.localList(after: number))

@@ -105,7 +105,8 @@ package final class SheetPixels: Sendable {
         if let known = cache.withLock({ $0.pieces[piece] }) { return known }
         for job in jobs {
             let question = FunctionQuestion.pixels(
-                sheet: "\(job.id)", output: piece.output, piece.window, level: piece.level)
+                sheet: "\(job.id)", output: piece.output, piece.window, level: piece.level,
+                acceptsBinary: true)
             for node in job.outputReplicas {
                 guard let data = functions?.ask(question, of: node)?.pixels else { continue }
                 let values = data.withUnsafeBytes { Array($0.bindMemory(to: Float.self)) }

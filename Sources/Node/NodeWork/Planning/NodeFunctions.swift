@@ -65,7 +65,7 @@ package final class NodeFunctions: Sendable {
         case .environment: return FunctionAnswer(environment: pool?.setup.environment)
         case .log(let job):
             return FunctionAnswer(log: logs.withLock { $0.first { "\($0.job)" == job }?.text })
-        case .pixels(let sheet, let output, let window, let level):
+        case .pixels(let sheet, let output, let window, let level, _):
             let sides = 1...Grid.blockEdge
             guard let job = JobID(sheet), sides.contains(window.width), sides.contains(window.height),
                 (0...16).contains(level), [window.x, window.y].allSatisfy((0...1 << 16).contains)
