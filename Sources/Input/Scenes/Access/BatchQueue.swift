@@ -33,7 +33,7 @@ struct BatchQueue: Sendable {
     private var failedHelpers: [String?: Set<String>] = [:]
 
     /// Where nodes are plenty, the planning node only hands out batches, for as long as the helpers deliver.
-    private var delegatesAll = false
+    private(set) var delegatesAll = false
 
     init(_ itemsByProvider: [String?: [Int]], nodes: [String], lastHelpers: [Int: String] = [:]) {
         let providers = nodes.filter { itemsByProvider[$0] != nil }

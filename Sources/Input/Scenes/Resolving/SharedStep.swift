@@ -79,7 +79,8 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
             let outcomes = try local(indices.map { items[$0] }, localWork)
             state.withLock { $0.store(outcomes, at: indices) }
         }
-        var helperTimeout = Duration.seconds(1)
+        // A helper's first batch includes its connection and its start of GDAL.
+        var helperTimeout = Duration.seconds(state.withLock { $0.queue.delegatesAll } ? 4 : 1)
         while !state.withLock({ $0.queue.isFinished }) {
             try report(0)
             let indices = state.wait(atMost: .milliseconds(250)) { [helperTimeout] state -> [Int]? in
