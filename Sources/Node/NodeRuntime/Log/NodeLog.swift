@@ -148,7 +148,9 @@ final class NodeLog: Sendable {
         } else if header.termState.phase != old.termState.phase {
             metadata["phase"] = "\(header.termState.phase)"
             logger.debug("job continues", metadata: metadata)
-        } else if header.reason != old.reason, !header.reason.isEmpty {
+        } else if header.reason != old.reason, !header.reason.isEmpty,
+            isCoordinated || header.reason.code != .makingSheets
+        {
             logger.notice(header.reason.blocksWork ? "job is waiting" : "job continues", metadata: metadata)
         }
     }
