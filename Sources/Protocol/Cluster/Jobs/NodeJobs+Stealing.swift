@@ -6,6 +6,8 @@ extension NodeJobs {
     static let maxPolledSheets = 3
     /// It chooses other sheets after this time.
     static let sheetTurn = Span.seconds(5)
+    /// A node that is about to get a sheet of its own polls those of others in one of this many seconds.
+    private static let pollingOddsOfHomes: UInt64 = 8
 
     /// Asks for work of a matching job if this node is idle. A busy node asks only for the jobs of users who
     /// would otherwise miss their fair share.
@@ -20,6 +22,10 @@ extension NodeJobs {
         if let deadline = thief.nextDeadline, deadline > now { return [] }
         let steps = thief.becameIdle(
             worker.needsWork ? stealTargets(now) : underservedJobs, now: now, using: &generator)
+        if steps.isEmpty, view.isLarge, liveJobs.contains(where: { jobTable.parentID(of: $0) != nil }) {
+            // The next second may have other sheets to poll.
+            thief.rest(now: now)
+        }
         return deliverLocally(steps.flatMap { ask($0, now) }, now)
     }
 
@@ -44,7 +50,8 @@ extension NodeJobs {
         // Each node has its own order of the sheets, so that idle nodes spread over all of them.
         let turn = scrambled(
             me.short &+ UInt64(truncatingIfNeeded: now.nanoseconds / Self.sheetTurn.nanoseconds))
-        var polledSheets: [JobID: Int] = [:]
+        var polledSheets = Dictionary(
+            uniqueKeysWithValues: awaitedMosaics(now).map { ($0, Self.maxPolledSheets) })
         return liveJobs.map { (scrambled(turn ^ $0.high), $0) }.sorted { $0 < $1 }.map(\.1).filter { id in
             let parent = view.isLarge && coordinators[id] == nil ? jobTable.parentID(of: id) : nil
             if let parent, polledSheets[parent] == Self.maxPolledSheets { return false }
@@ -52,6 +59,21 @@ extension NodeJobs {
             if let parent { polledSheets[parent, default: 0] += 1 }
             return !isBusyAtHome(with: header)
         }.sorted()
+    }
+
+    /// Returns the mosaics whose sheets this node does not poll now, because it expects one of its own. It
+    /// still polls now and then, since it may be unfit as a home, and goes on once it has got work that way.
+    private func awaitedMosaics(_ now: Instant) -> [JobID] {
+        let second = UInt64(truncatingIfNeeded: now.nanoseconds / Span.seconds(1).nanoseconds)
+        guard view.isLarge, view.localPeer.canCoordinateAndStore,
+            !scrambled(me.short &+ second).isMultiple(of: Self.pollingOddsOfHomes),
+            worker.claimedWork.keys.allSatisfy({ coordinators[$0] != nil })
+        else { return [] }
+        let running = Dictionary(
+            liveJobs.compactMap { jobTable.parentID(of: $0) }.map { ($0, 1) }, uniquingKeysWith: +)
+        return running.filter { parent, count in
+            jobTable[parent]?.termState.sheets.map { $0.ended + count < $0.count } == true
+        }.keys.sorted()
     }
 
     private func stealTargets(_ now: Instant) -> [Thief.Target] {

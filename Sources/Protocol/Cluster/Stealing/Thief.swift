@@ -114,6 +114,9 @@ public struct Thief: Equatable, Sendable {
         return []
     }
 
+    /// Pauses, because no job is worth asking at the moment.
+    mutating func rest(now: Instant) { state = .resting(until: now + Self.longRest) }
+
     /// Every slot is busy again.
     mutating func becameBusy() {
         state = .working
