@@ -41,6 +41,8 @@ class GridArchive(Archive):
     def __init__(self, side: int, delay: float) -> None:
         super().__init__(HOST, b"", delay)
         self.side = side
+        # Otherwise each of the first requests would compute the pixels, while the job waits.
+        scene_bytes(side, 0)
         self.counts: collections.Counter[str] = collections.Counter()
         self._lock, self._waiting = threading.Lock(), 0
 
