@@ -121,11 +121,13 @@ extension ChildAssigner {
                 WorkCost(of: open, on: $1.id, in: plan).sent.mapValues { $0 / workers.count },
                 uniquingKeysWith: +)
         }
-        func rank(_ peer: Peer) -> (Int, Int, Int, NodeID) {
+        func rank(_ peer: Peer) -> (Int, Int, Int, Int, NodeID) {
             let queued = busy[peer.id] ?? 0
             let remote = tasks.count - (sources[peer.id]?.count ?? 0)
             return (
                 children[index].failures[peer.id] ?? 0, queued + partition.bytes > peer.freeBytes ? 1 : 0,
+                // The coordinator is the busiest node of a large cluster.
+                view.isLarge && peer.id == view.me ? 1 : 0,
                 queued + partition.bytes / max(1, tasks.count) * remote + (serving[peer.id] ?? 0), peer.id
             )
         }
