@@ -26,9 +26,11 @@ struct HeaderRelay: Equatable, Sendable {
     mutating func forget(_ job: JobID) { announced[job] = nil }
 
     /// Returns the jobs whose headers have changed since the last batch, and begins a pause if there are any.
-    mutating func batch(for nodes: Int, now: Instant) -> [JobID] {
+    ///
+    /// - Parameter slack: makes the pause longer.
+    mutating func batch(for nodes: Int, slack: Span, now: Instant) -> [JobID] {
         guard !pending.isEmpty else { return [] }
-        pausedUntil = now + Self.pausePerNode * nodes
+        pausedUntil = now + Self.pausePerNode * nodes + slack
         nextDeadline = nil
         return exchange(&pending, with: []).sorted()
     }

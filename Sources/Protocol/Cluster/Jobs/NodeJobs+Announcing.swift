@@ -23,8 +23,10 @@ extension NodeJobs {
         if !isAtWork { headerRelay.forget(header.id) }
         if view.isLarge, header.origin == nil {
             headerRelay.add(header.id, now: now)
-            // All nodes wait for the job to start, so that does not wait for the next batch.
-            return isAtWork && headerRelay.isMilestone(header) ? relayHeaders(now) : []
+            // All nodes wait for the job to start, and the overview needs all sheets. Neither waits for the
+            // next batch.
+            let startsOverview = header.termState.sheets != nil && !header.waitsForSheets
+            return isAtWork && (headerRelay.isMilestone(header) || startsOverview) ? relayHeaders(now) : []
         }
         let isDetail = view.isLarge && header.origin != nil && isAtWork && !headerRelay.isMilestone(header)
         if !isStarting, !isDetail { headerRelay.add(header.id, now: now) }
@@ -38,7 +40,7 @@ extension NodeJobs {
 
     /// Sends the collected headers to all other nodes.
     mutating func relayHeaders(_ now: Instant) -> [JobAction] {
-        let jobs = headerRelay.batch(for: view.peers.count, now: now)
+        let jobs = headerRelay.batch(for: view.peers.count, slack: view.heartbeatSlack * 0.4, now: now)
         guard !jobs.isEmpty else { return [] }
         let messages = jobTable.messages(withHeadersOf: jobs, now)
         return view.peers.filter { $0.id != me && $0.status.isPresent }.flatMap { peer in

@@ -126,9 +126,13 @@ extension NodeJobs {
     /// Watches the coordinator of a live job.
     mutating func watch(_ id: JobID, _ now: Instant) -> [JobAction] {
         guard let header = jobTable[id], coordinators[id] == nil else { return [] }
-        let steps = takeoverMonitors[id]?.advance(header, view, silence: backoff.silence, now: now) ?? []
+        let timeout = silence(for: header)
+        let steps = takeoverMonitors[id]?.advance(header, view, silence: timeout, now: now) ?? []
         return steps.flatMap { follow($0, header, now) }
     }
+
+    /// Returns how long the coordinator of a job may be silent.
+    func silence(for job: JobHeader) -> Span { backoff.silence + view.recordSlack(of: job) }
 
     mutating func follow(_ step: TakeOver.Action, _ header: JobHeader, _ now: Instant) -> [JobAction] {
         switch step {

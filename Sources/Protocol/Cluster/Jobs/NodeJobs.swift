@@ -141,7 +141,7 @@ public struct NodeJobs: Sendable {
     private func watchDeadline(_ id: JobID) -> Instant? {
         guard let watch = takeoverMonitors[id], let header = jobTable[id] else { return nil }
         let isRecordReplica = header.term.node == me || header.termState.recordReplicas.contains(me)
-        return watch.nextDeadline(isRecordReplica: isRecordReplica, after: backoff.silence)
+        return watch.nextDeadline(isRecordReplica: isRecordReplica, after: silence(for: header))
     }
 
     // MARK: Time and membership

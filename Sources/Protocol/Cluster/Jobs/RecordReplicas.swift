@@ -50,6 +50,8 @@ public struct RecordReplicas: Equatable, Sendable {
     /// The number of disks with which the job was acknowledged, or 0 before that.
     public private(set) var acknowledgedReplicas = 0
     private var deadline: Instant?
+    /// How much longer than `silence` a replica may be silent, because it gets fewer heartbeats.
+    var slack = Span.zero
     /// The injected protocol bug, for tests only.
     var fault: DeliberateFault?
 
@@ -198,7 +200,7 @@ public struct RecordReplicas: Equatable, Sendable {
     {
         if fault.isInjected.keepersNeverReplaced { return true }
         guard view.isAliveOrSuspect(replica.id), let peer = view[replica.id] else { return false }
-        return now - replica.heard < Self.silence && peer.canStoreRecord(for: fingerprint)
+        return now - replica.heard < Self.silence + slack && peer.canStoreRecord(for: fingerprint)
             && view.isConnected(peer.id) && !hasNearerCandidate(than: peer.id, view, fingerprint)
     }
 
@@ -208,7 +210,7 @@ public struct RecordReplicas: Equatable, Sendable {
     }
 
     private mutating func setDeadline(candidates: [Peer], usable: [RecordReplica], _ now: Instant) {
-        var times = confirmed.map { $0.heard + Self.silence }.filter { $0 > now }
+        var times = confirmed.map { $0.heard + Self.silence + slack }.filter { $0 > now }
         for peer in candidates {
             guard let before = asked[peer.id] else { continue }
             if now - before.since < timeout { times.append(before.since + timeout) }

@@ -217,9 +217,14 @@ struct ReplicatedRecord: Sendable {
 
     /// Finds record replicas, and sends each a heartbeat and any missing part of the record every second.
     mutating func advance(_ view: PeerView, done: DoneLog?, now: Instant) -> [JobAction] {
+        recordReplicas.slack = view.recordSlack(of: header)
         let actions = translate(recordReplicas.advance(view, needing: header.termState.fingerprint, now: now))
         guard nextHeartbeat <= now else { return actions }
-        nextHeartbeat = now + Self.beatEvery
+        // A replica of release 0.6.0, which reports no disks, allows no slack.
+        let isSettled =
+            recordReplicas.confirmed.count == RecordReplicas.wanted && header.termState.phase == .running
+            && recordReplicas.confirmed.allSatisfy { $0.isNewest && view[$0.id]?.disks != nil }
+        nextHeartbeat = now + Self.beatEvery + (isSettled ? recordReplicas.slack : .zero)
         let behind = recordReplicas.ids.filter { recordReplicas.remind($0, now: now) }
         return actions
             + recordReplicas.confirmed.flatMap { replica -> [JobAction] in
@@ -252,4 +257,10 @@ struct ReplicatedRecord: Sendable {
             }
         }
     }
+}
+
+extension PeerView {
+    /// Returns how much later a coordinator may send heartbeats to the replicas of a record. Only child jobs
+    /// have slack, because each node of a large cluster coordinates one.
+    func recordSlack(of job: JobHeader) -> Span { job.origin == nil ? .zero : heartbeatSlack }
 }
