@@ -132,9 +132,15 @@ package final class BulkServer: BulkReceiver, Sendable {
     private func sendNext(of item: BulkItemReader, _ request: BulkRequest, _ stream: UInt32) {
         guard !ended.isSet else { return }
         if item.isAtEnd { return tally.sent(request, bytes: item.length) }
+        // A link may carry only one sample or answer, for which the peer should not allocate large buffers.
+        let count =
+            switch request {
+            case .sample, .question: Self.pieceBytes / 8
+            default: Self.pieceBytes
+            }
         // The length has been announced, so a truncated file closes the link. The peer then tries another
         // node.
-        guard let piece = item.next(Self.pieceBytes, from: Self.frames) else { return link.close() }
+        guard let piece = item.next(count, from: Self.frames) else { return link.close() }
         tally.moved(out: piece.count)
         if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
         send(.data, stream, piece) { [self] in
