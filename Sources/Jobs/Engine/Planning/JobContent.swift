@@ -182,6 +182,15 @@ public struct JobContent: Codable, Sendable {
         request.sheet = part
         let wholes = Set(files.map { SourceAccess($0).containingFile.address })
         request.found = request.found?.filter { $0.address != nil || $0.has(oneOf: wholes) }
+        // The GeoTIFFs of other sheets would make each sheet's plan grow with the whole job.
+        func name(_ path: String) -> Substring {
+            path[(path.utf8.lastIndex(of: UInt8(ascii: "/")).map(path.index(after:)) ?? path.startIndex)...]
+        }
+        let names = Set(files.map(name))
+        let listed = request.scenes.filter {
+            !$0.hasSuffix(".tif") || $0.hasPrefix("job:") || names.contains(name($0))
+        }
+        if !isOverview, !listed.isEmpty { request.scenes = listed }
         var content = JobContent(
             request: request, plan: plan, fingerprint: fingerprint ?? self.fingerprint,
             owners: files.reduce(into: [:]) { $0[$1] = provider(of: $1) }, signed: signed ?? [:])
