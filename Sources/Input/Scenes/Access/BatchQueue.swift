@@ -32,7 +32,8 @@ struct BatchQueue: Sendable {
     /// The nodes that could not help with each provider's files.
     private var failedHelpers: [String?: Set<String>] = [:]
 
-    /// Where nodes are plenty, the planning node only hands out batches, for as long as the helpers deliver.
+    /// Where nodes and items are plenty, the planning node only hands out batches, for as long as the helpers
+    /// deliver.
     private(set) var delegatesAll = false
 
     init(_ itemsByProvider: [String?: [Int]], nodes: [String], lastHelpers: [Int: String] = [:]) {
@@ -60,7 +61,7 @@ struct BatchQueue: Sendable {
         }
         let spare = max(0, batches.count - max(1, providers.count))
         helpers = providers + nodes.filter { itemsByProvider[$0] == nil }.prefix(min(spare, maxHelpers))
-        delegatesAll = helpers.count >= maxHelpers && nodes.count >= 2 * maxHelpers
+        delegatesAll = min(helpers.count, wanted) >= maxHelpers && nodes.count >= 2 * maxHelpers
     }
 
     /// Whether no helper will add anything. The planning node reads the files of a failed provider itself.
