@@ -41,7 +41,7 @@ import Testing
         expected.maskBuffer = 60
         expected.offset = -1000
         expected.clamp = .keep
-        expected.resampling = .cubic
+        expected.resampling.general = .cubic
         expected.averaging = .wavelet
         expected.crs = "EPSG:32633"
         expected.resolution = 20

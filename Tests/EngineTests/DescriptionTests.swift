@@ -138,7 +138,7 @@ import Testing
                 ProductFile("a/heat_east_20200701.tif", [3, 4]).with { $0.left += 60 },
                 ProductFile("b/rain_20200701.tif", [10], pixel: 120),
             ], "sum(heat) + sum(rain)")
-        trial.request.resampling = .nearest
+        trial.request.resampling.general = .nearest
         #expect(try trial.run().values().prefix(4) == [11, 12, 13, 14])
         try ProductFile("b/rain_20200702.tif", [10], pixel: 120).write(in: trial.folder + "/in")
         #expect(try trial.job().plan.warnings.contains { $0.contains("heat is missing on 1 of 2 dates") })

@@ -100,7 +100,7 @@ import Testing
             trial.request.scenes.shuffle(using: &generator)
             // As with warping, the last bits of cubic resampling depend on the division into strips.
             let isWarped = Bool.random(using: &generator)
-            trial.request.resampling = isWarped ? .cubic : .bilinear
+            trial.request.resampling.general = isWarped ? .cubic : .bilinear
             trial.request.like = trial.folder + (isWarped ? "/7.tif" : "/10.tif")
             // Filling without steps leaves one value per period, so statistics of it are refused.
             let statistics = time.fill != nil && time.step == nil ? 0 : 2
@@ -154,7 +154,7 @@ import Testing
         (trial.request.indices, trial.request.select, trial.request.each) = (
             ["own = nir / red"], .median, .month
         )
-        (trial.request.resampling, trial.request.like) = (.cubic, trial.folder + "/7.tif")
+        (trial.request.resampling.general, trial.request.like) = (.cubic, trial.folder + "/7.tif")
         let plain = try trial.run().values("own_2021-02")
         trial.request.fill = .linear(70)
         let filled = try trial.run().values("own_2021-02")

@@ -51,7 +51,7 @@ import Testing
     @Test(arguments: ["ndvi", "ndsi"]) func anIndexOfAWinterScene(name: String) throws {
         let trial = try trial([RealData.path(RealData.winter)])
         trial.request.indices = [name]
-        trial.request.resampling = .nearest
+        trial.request.resampling.general = .nearest
         try expect(trial, equals: "winter \(name)")
     }
 

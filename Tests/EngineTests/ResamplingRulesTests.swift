@@ -26,7 +26,7 @@ import Testing
                 "B03": TinyBand([1, 1, 1, 1], [1, 1, 1, 1]), "B11": TinyBand([1000, 3000], pixel: 20),
             ])
         trial.setFormula("swir16 + 0 * green")
-        trial.request.resampling = method
+        trial.request.resampling.general = method
         let outcome = try trial.run()
         #expect(outcome.summary.columns == 4 && outcome.summary.rows == 2)
         let values = try outcome.values()
@@ -96,7 +96,7 @@ import Testing
         let row: [Float] = [0.01, 0.01, 0.01, 0.1, 0.2, 0.4, 0.6, 0.7]
         #expect(equal(try outcome.values(), row, tolerance: 1e-6), "as found: \(outcome.summary)")
         #expect(try outcome.reasons().last == .valid)
-        trial.request.resampling = .nearest
+        trial.request.resampling.general = .nearest
         #expect(equal(Array(try trial.run().values()[4...7]), [0.3, 0.5, 0.7, 0.7], tolerance: 1e-6))
     }
 

@@ -113,7 +113,7 @@ import Testing
         request.maskBuffer = 60
         (request.offset, request.scale, request.product) = (-1000, 0.0001, "plain")
         request.clamp = .keep
-        request.resampling = .cubic
+        request.resampling.general = .cubic
         request.averaging = .wavelet
         request.crs = "EPSG:32633"
         request.resolution = 20

@@ -32,7 +32,8 @@ extension MosaicPlan {
         let threads = ServerReads.shared.connections(for: bands.map(\.file.address)) ?? cache.limits.threads
         let halved = bands.parallelMap(threads: threads) { band -> Band in
             // A file that cannot be opened is reported when the tasks read it.
-            guard !stop.isSet, let ratio = try? plan.pixelRatio(to: band.grid), ratio >= 1.9,
+            guard !stop.isSet, band.method != .sum, let ratio = try? plan.pixelRatio(to: band.grid),
+                ratio >= 1.9,
                 let available = try? cache.halvings.value(
                     for: band,
                     compute: {

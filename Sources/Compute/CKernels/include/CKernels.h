@@ -1,4 +1,5 @@
 // All headers, so that the compiler notices a new one: of a folder it remembers what it found there first.
+#include "areas.h"
 #include "chunks.h"
 #include "coordinates.h"
 #include "deflate.h"

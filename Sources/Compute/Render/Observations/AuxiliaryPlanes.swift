@@ -58,7 +58,9 @@ final class AuxiliaryPlanes {
         // Integers may be class codes, which must not be averaged.
         let ratio = try sampler.ratio(to: band.grid)
         let isAveraged = band.isClasses == false && ratio >= AdjoiningTiles.minRatio
-        let method = band.sample.isInteger && !isAveraged ? .nearest : band.resampling(rules.resampling)
+        let method =
+            band.sample.isInteger && !isAveraged && band.method == nil
+            ? .nearest : band.resampling(rules.resampling)
         let sampled = SampledBand(band, ratio: ratio, job: outputGrid, resampling: method)
 
         try sampler.sample(sampled, window, method, without: nil, into: plane.values)

@@ -24,11 +24,12 @@ struct PreparedScene {
         let scene = plan.scenes[number]
         let rules = plan.rules
         var bands: [String: SampledBand] = [:]
+        var footprints: [String: Grid] = [:]
         for name in names {
             guard let band = scene.bands[name] else { continue }
             let ratio = try sampler.ratio(to: band.grid)
             let halvings =
-                (rules.averaging ?? .samples) == .samples || ratio <= 1.9
+                (rules.averaging ?? .samples) == .samples || ratio <= 1.9 || band.isResampledByArea
                 ? nil : try sampler.reader.halvings(of: band)
             bands[name] = SampledBand(
                 band, ratio: ratio, job: plan.grid, resampling: band.resampling(rules.resampling),
@@ -36,9 +37,11 @@ struct PreparedScene {
                 adjoining: plan.tiles(adjoining: number, band: name).compactMap { tile in
                     tile.bands[name].map { ($0, tile.classification) }
                 })
+            footprints[name] =
+                band.isResampledByArea ? bands[name]?.footprint(on: plan.grid, ratio: ratio) : nil
         }
         grids = try choices.all.map { choice in
-            let grids = choice.bands.compactMap { scene.bands[$0]?.grid }
+            let grids = choice.bands.compactMap { footprints[$0] ?? scene.bands[$0]?.grid }
             if !grids.isEmpty || scene.bands.isEmpty,
                 let missing = choice.reads.first(where: { bands[$0] == nil })
             {
@@ -49,7 +52,8 @@ struct PreparedScene {
         }
         let coarse = choices.all.indices.filter { choice in
             let read = choices.all[choice].bands.compactMap { bands[$0] }
-            return read.contains { $0.factor > 1 } && !read.contains { $0.band.isClasses == true }
+            return read.contains { $0.factor > 1 || $0.band.isResampledByArea }
+                && !read.contains { $0.band.resampling(.bilinear) == .nearest }
         }
         let mask = rules.maskBuffer > 0 || !coarse.isEmpty ? scene.classification : nil
         let maskRatio = try mask.map { try sampler.ratio(to: $0.grid) } ?? 0

@@ -91,6 +91,12 @@ final class BandSampler {
         into target: UnsafeMutablePointer<Float>
     ) throws {
         let hidden = method == .nearest ? nil : hidden
+        if method.isByArea, outputGrid.offset(in: band.grid) == nil {
+            lastMapped = nil
+            let transform = band.grid.crs == outputGrid.crs ? nil : try transform(to: band.grid.crs)
+            return try AreaResampler(band, window, of: outputGrid, by: transform, scratch: scratch)
+                .fill(target, from: reader, without: hidden)
+        }
         switch try relation(window, in: band.grid) {
         case .aligned(let source):
             let inBounds = source.intersection(band.grid.window)

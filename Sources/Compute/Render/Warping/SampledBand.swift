@@ -27,7 +27,8 @@ struct SampledBand: Sendable {
         _ original: Band, ratio: Double, job: Grid, resampling: Resampling,
         halvings: (times: Int, by: CoarserLevels)? = nil, adjoining: [(band: Band, mask: Band?)] = []
     ) {
-        let cell = resampling == .nearest ? 1 : max(1, Int((ratio + 0.05).rounded(.down)))
+        let cell =
+            resampling == .nearest || resampling.isByArea ? 1 : max(1, Int((ratio + 0.05).rounded(.down)))
         let halvingCount = min(halvings?.times ?? 0, cell.trailingZeroBitCount)
         let band =
             halvings.map { halvingCount > 0 ? original.halved(halvingCount, by: $0.by) : original }
@@ -41,7 +42,7 @@ struct SampledBand: Sendable {
         let image = source.window(of: tiling) ?? source.window
         let extent = source.window.widened(by: AdjoiningTiles.margin * factor).intersection(image)
         neighbours =
-            tiling == source
+            tiling == source && !resampling.isByArea
             ? []
             : adjoining.compactMap { next, mask in source.window(of: next.grid).map { (next, mask, $0) } }
         let phaseX = Self.phase(
@@ -74,6 +75,54 @@ struct SampledBand: Sendable {
             height: cells.height * factor)
     }
 
+    /// The window of band pixels around the band and its adjoining tiles.
+    var tilesWindow: PixelWindow { .around([band.grid.window] + neighbours.map(\.window)) }
+
+    /// Returns the grid in which the centre of an output pixel must lie. A sum or a mode also fills the
+    /// pixels that the band covers in part, except on the sides where an adjoining tile does so.
+    func footprint(on job: Grid, ratio: Double) -> Grid {
+        guard job.offset(in: grid) == nil else { return grid }
+        // A reprojected pixel may be rotated, and several times as long as `ratio` says.
+        let x = job.crs == grid.crs ? 0.499 * job.pixelWidth : 3 * ratio * grid.pixelWidth
+        let y = job.crs == grid.crs ? 0.499 * job.pixelHeight : 3 * ratio * grid.pixelHeight
+        func margin(_ length: Double, _ column: Int, _ row: Int) -> Double {
+            let side = PixelWindow(
+                x: column > 0 ? grid.columns : column, y: row > 0 ? grid.rows : row,
+                width: column == 0 ? grid.columns : 1, height: row == 0 ? grid.rows : 1)
+            return neighbours.contains { $0.window.contains(side) } ? 0 : length
+        }
+        var wider = grid
+        wider.originX -= margin(x, -1, 0)
+        wider.originY += margin(y, 0, -1)
+        wider.pixelWidth += (margin(x, -1, 0) + margin(x, 1, 0)) / Double(grid.columns)
+        wider.pixelHeight += (margin(y, 0, -1) + margin(y, 0, 1)) / Double(grid.rows)
+        return wider
+    }
+
+    /// Reads a window of the samples of the band and its adjoining tiles into a scratch buffer.
+    func load(_ window: PixelWindow, from reader: SourceReader, scratch: Scratch, without hidden: SampleMask?)
+        throws -> UnsafeMutablePointer<Float>
+    {
+        let pixels = scratch.floats(.reduction, atLeast: window.count)
+        func readTile(_ tile: Band, at tileWindow: PixelWindow, hidden: SampleMask?) throws {
+            let part = window.intersection(tileWindow)
+            guard !part.isEmpty else { return }
+            let start = pixels + (part.y - window.y) * window.width + part.x - window.x
+            let source = part.offset(x: -tileWindow.x, y: -tileWindow.y)
+            try reader.read(tile, source, into: start, stride: window.width)
+            try hidden?.blank(start, source, stride: window.width, of: tile, from: reader, scratch: scratch)
+        }
+        if !neighbours.isEmpty, !band.grid.window.contains(window) {
+            pixels.update(repeating: .nan, count: window.count)
+            for tile in neighbours.reversed() {
+                try readTile(
+                    tile.band, at: tile.window, hidden: tile.mask.flatMap { hidden?.continued(by: $0) })
+            }
+        }
+        try readTile(band, at: band.grid.window, hidden: hidden)
+        return pixels
+    }
+
     /// Reads cells of `window` (inside `grid`) as float32 DN, NaN without data; rows are `stride` floats
     /// apart.
     ///
@@ -94,22 +143,7 @@ struct SampledBand: Sendable {
                 of: PixelWindow(x: window.x, y: window.y + first, width: window.width, height: rows))
             let needsNeighbours = !neighbours.isEmpty && !band.grid.window.contains(wanted)
             let loaded = needsNeighbours ? wanted : wanted.intersection(band.grid.window)
-            let pixels = scratch.floats(.reduction, atLeast: loaded.count)
-            func readTile(_ tile: Band, at tileWindow: PixelWindow, hidden: SampleMask?) throws {
-                let part = loaded.intersection(tileWindow)
-                guard !part.isEmpty else { return }
-                let start = pixels + (part.y - loaded.y) * loaded.width + part.x - loaded.x
-                let source = part.offset(x: -tileWindow.x, y: -tileWindow.y)
-                try reader.read(tile, source, into: start, stride: loaded.width)
-                try hidden?.blank(
-                    start, source, stride: loaded.width, of: tile, from: reader, scratch: scratch)
-            }
-            if needsNeighbours { pixels.update(repeating: .nan, count: loaded.count) }
-            for tile in neighbours.reversed() where needsNeighbours {
-                try readTile(
-                    tile.band, at: tile.window, hidden: tile.mask.flatMap { hidden?.continued(by: $0) })
-            }
-            try readTile(band, at: band.grid.window, hidden: hidden)
+            let pixels = try load(loaded, from: reader, scratch: scratch, without: hidden)
             arb_reduce(
                 pixels, loaded.width, Int32(loaded.width), Int32(loaded.height), Int32(wanted.x - loaded.x),
                 Int32(wanted.y - loaded.y), Int32(factor), target + first * stride, stride,

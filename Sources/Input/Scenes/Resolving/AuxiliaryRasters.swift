@@ -79,18 +79,20 @@ struct AuxiliaryRasters {
         band.radiometry.keepsSign = nil
         if result != nil, band.unit != nil {
             if band.unit == OutputKind.condition.unit { band.isClasses = true }
-            return band
+        } else if band.isClasses == nil {
+            band.isClasses = try describer.isCount ? false : Self.guessIsClasses(band, describer)
         }
-        if !band.sample.isInteger, band.isClasses == nil, try describer.sample().lookLikeClasses {
-            band.isClasses = true
-        }
-        // Bytes and a few distinct integers may be classes. Heights and counts have many values.
-        if band.sample.isInteger, band.isClasses == nil,
-            try band.radiometry.scale != 1 || band.sample.bytes > 1 && Set(describer.sample()).count > 64
-        {
-            band.isClasses = false
-        }
+        band.method = request.resampling.method(
+            of: name, mayBeClasses: band.isClasses ?? band.sample.isInteger, isCount: describer.isCount)
+        if band.method == .sum { band.isClasses = false }
         return band
+    }
+
+    private static func guessIsClasses(_ band: Band, _ describer: BandDescriber) throws -> Bool? {
+        guard band.sample.isInteger else { return try describer.sample().lookLikeClasses ? true : nil }
+        // Bytes and a few distinct integers may be classes. Heights and counts have many values.
+        return try band.radiometry.scale != 1 || band.sample.bytes > 1 && Set(describer.sample()).count > 64
+            ? false : nil
     }
 
     private func locate(_ address: String) throws -> (files: SceneFiles, path: String) {

@@ -129,7 +129,17 @@ struct BandDescriber {
         band.isClasses = description.isClasses?.value == true ? true : nil
         if band.isClasses == true { band.classes = sources[.item]?.classes ?? sources[.file]?.classes }
         band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
+        band.method = options.resampling.method(
+            of: name, mayBeClasses: band.isClasses == true, isCount: isCount)
         return band
+    }
+
+    /// Whether the unit or the CF attribute `cell_methods` says that each value is the total of its cell.
+    var isCount: Bool {
+        if stored.tags["cell_methods"]?.contains("area: sum") == true { return true }
+        let filler = ["number", "of", "per", "pixel", "grid", "cell"]
+        let words = NameWords(description.unit?.value ?? "").words.filter { !filler.contains($0) }
+        return words.count == 1 && ["people", "persons", "person", "inhabitants"].contains(words[0])
     }
 
     private mutating func statedRadiometry() -> Radiometry {
@@ -308,6 +318,7 @@ struct BandDescriber {
             let kind = band.dateKind == nil ? "classes" : "dates"
             parts.append("\(kind), not interpolated (\(classes.origin.displayName))")
         }
+        if isCount, band.method == .sum { parts.append("counts per cell, resampled with sum (metadata)") }
         if name == "nir", draft.about.profile == .plain, !draft.has(name) {
             parts.append("read from the band nir08")
         }
@@ -324,6 +335,7 @@ struct BandOptions: Sendable {
 
     /// Whether the job reads more than one band.
     var readsSeveral = false
+    var resampling = ResamplingChoice()
 }
 
 extension Radiometry.Origin {

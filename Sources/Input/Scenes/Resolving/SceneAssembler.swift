@@ -125,6 +125,7 @@ struct SceneAssembler {
         band.radiometry.keepsSign = true
         band.isClasses = true
         band.isRawQualityBand = true
+        band.method = request.resampling.method(of: name, mayBeClasses: true, isCount: false)
         band.chunks = source.isStep || info.variable != nil ? info.chunks : nil
         return band
     }

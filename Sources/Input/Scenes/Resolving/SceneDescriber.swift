@@ -20,7 +20,8 @@ struct SceneDescriber: Sendable {
     ) throws {
         let options = BandOptions(
             facts: BandFacts(scale: request.scale, nodata: request.nodata, valid: request.valid),
-            offset: request.offset, uses: try BandUses(request), readsSeveral: rules.needed?.count ?? 0 > 1)
+            offset: request.offset, uses: try BandUses(request), readsSeveral: rules.needed?.count ?? 0 > 1,
+            resampling: request.resampling)
         assembler = SceneAssembler(
             request: request, needed: rules.needed,
             masks: rules.appliesOwnMasks ? try CustomMasks(of: request, providers, registry) : nil,

@@ -16,7 +16,7 @@ public struct EngineFingerprint: Sendable {
     private static let rulesVersion = 6
     /// Increment this when plans gain a feature, such as a new index, that leaves the pixels of existing
     /// plans unchanged. It is not part of task keys, so cached results stay valid.
-    private static let plansVersion = 10
+    private static let plansVersion = 11
     private static let plansMark = ", plans "
     /// The libraries and the processor do not change while a process runs, so it needs only one self-test.
     private static let current = Result { try compute() }

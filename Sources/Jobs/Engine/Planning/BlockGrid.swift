@@ -25,7 +25,8 @@ struct BlockGrid: Hashable {
         }
         let ratio = min(1e6, plan.grid.pixelWidth * Double(band.grid.columns) / (extent.right - extent.left))
         // These are the averaging cells of `SampledBand`.
-        let isAveraged = !isMask && band.resampling(plan.rules.resampling) != .nearest
+        let isAveraged =
+            !isMask && !band.isResampledByArea && band.resampling(plan.rules.resampling) != .nearest
         let cell = isAveraged ? max(1, Int(ratio + 0.05)) : 1
         halvings =
             plan.rules.averaging == .overviews ? max(0, min(blocks.overviews, cell.trailingZeroBitCount)) : 0

@@ -33,24 +33,30 @@ extension MosaicPlan {
             + "\(options)\(isDefault ? ", or instead use" : " and use") `like=\(first.file.address)`"
     }
 
+    /// Returns the size of the job's central pixel in the pixels of a source, or nil if PROJ cannot tell.
+    func pixelSize(in source: Grid) -> (columns: Double, rows: Double)? {
+        guard let job = taskGrids.first else { return nil }
+        let middle = job.bounds(of: PixelWindow(x: job.columns / 2, y: job.rows / 2, width: 1, height: 1))
+        return (try? CoordinateTransform(from: job.crs, to: source.crs).bounds(of: middle)).map {
+            (($0.right - $0.left) / source.pixelWidth, ($0.top - $0.bottom) / source.pixelHeight)
+        }
+    }
+
     /// Warns that classes cannot be averaged, so a coarse pixel takes the class at its centre.
     private var samplingWarnings: [String] {
-        guard rules.resampling != .nearest, let job = taskGrids.first else { return [] }
+        guard rules.resampling != .nearest else { return [] }
         let auxiliaryLayers = (rules.auxiliaryLayers ?? [:]).filter { $1.isClasses ?? $1.sample.isInteger }
         let bands = (scenes.first?.bands ?? [:]).filter { $1.isClasses == true }
         return auxiliaryLayers.merging(bands) { layer, _ in layer }.sorted { $0.key < $1.key }.compactMap {
             name, band in
-            let middle = job.bounds(of: PixelWindow(x: job.columns / 2, y: job.rows / 2, width: 1, height: 1))
-            guard let pixel = try? CoordinateTransform(from: job.crs, to: band.grid.crs).bounds(of: middle)
-            else { return nil }
-            let ratio = min(
-                (pixel.right - pixel.left) / band.grid.pixelWidth,
-                (pixel.top - pixel.bottom) / band.grid.pixelHeight)
+            guard band.method == nil, let size = pixelSize(in: band.grid) else { return nil }
+            let ratio = min(size.columns, size.rows)
             guard ratio >= AdjoiningTiles.minRatio else { return nil }
             return
                 "\(name) is \(ratio.rounded().brief) times finer than the output grid and is read as "
-                + "classes, so each output pixel takes only the nearest value; to use all of its "
-                + "pixels, compute on its grid with `like=\(band.file.address)`"
+                + "classes, so each output pixel takes only the nearest value; for the most frequent "
+                + "class, set `resampling=\(name)=mode`, or compute on its grid with "
+                + "`like=\(band.file.address)`"
         }
     }
 }

@@ -62,7 +62,7 @@ extension JobPlanner {
         -> ([Scene], [Placement], RenderRules)
     {
         var (scenes, placements) = try placed(inputs, layers, in: grid.crs, near: area, like: grid)
-        if inputs.request.resampling != .nearest { AdjoiningTiles.join(&scenes, &placements, on: grid) }
+        AdjoiningTiles.join(&scenes, &placements, on: grid, by: inputs.request.resampling.kernel)
         var rules = try rules(for: layers, maskBuffer: maskBuffer(grid), clip: nil, inputs)
         rules.auxiliaryLayers = try inputs.resolver.auxiliaryLayers(over: grid)
         return (scenes, placements, rules)

@@ -123,6 +123,7 @@ public struct JobPlanner {
         let (found, resolved, warnings) = try resolver.resolved(checkingRadiometry: checkRadiometry)
         var placed = try resolved.measuringWindows(on: found)
         let bands = try placed.neededBands()
+        try placed.resampling.checkNames(among: bands.union((placed.layers ?? [:]).keys))
         let groups = try BandGroups(placed)
         for scene in found { try check(scene, has: groups.required(of: Set(scene.bands.keys))) }
         var scenes = try placed.select.order(found).map { found[$0] }
@@ -250,7 +251,7 @@ public struct JobPlanner {
             area: fields?.widened(bounds, placements) ?? bounds)
         if fields == nil, like == nil { try area.check(uncutGrid, placements) }
         let grid = try area.cut(like ?? uncutGrid)
-        if request.resampling != .nearest { AdjoiningTiles.join(&scenes, &placements, on: grid) }
+        AdjoiningTiles.join(&scenes, &placements, on: grid, by: request.resampling.kernel)
         let edge = taskEdge(for: layers, on: grid)
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
         var rules = try rules(
@@ -362,7 +363,8 @@ public struct JobPlanner {
         let mask = request.maskFile == nil ? request.mask : .automatic
         var rules = RenderRules(
             select: request.select, mask: mask, maskBuffer: maskBuffer,
-            clamp: request.clamp, resampling: request.resampling, averaging: request.averaging, clip: clip,
+            clamp: request.clamp, resampling: request.resampling.kernel, averaging: request.averaging,
+            clip: clip,
             provenance: request.provenance, guide: try GuideIndex(of: request))
         rules.condition = try SceneCondition(of: request)
         rules.ownBands = customBands.isEmpty ? nil : customBands

@@ -183,14 +183,16 @@ struct PixelCheck {
 
     private func blendedClassesWarning(_ name: String, _ bands: [Band], _ numbers: [Double]) -> String? {
         let grids = plan.taskGrids
-        guard bands[0].resampling(plan.rules.resampling) != .nearest, bands[0].unit == nil,
+        guard bands[0].resampling(plan.rules.resampling) != .nearest, bands[0].method == nil,
+            bands[0].unit == nil,
             bands[0].radiometry.scale == 1,
             numbers.first != numbers.last, numbers.lookLikeClasses,
             bands.contains(where: { band in grids.allSatisfy { $0.offset(in: band.grid) == nil } })
         else { return nil }
         return
             "\(name) has only \(Set(numbers).count) distinct integer values, and is interpolated onto "
-            + "another grid; if the values are classes, set `resampling=nearest`"
+            + "another grid; if the values are classes, set `resampling=nearest`, or "
+            + "`resampling=\(name)=mode` for the most frequent class"
     }
 
     /// Warns if a band seems to be scaled already. Some programs keep the scale tag when they unpack values.

@@ -26,10 +26,12 @@ package enum SampledRange {
         var ranges = [String: ValueRange]()
         var rest = plan
         rest.layers = []
+        // The stored values of a summed band say little about its sums.
+        let hasSums = plan.scenes.contains { $0.bands.values.contains { $0.method == .sum } }
         for layer in layers {
             if let range = rangeOfDates(of: layer, in: plan) {
                 ranges[layer.name] = range
-            } else if layer.formula.usesOnlyBands {
+            } else if layer.formula.usesOnlyBands, !hasSums {
                 ranges[layer.name] = range(
                     of: layer.formula, in: plan.scenes, clamp: plan.rules.clamp, sources)
             } else {

@@ -19,16 +19,23 @@ public enum AdjoiningTiles {
 
     /// Records the whole image's grid in each tile's `Band.tiling`, and widens the extents of such scenes, so
     /// that a task has all the tiles that it reads.
-    public static func join(_ scenes: inout [Scene], _ placements: inout [Placement], on job: Grid) {
-        let coarse = scenes.indices.filter {
-            placements[$0].ratio(of: job, to: placements[$0].finest) >= minRatio
+    public static func join(
+        _ scenes: inout [Scene], _ placements: inout [Placement], on job: Grid, by kernel: Resampling
+    ) {
+        func readsNeighbours(_ band: Band, _ placement: Placement) -> Bool {
+            band.isResampledByArea
+                ? job.offset(in: band.grid) == nil
+                : band.resampling(kernel) != .nearest && placement.ratio(of: job, to: band.grid) >= minRatio
+        }
+        let coarse = scenes.indices.filter { number in
+            scenes[number].bands.values.contains { readsNeighbours($0, placements[number]) }
         }
         guard coarse.count > 1 else { return }
         let passes = Overpasses(scenes).numbers
         var groups: [TileGroup: [(scene: Int, grid: Grid)]] = [:]
         for number in coarse {
             for (name, band) in scenes[number].bands
-            where band.isClasses != true && placements[number].ratio(of: job, to: band.grid) >= minRatio {
+            where readsNeighbours(band, placements[number]) {
                 let properties = [
                     scenes[passes[number]].acquired, Double(Float(band.grid.pixelWidth)),
                     band.radiometry.scale, band.radiometry.offset,

@@ -12,6 +12,19 @@ extension MosaicPlan {
         coarse.pixelHeight *= Double(scale)
         var rules = rules
         rules.maskBuffer /= Double(scale)
+        // Counts keep the size that they have in one of the job's pixels.
+        func perJobPixel(_ band: Band) -> Band {
+            guard band.method == .sum else { return band }
+            var band = band
+            band.radiometry.scale /= Double(scale * scale)
+            band.months = band.months?.mapValues(perJobPixel)
+            return band
+        }
+        rules.auxiliaryLayers = rules.auxiliaryLayers?.mapValues(perJobPixel)
+        var scenes = scenes
+        for index in scenes.indices where scenes[index].bands.values.contains(where: { $0.method == .sum }) {
+            scenes[index].bands = scenes[index].bands.mapValues(perJobPixel)
+        }
         return MosaicPlan(
             grid: coarse.part(window.cells(of: scale)), scenes: scenes, extents: extents, layers: layers,
             rules: rules, taskEdge: Grid.blockEdge, result: result)

@@ -6,6 +6,7 @@ extension Band: Codable {
     private enum CodingKeys: String, CodingKey {
         case file, number, grid, sample, radiometry, isClasses, unit, parts, chunks, tiling, classes, months
         case halvings, coarser, nodata, gaps, assumesFill, zero, companions, flags, coding, maskNumbers
+        case method
         case isRawQualityBand = "isMask"
     }
 
@@ -27,6 +28,7 @@ extension Band: Codable {
         isClasses = try optional(.isClasses)
         isRawQualityBand = try optional(.isRawQualityBand)
         unit = try optional(.unit)
+        method = try optional(.method)
         classes = try optional(.classes)
         months = try optional(.months)
         parts = try optional(.parts)
@@ -52,6 +54,7 @@ extension Band: Codable {
         try fields.encodeIfPresent(isClasses, forKey: .isClasses)
         try fields.encodeIfPresent(isRawQualityBand, forKey: .isRawQualityBand)
         try fields.encodeIfPresent(unit, forKey: .unit)
+        try fields.encodeIfPresent(method, forKey: .method)
         try fields.encodeIfPresent(classes, forKey: .classes)
         try fields.encodeIfPresent(months, forKey: .months)
         try fields.encodeIfPresent(parts, forKey: .parts)

@@ -1,8 +1,13 @@
 /// Says whether negative reflectance is clamped to zero or kept.
 public enum ClampRule: String, Codable, CaseIterable, Sendable { case zero, keep }
 
-/// The kernel that resamples a scene to the job's pixel grid (Grid.md, Resampling).
-public enum Resampling: String, Codable, CaseIterable, Sendable { case nearest, bilinear, cubic }
+/// The method that resamples a scene to the job's pixel grid (Grid.md, Resampling).
+public enum Resampling: String, Codable, CaseIterable, Sendable {
+    case nearest, bilinear, cubic, mode, sum
+
+    /// Whether the method weights each sample by the area that it shares with the output pixel.
+    public var isByArea: Bool { self == .mode || self == .sum }
+}
 
 /// The data that is averaged when downsampling by a factor of two or more (Grid.md, Resampling).
 public enum AveragingRule: String, Codable, CaseIterable, Sendable {

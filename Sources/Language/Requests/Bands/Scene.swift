@@ -82,6 +82,8 @@ public struct Band: Hashable, Sendable {
     /// Is true for a quality band whose raw values a formula reads.
     public var isRawQualityBand: Bool?
     public var unit: String?
+    /// The resampling method, if it is not the job's. `mode` and `sum` are always recorded here.
+    public var method: Resampling?
     /// Is set for a cloud mask, unless its samples are SCL classes already.
     public var decoding: Decoding?
     /// Further files of a cloud mask, in the same CRS. The most severe class wins.
@@ -111,8 +113,13 @@ public struct Band: Hashable, Sendable {
     /// The files that are read for the band.
     public var files: [SourceFile] { [file] + nodata.companions + (parts ?? []).map(\.file) }
 
-    /// Returns the resampling method for this band. Class codes always use nearest neighbour.
-    public func resampling(_ rule: Resampling) -> Resampling { isClasses == true ? .nearest : rule }
+    /// Returns the resampling method for this band. By default, class codes use nearest neighbour.
+    public func resampling(_ rule: Resampling) -> Resampling {
+        method ?? (isClasses == true ? .nearest : rule)
+    }
+
+    /// Whether the band is resampled with `mode` or `sum`.
+    public var isResampledByArea: Bool { method?.isByArea == true }
 
     /// Returns the band at the level of its file whose resolution is halved `times` times.
     ///

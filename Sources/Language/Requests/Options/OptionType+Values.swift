@@ -161,3 +161,15 @@ extension OptionType<[Double]> {
             }
     }
 }
+
+extension OptionType<ResamplingChoice> {
+    static var methods: Self {
+        let words = Resampling.allCases.map(\.rawValue)
+        let one = "([^,=]+=)?(\(words.joined(separator: "|")))"
+        let schema = """
+            "anyOf": [{"enum": [\(RequestSchema.quoted(words))]}, {"type": "string", "pattern": \
+            "^\(one)(, ?\(one))*$"}]
+            """
+        return Self(schema: { _ in schema }).repeated { try ResamplingChoice($0.joined(separator: ",")) }
+    }
+}

@@ -302,8 +302,13 @@ extension RequestOption {
             "clamp", always: \.clamp, .choice, Flag(.rules, "rule"),
             help: "How to treat negative reflectance (default: zero)."),
         Self(
-            "resampling", always: \.resampling, .choice, Flag(.rules, "kernel"),
-            help: "Resampling method for scenes on a different pixel grid (default: bilinear)."),
+            "resampling", always: \.resampling, .methods,
+            Flag(.rules, "method", completion: .words(Resampling.allCases.map(\.rawValue))),
+            help: """
+                Resampling method for rasters on a different pixel grid: nearest, bilinear, cubic, mode for \
+                classes, or sum for counts (default: bilinear). NAME=METHOD applies to one band or layer, as \
+                in cubic,people=sum.
+                """),
         Self(
             "averaging", \.averaging, .choice, Flag(.rules, "rule"),
             help: """

@@ -121,7 +121,6 @@ extension PeriodRule: OptionChoice {}
 extension ClampRule: OptionChoice {}
 extension AveragingRule: OptionChoice {}
 extension MaskKind: OptionChoice {}
-extension Resampling: OptionChoice {}
 extension Colormap: OptionChoice {}
 extension ErrorRule: OptionChoice {}
 

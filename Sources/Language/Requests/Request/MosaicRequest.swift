@@ -90,7 +90,7 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     /// Samples outside this range are nodata.
     public var valid: ValueRange?
     public var clamp: ClampRule = .zero
-    public var resampling: Resampling = .bilinear
+    public var resampling = ResamplingChoice()
     /// The source for downsampling. By default, all samples are averaged.
     public var averaging: AveragingRule?
     /// `EPSG:…` or WKT; nil: from the scenes.

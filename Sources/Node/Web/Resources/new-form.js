@@ -170,7 +170,13 @@ function timeFields({ periods }) {
   );
 }
 
-const sampling = { '': 'bilinear', nearest: 'nearest neighbour', cubic: 'cubic' };
+const sampling = {
+  '': 'bilinear',
+  nearest: 'nearest neighbour',
+  cubic: 'cubic',
+  mode: 'mode, for classes',
+  sum: 'sum, for counts',
+};
 
 /** What few mosaics need. */
 function rareFields({ colormaps }) {

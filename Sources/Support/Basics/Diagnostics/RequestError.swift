@@ -23,3 +23,13 @@ public struct RequestError: Error, Hashable, Sendable, CustomStringConvertible {
 extension Character {
     package var isPrintable: Bool { unicodeScalars.allSatisfy(\.isPrintable) }
 }
+
+extension RequestError {
+    /// Creates the error about a value that is not one of an option's words.
+    public init(invalid word: String, for option: String, among words: [String]) {
+        self.init(
+            "invalid value \(Self.quoted(word)) for \(option): "
+                + "\(NameSuggestions.use(insteadOf: word, among: words)) one of "
+                + words.joined(separator: ", "))
+    }
+}

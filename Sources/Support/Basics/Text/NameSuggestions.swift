@@ -13,6 +13,11 @@ public enum NameSuggestions {
             .sorted { ($0.distance, $0.name) < ($1.distance, $1.name) }.prefix(3).map(\.name)
     }
 
+    /// Returns the beginning of a remedy: `use`, or `did you mean ndvi? Use` if a known name is near.
+    public static func use(insteadOf name: String, among known: [String]) -> String {
+        of(name, among: known).first.map { "did you mean \($0)? Use" } ?? "use"
+    }
+
     /// Counts the insertions, deletions, substitutions and transpositions that turn `a` into `b` (optimal
     /// string alignment distance).
     public static func distance(_ a: String, _ b: String) -> Int {
