@@ -44,8 +44,8 @@ struct BadInputTests {
             scenes.arguments(scenes.write("a.tif", crs: nil)), "a.tif", "no coordinate reference system")
         let rotated = try scenes.write("b.tif", transform: [600_000, 9, 3, 5_100_000, 3, -9])
         try expectRefusal(scenes.arguments(rotated), "b.tif", "rotated", "gdalwarp")
-        let southUp = try scenes.write("c.tif", transform: [600_000, 10, 0, 5_100_000, 0, 10])
-        try expectRefusal(scenes.arguments(southUp), "c.tif", "south-up", "gdalwarp")
+        let mirrored = try scenes.write("c.tif", transform: [600_000, -10, 0, 5_100_000, 0, -10])
+        try expectRefusal(scenes.arguments(mirrored), "c.tif", "mirrored", "gdalwarp")
         try expectRefusal(
             scenes.arguments(scenes.write("d.tif", type: GDT_CFloat32)), "d.tif", "CFloat32 samples")
         try expectRefusal(

@@ -81,7 +81,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ([100.0, 2, 0.1, 50, 0, -4], "its grid is rotated"), ([100, 2, 0, 50, 0, 4], "its grid is south-up"),
+        ([100.0, 2, 0.1, 50, 0, -4], "its grid is rotated"),
         ([100, -2, 0, 50, 0, -4], "its grid is mirrored"),
     ])
     func gridsThatAreNotNorthUpAreRefused(_ transform: [Double], _ reason: String) throws {

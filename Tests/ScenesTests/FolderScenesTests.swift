@@ -231,9 +231,9 @@ import Testing
         raster.transform = [600_000, 10, 2, 5_100_000, 2, -10]
         try write(["b/B04.tif": raster])
         #expect(thrownMessage { try resolve("\(folder.path)/b") }.contains("its grid is rotated"))
-        raster.transform = [600_000, 10, 0, 5_100_000, 0, 10]
+        raster.transform = [600_000, -10, 0, 5_100_000, 0, -10]
         try write(["c/B04.tif": raster])
-        #expect(thrownMessage { try resolve("\(folder.path)/c") }.contains("its grid is south-up"))
+        #expect(thrownMessage { try resolve("\(folder.path)/c") }.contains("its grid is mirrored"))
         raster = .band(10, type: GDT_CFloat32)
         try write(["d/B04.tif": raster])
         #expect(thrownMessage { try resolve("\(folder.path)/d") }.contains("band 1 has CFloat32 samples"))

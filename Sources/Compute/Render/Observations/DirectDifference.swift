@@ -23,7 +23,8 @@ struct DirectDifference {
             guard let sampled = bands[name], sampled.factor == 1, sampled.band.sample == .uint16,
                 !sampled.band.nodata.needsOtherBands,
                 sampled.band.radiometry.keepsSign != true, sampled.band.nodata.gaps == nil,
-                !sampled.band.nodata.assumesFill,
+                !sampled.band.nodata.assumesFill, sampled.band.file.isSouthUp == nil,
+                sampled.band.radiometry.isSquared == nil,
                 let offset = outputGrid.offset(in: sampled.grid)
             else { return nil }
             return (sampled.band, window.offset(x: offset.x, y: offset.y))

@@ -28,7 +28,9 @@ public enum LocalThumbnail {
         }
         let bands = wanted.compactMap { resolved.bands[$0] }
         let samples = try bands.map {
-            try resolver.sources.sampled($0.file).sample(band: $0.number, side: side, isWhole: true)
+            let sample = try resolver.sources.sampled($0.file).sample(
+                band: $0.number, side: side, isWhole: true)
+            return $0.file.isSouthUp == true ? sample.upsideDown : sample
         }
         guard let first = samples.first,
             samples.allSatisfy({ ($0.columns, $0.rows) == (first.columns, first.rows) }),

@@ -20,6 +20,7 @@ extension Band {
                 nodata.includesZero ? 0 : 1)
             _ = nodata.gaps?.blank(from, code, to, columns)
             fillCount += fill?.blank(from, code, to, columns) ?? 0
+            if radiometry.isSquared == true { for column in 0..<columns { to[column] *= abs(to[column]) } }
         }
         return fillCount
     }

@@ -83,7 +83,7 @@ extension Dataset {
     /// Describes the raster.
     ///
     /// - Throws: `RasterError` for a raster without bands or coordinate reference system, one that is rotated
-    ///   or stored south-up, and one with samples that are no real numbers of at most 64 bits.
+    ///   or mirrored, and one with samples that are no real numbers of at most 64 bits.
     public func describe() throws -> RasterInfo {
         try access.use {
             let isTiff = driver == "GTiff" && !Location(path).isArchived
@@ -115,7 +115,9 @@ extension Dataset {
             directory.map { directory in GDALRuntime.capturing { directory.declaresUnit }.value } ?? true
         let structure = GDALMetadataList(handle, "IMAGE_STRUCTURE")
         let grib = driver == "GRIB" ? try GribFile(access) : nil
-        let (file, grid) = try (sourceFile(), grid(in: system(directory), grib))
+        var file = try sourceFile()
+        let (grid, isSouthUp) = try grid(in: system(directory), grib)
+        file.isSouthUp = isSouthUp ? true : nil
         var bands = try (1...bandCount).map { try describeBand($0, shared, hasUnit: hasUnits) }
         for (index, tags) in (try grib?.corrected(bands.map(\.tags)) ?? []).enumerated() {
             bands[index].tags = tags
@@ -204,7 +206,7 @@ extension Dataset {
         return (try CoordinateSystem.canonical(copy, called: "\(shownAddress)"), OSRIsGeographic(copy) != 0)
     }
 
-    private func grid(in system: CRSInfo, _ grib: GribFile?) throws -> Grid {
+    private func grid(in system: CRSInfo, _ grib: GribFile?) throws -> (Grid, isSouthUp: Bool) {
         var t = [Double](repeating: 0, count: 6)
         // GDAL returns the identity for a file without a geotransform.
         guard GDALGetGeoTransform(handle, &t) == CE_None, t.allSatisfy(\.isFinite), t[1] != 0, t[5] != 0,
@@ -222,19 +224,19 @@ extension Dataset {
                 "cannot use \(shownAddress): its grid is rotated; convert it to north-up with "
                     + "gdalwarp, or remove the file from the job")
         }
-        guard t[1] > 0, t[5] < 0 else {
-            let way = t[5] > 0 ? "south-up" : "mirrored"
+        guard t[1] > 0 else {
             throw RasterError(
-                "cannot use \(shownAddress): its grid is \(way); convert it to north-up with "
+                "cannot use \(shownAddress): its grid is mirrored; convert it to north-up with "
                     + "gdalwarp, or remove the file from the job")
         }
         var grid = Grid(
-            crs: system.crs, originX: t[0], originY: t[3], pixelWidth: t[1], pixelHeight: -t[5],
+            crs: system.crs, originX: t[0], originY: t[3] + max(0, t[5]) * Double(rows), pixelWidth: t[1],
+            pixelHeight: abs(t[5]),
             columns: columns,
             rows: rows)
         if let grib { grid = try grib.corrected(grid) }
         if system.isGeographic { try checkOnGlobe(grid) }
-        return grid
+        return (grid, t[5] > 0)
     }
 
     /// Degrees may run half a pixel past a pole, as global grids do, and longitudes to 360 or past 180.

@@ -129,7 +129,7 @@ final class BandReader: BlockSource {
             band.sample == .uint16 && (band.nodata.value ?? 0) == 0 && band.nodata.includesZero
             && band.nodata.gaps == nil
         guard isUInt16WithZeroNodata, raw != nil else {
-            return (isUInt16WithZeroNodata ? tiles?.halvings ?? 0 : 0, .wavelet)
+            return (isUInt16WithZeroNodata && band.file.isSouthUp == nil ? tiles?.halvings ?? 0 : 0, .wavelet)
         }
         // Without a nodata value, an overview mixes empty pixels into the values at the edge.
         return (declaresNodata ? overviewCount : 0, .overview)
@@ -140,7 +140,8 @@ final class BandReader: BlockSource {
         guard dataset.driver == "GTiff", mask == nil, !hasFloats else { return 0 }
         var times = 0
         while Self.overview(times + 1, of: handle, in: dataset) != nil { times += 1 }
-        return times
+        // The rows of a south-up overview must also line up with the northern edge.
+        return band.file.isSouthUp == true ? min(times, dataset.size.rows.trailingZeroBitCount) : times
     }
 
     /// Returns the GDAL band, or its overview if `band` has a reduced resolution.

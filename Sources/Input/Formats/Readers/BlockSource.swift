@@ -66,3 +66,10 @@ package struct SourceReads: Sendable {
         }
     }
 }
+
+extension Band {
+    /// Converts between a window of the band's grid and the rows of its file, which differ if it is south-up.
+    func flipped(_ window: PixelWindow) -> PixelWindow {
+        file.isSouthUp == true ? window.offset(x: 0, y: grid.rows - window.endY - window.y) : window
+    }
+}

@@ -243,7 +243,8 @@ public final class SourceReader {
         }
     }
 
-    /// Calls `body` with the part of `window` in each block, and that part's first sample as stored.
+    /// Calls `body` with the part of `window` in each block, and that part's first sample as stored. The
+    /// stride is negative in a south-up file.
     package func forEachBlock(
         of band: Band, in window: PixelWindow,
         _ body: (
@@ -268,11 +269,13 @@ public final class SourceReader {
             let key = key(of: whole, reader)
             let block = try cached(key, whole, reader)
             usedBlocks.insert(key)
-            let part = window.intersection(whole)
-            let start = ((part.y - whole.y) * block.width + part.x - whole.x) * sampleBytes
+            let part = band.flipped(window).intersection(whole)
+            let (row, step) = band.file.isSouthUp == true ? (part.endY - 1, -1) : (part.y, 1)
+            let start = ((row - whole.y) * block.width + part.x - whole.x) * sampleBytes
             try withExtendedLifetime(block) {
                 try body(
-                    part, UnsafeRawPointer(block.bytes.baseAddress!) + start, block.width * sampleBytes,
+                    band.flipped(part), UnsafeRawPointer(block.bytes.baseAddress!) + start,
+                    step * block.width * sampleBytes,
                     reader.hasFloats)
             }
         }
@@ -327,13 +330,14 @@ public final class SourceReader {
             ? Cube.at(access, planned: band.file).planes
             : CubePlanes(
                 StackArray(BandReader(dataset: sources.open(planned: band.file), band: band), chunks),
-                band.sample, x: 1, y: 0)
+                band.sample, x: 1, y: 0, isSouthUp: band.file.isSouthUp == true)
         return CubeReader(planes: planes, access: access, wanted: cubeBands[band.file.address] ?? [])
     }
 
-    /// The blocks that touch `window`, row by row; those at the edges reach beyond the raster.
+    /// The blocks that touch `window`, as the file stores them; those at the edges reach beyond the raster.
     private func blocks(of reader: any BlockSource, in window: PixelWindow) -> [PixelWindow] {
         let (width, height) = (reader.blockWidth, reader.blockHeight)
+        let window = reader.band.flipped(window)
         return (window.y / height...(window.endY - 1) / height).flatMap { row in
             (window.x / width...(window.endX - 1) / width).map { column in
                 PixelWindow(x: column * width, y: row * height, width: width, height: height)
@@ -384,7 +388,7 @@ public final class SourceReader {
     }
 
     private func decodeOnce(_ block: PixelWindow, _ reader: any BlockSource) throws -> DecodedBlock {
-        let jobWindow = try jobWindow(of: block, in: reader.band.grid)
+        let jobWindow = try jobWindow(of: reader.band.flipped(block), in: reader.band.grid)
         let read = {
             try reader.decode(
                 column: block.x / block.width, row: block.y / block.height, with: self.tools,

@@ -13,6 +13,13 @@ public struct BandSample: Sendable {
         self.rows = rows
         self.values = values
     }
+
+    /// The sample with its rows in reverse order.
+    public var upsideDown: BandSample {
+        BandSample(
+            columns: columns, rows: rows,
+            values: (0..<rows).reversed().flatMap { values[($0 * columns)...].prefix(columns) })
+    }
 }
 
 extension Dataset {

@@ -93,6 +93,10 @@ public struct Product: Hashable, Sendable {
     package var bandDefaults = Band(name: "")
     /// Whether a scale above 1 in its files is a divisor.
     var divides = false
+    /// Whether a stored number is multiplied by its magnitude before it is scaled.
+    package var isSquared = false
+    /// Whether only the folders above a file tell its date, because digits in its name are random.
+    package var isDatedByFolder = false
     package var isBuiltIn = false
     /// Name patterns that classify the bands of unknown products.
     var reflectances: [NamePattern] = []

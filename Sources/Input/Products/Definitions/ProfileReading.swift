@@ -22,7 +22,7 @@ extension Product {
             "hints", "marks", "years", "pixels", "finest", "scale", "offset", "nodata", "unit", "range",
             "bands",
             "masks", "passes", "valid", "classes", "corrects", "divides", "reflectances", "class_names",
-            "qualifiers", "own_masks")
+            "qualifiers", "own_masks", "signed_square", "date_in_folder")
         guard let name = try root["name"]?.text(),
             name.wholeMatch(of: compiled(/[a-z0-9][a-z0-9_-]{0,39}/)) != nil
         else {
@@ -51,6 +51,8 @@ extension Product {
         masks = try root["masks"]?.list().map(Mask.init) ?? []
         passes = try root["passes"].map { try Passes($0, of: name) }
         divides = try root["divides"]?.bool() ?? false
+        isSquared = try root["signed_square"]?.bool() ?? false
+        isDatedByFolder = try root["date_in_folder"]?.bool() ?? false
         (reflectances, classes) = try (patterns("reflectances"), patterns("class_names"))
         qualifiers = Set(try root["qualifiers"]?.texts() ?? [])
         maskTools = try root["own_masks"]?.list().map(MaskTool.init) ?? []

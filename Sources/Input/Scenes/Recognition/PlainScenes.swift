@@ -1,4 +1,5 @@
 import Basics
+import Formats
 import Products
 import Requests
 
@@ -40,6 +41,15 @@ enum PlainScenes {
         draft.about.date = draft.about.date ?? NamedDate.of(pathNames)
         draft.otherBands = raster.layers.map { NameWords($0.label).identifier }.filter(FormulaNames.isBand)
         draft.sources = sources(in: raster, readOptions, byNumber: true)
+        // The 64 band names of a renamed file are only a hint, so its values stay as they are.
+        if readOptions.product == nil, draft.otherBands.count > 1,
+            let product = Product.builtIn.first(where: { $0.isSquared && $0.bandNames == draft.otherBands }),
+            (try? files.info(raster.path))?.bands[0].sample == product.sample
+        {
+            draft.warnings.append(
+                "its bands are named like \(product.title), but are read as stored; to scale them, set "
+                    + "`product=\(product.name)`")
+        }
         guard raster.layers.count == 1 else { return draft.sources.isEmpty ? nil : draft }
         let named = bandIdentifier(in: raster.stem, readOptions)
         if let named, draft.sources.isEmpty {

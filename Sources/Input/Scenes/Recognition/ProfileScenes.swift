@@ -222,7 +222,11 @@ struct ProfileScenes {
         var about = Acquisition(id: id, sensor: file.product.sensor)
         about.describe(as: file.product, file.match)
         about.evidence = readOptions.product == nil ? .name : .request
-        about.date = about.date ?? NamedDate.of(pathNames)
+        if file.product.isDatedByFolder, file.match != nil {
+            about.date = pathNames.dropFirst().prefix(2).lazy.compactMap { NamedDate.of([$0]) }.first
+        } else {
+            about.date = about.date ?? NamedDate.of(pathNames)
+        }
         var draft = SceneDraft(address: address, about: about, sources: sources)
         draft.whole = SourceAddress.join(folder, id)
         draft.isUnnamed = file.match == nil

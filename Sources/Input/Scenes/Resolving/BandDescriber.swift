@@ -68,6 +68,11 @@ struct BandDescriber {
             sources[.item]?.nodata = nil
         }
         applyOptions()
+        if stored.sample == .uint8, stored.nodata == -128 {
+            warnings.append(
+                "\(name) has unsigned bytes but declares the nodata value -128, so a conversion has probably "
+                    + "lost their sign; use the original file")
+        }
         let count = info.bands.count - (info.alpha == nil ? 0 : 1)
         if source.isWholeFile, count > 1, description.isReflectance?.value != true {
             warnings.append(
@@ -153,6 +158,7 @@ struct BandDescriber {
             radiometry.origin = .option
             description.offset = Fact(offset * scale, .option)
         }
+        if draft.about.profile.isSquared, radiometry.origin == .profile { radiometry.isSquared = true }
         radiometry.keepsSign = isReflectance ? nil : true
         return radiometry
     }
@@ -305,6 +311,7 @@ struct BandDescriber {
         {
             parts.append("scaled (\(origin.displayName))")
         }
+        if band.radiometry.isSquared == true { parts.append("squared with its sign, and scaled (profile)") }
         if let valid = description.valid {
             parts.append("valid \(valid.value.sentence) (\(valid.origin.displayName))")
         }

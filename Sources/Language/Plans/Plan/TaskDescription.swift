@@ -214,6 +214,8 @@ extension MosaicPlan {
         }
         if band.nodata.assumesFill { bytes.append("without the usual fill") }
         if let isClasses = band.isClasses { bytes.append(isClasses ? "classes" : "measurements") }
+        if band.file.isSouthUp == true { bytes.append("south-up") }
+        if band.radiometry.isSquared == true { bytes.append("squared") }
         if let method = band.method { bytes.append("resampled by \(method.rawValue)") }
         if let tiling = band.tiling { bytes.append(tiling) }
         for (month, raster) in (band.months ?? [:]).sorted(by: { $0.key < $1.key }) {

@@ -31,6 +31,8 @@ public struct Radiometry: Codable, Hashable, Sendable {
     public var origin: Origin
     /// Is true for quantities other than reflectance, whose negative values are never clamped.
     public var keepsSign: Bool?
+    /// Is true if the DN is the stored number times its magnitude, as in quantised embeddings.
+    public var isSquared: Bool?
 
     /// Returns the lower bound of converted values.
     public func lowerBound(_ clamp: ClampRule) -> Float {
@@ -179,7 +181,8 @@ public struct Band: Hashable, Sendable {
         }
         let number = wrapsBelowZero && stored > 32_767 ? stored - 65_536 : stored
         guard nodata.gaps?.contains(number) != true, assumedFill?.contains(number) != true else { return nil }
-        return radiometry.scale * (number + radiometry.offset)
+        return radiometry.scale
+            * (number * (radiometry.isSquared == true ? abs(number) : 1) + radiometry.offset)
     }
 }
 

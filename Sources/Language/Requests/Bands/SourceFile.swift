@@ -35,6 +35,8 @@ public struct SourceFile: Codable, Hashable, Sendable {
     public var blockMemory: Int?
     /// Is set for a file on a server, except in the plans of releases up to 0.6.0. It is not part of keys.
     public var blocks: Blocks?
+    /// Is true if the file stores its southernmost row first. The grids of its bands are north-up anyway.
+    public var isSouthUp: Bool?
 
     /// - Parameter address: the path or URL, from which any signature is removed.
     public init(address: String, size: Int? = nil, version: String? = nil) {
