@@ -297,6 +297,10 @@ final class AssemblyPhase: Sendable {
             statistics: draft.totals.statistics, isTrueColour: isTrueColour,
             time: draft.period.flatMap { OutputMetadata.times(of: plan.scenes, in: $0).first })
         image.colours = ColourScale(draft.band)
+        image.unit = draft.band.unit
+        image.classes = draft.band.legend.map { member, _, colour in
+            (member.value, member.name ?? "\(member.value)", [colour.red, colour.green, colour.blue])
+        }
         try CogWriter.write(image, to: cog.writer) { level, row, column in
             level < blobs.levelCount
                 ? blobs.blockLocation(index: draft.number, level: level, row: row, column: column)

@@ -72,12 +72,15 @@ struct StacItemWriter {
 
     /// Returns the schema URLs of the STAC extensions in use. Listing an unused one would be invalid. Colour
     /// images need `eo` v1: readers find red, green and blue by `eo:bands`, which v2 dropped.
-    private static func extensions(_ properties: [String: JSONValue], hasColour: Bool, hasRasters: Bool)
+    private static func extensions(
+        _ properties: [String: JSONValue], hasColour: Bool, hasRasters: Bool, hasClasses: Bool
+    )
         -> [String]
     {
         let eo = hasColour ? ["eo/v1.1.0"] : properties["eo:cloud_cover"] == nil ? [] : ["eo/v2.0.0"]
+        let raster = (hasRasters ? ["raster/v2.0.0"] : []) + (hasClasses ? ["classification/v2.0.0"] : [])
         return
-            (["projection/v2.0.0"] + (hasRasters ? ["raster/v2.0.0"] : []) + eo + [
+            (["projection/v2.0.0"] + raster + eo + [
                 "processing/v1.2.0", "file/v2.1.0",
             ]).map {
                 "https://stac-extensions.github.io/\($0)/schema.json"
@@ -91,7 +94,8 @@ struct StacItemWriter {
         let properties = properties(plan)
         let extensions = Self.extensions(
             properties, hasColour: plan.layers.contains { $0.isTrueColour },
-            hasRasters: outputs.contains { $0.cog != nil })
+            hasRasters: outputs.contains { $0.cog != nil },
+            hasClasses: outputs.contains { $0.cog != nil && $0.layer.classes != nil })
         let item: JSONValue = [
             "type": "Feature", "stac_version": "1.1.0",
             "stac_extensions": .texts(extensions),
@@ -205,11 +209,7 @@ struct StacItemWriter {
             properties["start_datetime"] = "1970-01-01T00:00:00Z"
             properties["end_datetime"] = "9999-12-31T23:59:59Z"
         }
-        let clouds = plan.scenes.compactMap(\.cloudCover)
-        if clouds.count == plan.scenes.count, !clouds.isEmpty {
-            let mean = clouds.reduce(0, +) / Double(clouds.count)
-            properties["eo:cloud_cover"] = .number((mean * 100).rounded() / 100)
-        }
+        properties["eo:cloud_cover"] = cloudCover(plan).map { .number(($0 * 100).rounded() / 100) }
         return properties
     }
 
@@ -317,6 +317,7 @@ struct StacItemWriter {
             ]
             band["unit"] = output.layer.unit.map(JSONValue.text)
             band["arbutus:classes"] = Self.classes(of: output.layer)
+            band["classification:classes"] = Self.standardClasses(of: output.layer)
             if output.layer.isClasses == true { band[ResultItem.categoricalKey] = .flag(true) }
             if output.statistics.count > 0 {
                 let statistics: [String: Double] = [
@@ -329,8 +330,10 @@ struct StacItemWriter {
                 band["statistics"] = .object(statistics.mapValues(JSONValue.number))
             }
             let isColour = output.layer.isTrueColour
-            let bands =
+            var bands =
                 isColour ? Self.colourBands(ColourScale(output.layer), metres) : ["bands": [.object(band)]]
+            // Some readers look for the classes in the band, and others in the asset.
+            bands["classification:classes"] = band["classification:classes"]
             assets[output.layer.name] = asset(
                 cog, "image/tiff; application=geotiff; profile=cloud-optimized",
                 isColour && output.layer.isStretched != true ? ["data", "reflectance"] : ["data"],
@@ -361,6 +364,34 @@ struct StacItemWriter {
             return .object(entry)
         }
         return .list(entries)
+    }
+
+    /// Returns the classes for the classification extension, whose names allow only a few characters.
+    private static func standardClasses(of layer: OutputLayer) -> JSONValue? {
+        guard layer.classes != nil else { return nil }
+        let entries = layer.legend.map { member, _, colour -> JSONValue in
+            let words = (member.name ?? "").split { !$0.isASCII || !$0.isLetter && !$0.isNumber }
+            return [
+                "value": .integer(member.value), "title": .text(member.name ?? "\(member.value)"),
+                "name": .text(words.isEmpty ? "\(member.value)" : words.joined(separator: "_")),
+                "color_hint": .text(colour.hex.dropFirst().uppercased()),
+            ]
+        }
+        return .list(entries)
+    }
+
+    /// Returns the percentage of the observed pixels that clouds still hide. Without masks, the mean of the
+    /// scenes is the only estimate.
+    private func cloudCover(_ plan: MosaicPlan) -> Double? {
+        let clouds = plan.scenes.compactMap(\.cloudCover)
+        guard clouds.count == plan.scenes.count, !clouds.isEmpty else { return nil }
+        let masked = outputs.reduce(0) { $0 + $1.counts[.masked] }
+        let observed = outputs.reduce(masked) { $0 + $1.counts[.valid] + $1.counts[.undefined] }
+        // The pixels that fail a condition count as masked too.
+        guard observed > 0, plan.rules.condition == nil, plan.rules.mask != .none,
+            plan.scenes.allSatisfy({ $0.outline.classification != nil })
+        else { return clouds.reduce(0, +) / Double(clouds.count) }
+        return 100 * Double(masked) / Double(observed)
     }
 
     /// Returns the band metadata that identifies red, green and blue and scales them to reflectance.

@@ -16,6 +16,9 @@ public struct CogImage: Sendable {
     public var colours = ColourScale()
     /// When the image was taken, as ISO 8601 writes it: `2024-07-03T09:57:57Z`.
     public var time: String?
+    public var unit: String?
+    /// The classes of the band, with their colours as red, green and blue.
+    public var classes: [(value: Int, name: String, colour: [UInt8])] = []
 
     public init(
         grid: Grid, bandName: String, items: [(key: String, value: String)] = [],
@@ -56,7 +59,28 @@ public struct CogImage: Sendable {
                 xml += "  <Item name=\"\(key)\" sample=\"\(sample)\" role=\"\(role)\">\(value)</Item>\n"
             }
         }
-        return xml + "</GDALMetadata>\n"
+        if let unit = unit.map({ XML.escaped(XML.escaped($0)) }), !isTrueColour {
+            xml += "  <Item name=\"UNITTYPE\" sample=\"0\" role=\"unittype\">\(unit)</Item>\n"
+        }
+        return xml + attributeTable + "</GDALMetadata>\n"
+    }
+
+    /// The classes as a raster attribute table, which GDAL reads from version 3.12 on and skips before that.
+    private var attributeTable: String {
+        guard !classes.isEmpty else { return "" }
+        // The numbers are GDAL's field types and usages.
+        let columns = [("Value", 0, 5), ("Class", 2, 2), ("Red", 0, 6), ("Green", 0, 7), ("Blue", 0, 8)]
+        var xml = #"  <Item name="DEFAULT_RASTER_ATTRIBUTE_TABLE" sample="0" role="rat">"#
+        xml += #"<GDALRasterAttributeTable tableType="thematic">"#
+        for (index, (name, type, usage)) in columns.enumerated() {
+            xml += #"<FieldDefn index="\#(index)"><Name>\#(name)</Name>"#
+            xml += "<Type>\(type)</Type><Usage>\(usage)</Usage></FieldDefn>"
+        }
+        for (index, entry) in classes.enumerated() {
+            let cells = ["\(entry.value)", XML.escaped(entry.name)] + entry.colour.map { "\($0)" }
+            xml += #"<Row index="\#(index)"><F>\#(cells.joined(separator: "</F><F>"))</F></Row>"#
+        }
+        return xml + "</GDALRasterAttributeTable></Item>\n"
     }
 
     /// GDAL's names for band statistics, in the order in which GDAL writes them.
