@@ -10,6 +10,8 @@ struct GribField {
     private var grid: [UInt8] = []
     private var product: [UInt8] = []
     private var identification: [UInt8] = []
+    /// The number of the data representation template in edition 2.
+    private(set) var packing = 0
 
     /// Returns the fields of a file in their order, or nil if a message is damaged or incomplete.
     static func all(in file: RandomAccessFile) -> [GribField]? {
@@ -58,7 +60,8 @@ struct GribField {
             case 3: field.grid = section
             case 4: field.product = section
             case 7: fields.append(field)
-            case 2, 5, 6: break
+            case 5: field.packing = section.unsigned(10...11)
+            case 2, 6: break
             default: return fields
             }
         }
@@ -120,6 +123,19 @@ struct GribField {
         edition == 1
             ? [product.unsigned(4...5), product.unsigned(26...26), product.unsigned(9...9)]
             : [identification.unsigned(6...11)]
+    }
+
+    /// The length in seconds of the interval that a total, a mean or an extreme covers. It ends at the valid
+    /// time. It is nil for an instant, and for months and years.
+    var interval: Int? {
+        let seconds = [0: 60, 1: 3600, 2: 86_400, 10: 10_800, 11: 21_600, 12: 43_200]
+        guard edition == 2 else {
+            guard (2...4).contains(product.unsigned(21...21)) else { return nil }
+            let length = max(0, product.unsigned(20...20) - product.unsigned(19...19))
+            return seconds[product.unsigned(18...18)].map { $0 * length }
+        }
+        guard let unit = [8: 49, 9: 62, 10: 50, 11: 52, 12: 51][product.unsigned(8...9)] else { return nil }
+        return seconds[product.unsigned(unit...unit)].map { $0 * product.unsigned(unit + 1...unit + 4) }
     }
 
     /// The field's ensemble member number. In edition 1, only ECMWF's local definitions are understood.

@@ -25,6 +25,18 @@ struct GribFile {
         if let kind = fields[0].unsupportedGrid { throw refusal(kind) }
     }
 
+    /// Explains why GDAL has failed to read a file, if the packing of a field is the likely cause.
+    func checkPacking() throws {
+        let names = [42: "CCSDS", 61: "logarithms", 200: "run lengths"]
+        guard let packing = fields.map(\.packing).first(where: { ![0, 2, 3, 4, 40, 41].contains($0) }) else {
+            return
+        }
+        throw RasterError(
+            "cannot read \(access.address.onOneLine): it is packed with \(names[packing] ?? "a rare method") "
+                + "(GRIB template 5.\(packing)), which this GDAL cannot decode; repack it with ecCodes: "
+                + "grib_set -r -s packingType=grid_simple \(access.address.quoted) simple.grib2")
+    }
+
     private func refusal(_ kind: String) -> RasterError {
         RasterError(
             "cannot use \(access.address.onOneLine): it has \(kind); convert it to a regular grid, for "
@@ -58,6 +70,7 @@ struct GribFile {
     /// lie on another grid than the first.
     func corrected(_ tags: [[String: String]]) throws -> [[String: String]] {
         guard tags.count == fields.count else {
+            try checkPacking()
             throw RasterError(
                 "cannot use \(access.address.onOneLine): GDAL reads \(tags.count) of its \(fields.count) "
                     + "GRIB fields; extract those that you need with grib_copy")
@@ -69,6 +82,7 @@ struct GribFile {
         for (index, field) in fields.enumerated() {
             band = index > 0 && fields[index - 1].message == field.message ? band + 1 : 1
             tags[index]["grib_member"] = field.member.map(String.init)
+            tags[index]["grib_interval"] = field.interval.map(String.init)
             if !field.hasGrid(of: fields[0]) {
                 tags[index]["grib_other_grid"] = "yes"
             } else if tags[index]["units"] == "C", units[keys[index]] == nil {

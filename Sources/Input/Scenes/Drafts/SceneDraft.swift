@@ -108,6 +108,9 @@ package struct SceneDraft: Codable, Equatable, Sendable {
         var variable: String?
         /// Whether the band is one time step of a series in its file.
         var isStep = false
+        /// The seconds before the scene's time that a GRIB total, mean or extreme covers. `IntervalDates`
+        /// leaves it set only for running totals.
+        var interval: Double?
 
         /// Whether the band is read from a disk rather than from a server.
         package var isLocal: Bool { SourceAddress.isLocal(address) }

@@ -110,6 +110,7 @@ struct CubeScenes {
                 var source = draft.sources[name]
                 source?.number = step.number
                 source?.isStep = true
+                source?.interval = step.interval
                 scenes[index].sources[name] = source
             }
         }

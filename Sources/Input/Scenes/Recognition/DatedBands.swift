@@ -9,6 +9,8 @@ struct CubeStep: Equatable {
     var date: SceneDate?
     /// The band's number in the file.
     var number: Int
+    /// See `SceneDraft.Source.interval`.
+    var interval: Double?
 }
 
 /// Recognises a multi-band raster whose bands are time series of a few variables (Cubes.md, Stacks).
@@ -53,7 +55,8 @@ struct DatedBands {
         for (number, part) in zip(1..., parts) where grib?.skipped.contains(number) != true {
             let index = indexByLabel[part.label] ?? series.count
             if indexByLabel.updateValue(index, forKey: part.label) == nil { series.append((part.label, [])) }
-            series[index].steps.append(CubeStep(date: part.date, number: number))
+            let interval = info.bands[number - 1].tags["grib_interval"].flatMap(Double.init)
+            series[index].steps.append(CubeStep(date: part.date, number: number, interval: interval))
         }
         guard series.count < labels.count || info.driver == "GRIB" else { return nil }
     }

@@ -134,6 +134,8 @@ struct BandDescriber {
         band.isClasses = description.isClasses?.value == true ? true : nil
         if band.isClasses == true { band.classes = sources[.item]?.classes ?? sources[.file]?.classes }
         band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
+        if stored.tags["grib_steptype"] == "accum" { band.accumulation = .unspecified }
+        if source.interval ?? 0 > 0 { band.accumulation = .running }
         band.method = options.resampling.method(
             of: name, mayBeClasses: band.isClasses == true, isCount: isCount)
         return band

@@ -27,7 +27,9 @@ extension SceneResolver {
                 strays.append(stray)
             }
         }
-        drafts = SceneDraft.joined(drafts)
+        drafts = try IntervalDates.redated(SceneDraft.joined(drafts)) {
+            readOptions.identifiers == nil ? [] : try BandGroups(request).groups
+        }
         drafts += try InlineItems.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
         drafts += try earlierOutputs(among: &strays, besides: drafts)
         return try separatingStrays(drafts, strays, readOptions)

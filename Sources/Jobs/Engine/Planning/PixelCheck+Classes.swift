@@ -47,7 +47,7 @@ extension PixelCheck {
         return warnings.map { JobWarning(.scene, $0) }
     }
 
-    private func firstBand(_ name: String) -> Band? { plan.scenes.lazy.compactMap { $0.bands[name] }.first }
+    func firstBand(_ name: String) -> Band? { plan.scenes.lazy.compactMap { $0.bands[name] }.first }
 
     /// Returns the classes of a model, or those in a sample of a band; nil for measurements.
     private func classValues(of name: String) -> Set<Double>? {

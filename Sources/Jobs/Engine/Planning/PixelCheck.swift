@@ -81,12 +81,13 @@ struct PixelCheck {
             guard auxiliaryLayer == nil else { continue }
             lines.append(samples.lazy.compactMap { undeclaredFill(in: name, $0.band, $0.numbers) }.first)
             lines += [
+                samples.lazy.compactMap { zeroFill(in: name, $0.band, $0.numbers) }.first,
                 blendedClassesWarning(name, bands, samples[0].numbers), maskedZero(in: name, first),
                 units(of: name, bands),
                 scaledTwice(name, first, samples[0].numbers), unscaledBandWarning(name, first),
             ]
         }
-        return lines.compactMap { $0.map { JobWarning(.scene, $0) } }
+        return lines.compactMap { $0.map { JobWarning(.scene, $0) } } + totalWarnings
     }
 
     /// Returns a sorted sample of valid raw values. It is empty for an unreadable file, which tasks report.
@@ -161,6 +162,7 @@ struct PixelCheck {
         guard request.nodata == nil, band.nodata.gaps?.valid == nil, band.isClasses != true else {
             return nil
         }
+        if let codes = codesAbovePercent(in: name, band, numbers) { return codes }
         let usualFills: [Float] = [-99, -99.9, -999, -999.9, -3000, 9999, -9999, -9999.9, -99_999, -999_999]
         func isFillValue(_ number: Double) -> Bool {
             usualFills.contains(Float(number))
@@ -179,6 +181,37 @@ struct PixelCheck {
             + "which are far from its other values (\(low.brief) to \(high.brief)) but are treated as "
             + "valid; if they mean nodata, set "
             + "`nodata=\((codes + declared).map(\.brief).joined(separator: ","))` or `valid`"
+    }
+
+    /// Warns of bytes that mix percentages with codes for clouds or water, as the snow cover of MODIS does.
+    private func codesAbovePercent(in name: String, _ band: Band, _ numbers: [Double]) -> String? {
+        guard band.sample == .uint8, numbers.first ?? 255 <= 100 else { return nil }
+        let codes = Set(numbers.filter { $0 > 100 }).sorted()
+        // Other values beside a few codes from 248 on are ordinary fill values.
+        guard let lowest = codes.first, lowest >= 200, codes.count <= 12, codes != [255],
+            lowest < 248 || !numbers.contains(where: (1...100).contains),
+            codes.last ?? 0 > 230 || Set(numbers).count > 32
+        else { return nil }
+        return "\(name) has values up to 100 and the codes \(codes.map(\.brief).joined(separator: ", ")), "
+            + "which are treated as measurements; if they mean clouds, water or nodata, set `valid=0,100`"
+    }
+
+    /// Warns of zeros in backscatter, or far from all other values, which are probably an untagged border.
+    private func zeroFill(in name: String, _ band: Band, _ numbers: [Double]) -> String? {
+        guard request.nodata == nil, band.isClasses != true, band.nodata.gaps?.valid == nil,
+            100 * numbers.count(where: { $0 == 0 }) > numbers.count,
+            case let others = numbers.filter({ $0 != 0 }),
+            let low = others.first, let high = others.last
+        else { return nil }
+        let radar: Set = ["vv", "vh", "hh", "hv", "sigma0", "gamma0", "beta0", "backscatter"]
+        guard
+            NameWords(name).words.contains(where: radar.contains)
+                || max(low, -high) > high - low && Set(others).count > 32
+        else { return nil }
+        let declared = [band.nodata.value].compactMap(\.self) + (band.nodata.gaps?.values ?? [])
+        return "\(name) has zeros beside stored values from \(low.brief) to \(high.brief), and treats them "
+            + "as valid; if they mean nodata, set "
+            + "`nodata=\(([0] + declared).map(RequestError.formatted).joined(separator: ","))`"
     }
 
     private func blendedClassesWarning(_ name: String, _ bands: [Band], _ numbers: [Double]) -> String? {

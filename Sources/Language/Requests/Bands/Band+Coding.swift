@@ -6,7 +6,7 @@ extension Band: Codable {
     private enum CodingKeys: String, CodingKey {
         case file, number, grid, sample, radiometry, isClasses, unit, parts, chunks, tiling, classes, months
         case halvings, coarser, nodata, gaps, assumesFill, zero, companions, flags, coding, maskNumbers
-        case method
+        case method, accumulation
         case isRawQualityBand = "isMask"
     }
 
@@ -29,6 +29,7 @@ extension Band: Codable {
         isRawQualityBand = try optional(.isRawQualityBand)
         unit = try optional(.unit)
         method = try optional(.method)
+        accumulation = try optional(.accumulation)
         classes = try optional(.classes)
         months = try optional(.months)
         parts = try optional(.parts)
@@ -55,6 +56,7 @@ extension Band: Codable {
         try fields.encodeIfPresent(isRawQualityBand, forKey: .isRawQualityBand)
         try fields.encodeIfPresent(unit, forKey: .unit)
         try fields.encodeIfPresent(method, forKey: .method)
+        try fields.encodeIfPresent(accumulation, forKey: .accumulation)
         try fields.encodeIfPresent(classes, forKey: .classes)
         try fields.encodeIfPresent(months, forKey: .months)
         try fields.encodeIfPresent(parts, forKey: .parts)

@@ -67,6 +67,14 @@ public struct Band: Hashable, Sendable {
         public var coding: MaskCoding? { if case .flags(let coding) = self { coding } else { nil } }
     }
 
+    /// What the metadata say about a quantity that accumulates over time.
+    public enum Accumulation: String, Codable, Sendable {
+        /// The intervals of several dates have the same start.
+        case running
+        /// The metadata do not say since when each value has accumulated.
+        case unspecified
+    }
+
     public var file: SourceFile
     /// The band's number in its file, from 1.
     public var number: Int
@@ -86,6 +94,7 @@ public struct Band: Hashable, Sendable {
     public var unit: String?
     /// The resampling method, if it is not the job's. `mode` and `sum` are always recorded here.
     public var method: Resampling?
+    public var accumulation: Accumulation?
     /// Is set for a cloud mask, unless its samples are SCL classes already.
     public var decoding: Decoding?
     /// Further files of a cloud mask, in the same CRS. The most severe class wins.

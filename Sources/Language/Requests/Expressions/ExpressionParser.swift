@@ -146,14 +146,24 @@ struct ExpressionParser {
     }
 
     private mutating func comparison() throws {
-        try sum()
+        let left = try comparedOperand()
         guard let step = Self.comparisons.first(where: { scanner.take($0.marks) })?.step else { return }
-        try sum()
+        let right = try comparedOperand()
+        if step == .equal || step == .notEqual {
+            resolveClassCode(left, of: right)
+            resolveClassCode(right, of: left)
+        }
         try emit(step)
         let position = scanner.position
         guard !Self.comparisons.contains(where: { scanner.take($0.marks) }) else {
             throw scanner.failure("comparisons cannot be chained; write a < b and b < c", at: position)
         }
+    }
+
+    private mutating func comparedOperand() throws -> ComparedOperand {
+        let (first, start) = (parsed.terms.count, scanner.position)
+        try sum()
+        return (first..<parsed.terms.count, start..<scanner.position)
     }
 
     private mutating func sum() throws {

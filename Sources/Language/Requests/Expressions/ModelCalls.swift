@@ -3,6 +3,38 @@ import Basics
 // Parses calls of trained models in a formula, such as `crop(red, nir)` (Models.md).
 
 extension ExpressionParser {
+    /// One side of a comparison, as its terms and its characters.
+    typealias ComparedOperand = (terms: Range<Int>, characters: Range<Int>)
+
+    /// Replaces a model's own class code with the number that it has in rasters. They differ if float32
+    /// cannot hold all codes.
+    mutating func resolveClassCode(_ code: ComparedOperand, of other: ComparedOperand) {
+        let source = parsed.terms[other.terms].last {
+            guard case .statistic(let rule, _) = $0 else { return true }
+            return rule.statistic.unit != .input
+        }
+        guard code.terms.count == 1,
+            case .operation(.constant(let number)) = parsed.terms[code.terms.lowerBound],
+            case .operation(.model(let name, _, 0)) = source,
+            let classes = scope.formulaNames?.models[name]?.classes
+        else { return }
+        let text = String(
+            scanner.text.prefix(code.characters.upperBound).dropFirst(code.characters.lowerBound)
+        )
+        .filter { !" ()".contains($0) }
+        let (named, numbered) = (
+            classes.first { $0.name == text }, classes.first { Float($0.value) == number }
+        )
+        if let named, numbered == nil {
+            parsed.terms[code.terms.lowerBound] = .operation(.constant(Float(named.value)))
+        } else if numbered == nil || named != nil && named != numbered {
+            parsed.warnings.insert(
+                "\(text) is \(numbered == nil ? "no" : "the number of another") class of model \(name); "
+                    + "compare with the number of a class: "
+                    + ModelSignature.abbreviatedList(classes.map(\.title)))
+        }
+    }
+
     /// Reads the arguments of a model, after `(`.
     mutating func model(_ name: String, at start: Int) throws {
         let signature = scope.formulaNames?.models[name]

@@ -41,6 +41,7 @@ public struct BandUses: Sendable {
     public private(set) var blends: [Blend] = []
     /// The bands and layers that are compared with a code that float32 cannot hold.
     public private(set) var longCodes: Set<String> = []
+    public private(set) var summed = SummedBands()
     private var select = SelectionRule.first
     private var fillsGaps = false
     public private(set) var thresholds: [Threshold] = []
@@ -55,6 +56,7 @@ public struct BandUses: Sendable {
     /// - Throws: `RequestError` for a formula that cannot be read.
     public init(_ request: MosaicRequest) throws {
         let outputs = try RequestedOutputs(request)
+        summed = SummedBands(request, outputs)
         let rules = request.select.rules
         for named in outputs.all where named.planes.count == 1 {
             for rule in rules {

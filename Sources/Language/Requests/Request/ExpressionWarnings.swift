@@ -19,6 +19,7 @@ extension MosaicRequest {
         }
         var messages =
             try Set(parsedFormulas.flatMap(\.parsed.warnings)).sorted() + trainingDifferences(outputs)
+        messages += expressionOutputs.compactMap(shortWindow)
         if select == .medoid, Set(outputs.medoidBands).count > 1,
             let perSceneOutput = expressionOutputs.first(where: { $0.inputs.isEmpty && !$0.hasStatistic })
         {
@@ -37,6 +38,25 @@ extension MosaicRequest {
         return (shadows + messages + [mixedDates(in: expressionOutputs)].compactMap(\.self)).map {
             JobWarning(.time, $0)
         }
+    }
+
+    /// Warns of `moving` where its short first windows matter: in each season, and in runs of a condition.
+    private func shortWindow(in output: RequestedOutputs.ParsedOutput) -> String? {
+        let terms = output.planes[0].terms
+        let conditions: [IndexOperation] = [
+            .less, .lessOrEqual, .greater, .greaterOrEqual, .equal, .and, .or,
+        ]
+        let restarts = timeRules.confinesWindows(each: each)
+        for case (let operand, .along(let window)) in zip(terms, terms.dropFirst()) where window.length > 1 {
+            guard restarts || conditions.map(ExpressionTerm.operation).contains(operand),
+                !terms.contains(.along(SeriesWindow(lag: window.length - 1, length: 1)))
+            else { continue }
+            return "in expression \(output.name), the first windows of moving() have fewer than "
+                + "\(window.length) dates\(restarts ? ", also where `months` starts a period anew" : ""); "
+                + "to use only full windows, end the argument of the statistic with: "
+                + "where lag(doy, \(window.length - 1)) > 0"
+        }
+        return nil
     }
 
     private func mixedDates(in expressions: [RequestedOutputs.ParsedOutput]) -> String? {
