@@ -173,9 +173,8 @@ import Testing
             "arbutus: the request has no scenes; give SAFE folders or files, such as --scene PATH"
         ),
         (
-            ["A", "--select", "frist"],
-            "arbutus: The value 'frist' is invalid for '--select <rule>'. Please provide one of "
-                + "the following:"
+            ["A", "--clamp", "kep"],
+            "arbutus: invalid value \"kep\" for --clamp: did you mean keep? Use one of zero, keep"
         ),
         (["A", "--stroe", "x"], "arbutus: Unknown option '--stroe'. Did you mean '--store'?"),
         (["A", "--title"], "arbutus: Missing value for '--title <title>'"),

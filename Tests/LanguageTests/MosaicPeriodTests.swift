@@ -107,7 +107,8 @@ import Testing
         #expect(
             errorMessage([dated, TinyPlan.scene("bare", grid)])
                 == "cannot make a mosaic for each date: scene bare has no acquisition date; "
-                + "put its STAC item next to its files, remove the scene, or leave out `each`"
+                + "put a date such as 2024-07-03 into the name of its file or of each band, "
+                + "put its STAC item next to it, remove the scene, or leave out `each`"
                 + FormulaNames.inspectHint)
         #expect(errorMessage([dated], layerCount: 10001).contains("would make 10001 mosaics"))
         #expect(errorMessage([dated], layerCount: 2000) == "")

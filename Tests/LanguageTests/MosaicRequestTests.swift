@@ -186,7 +186,8 @@ import Testing
                 == "an expression has an unknown key \"unit\"; use name, formula")
         #expect(
             decodingError(#"{"select": "frist"}"#)
-                == "invalid value \"frist\" for select: use one of first, last, newest, least-cloud, mean, "
+                == "invalid value \"frist\" for select: did you mean first? Use one of "
+                + "first, last, newest, least-cloud, mean, "
                 + "median, quartile, medoid, min, max, count, sum, std, earliest, latest, slope, sen, "
                 + "kendall, geomedian, mode, p1 to p99, max:INDEX, min:INDEX")
         #expect(

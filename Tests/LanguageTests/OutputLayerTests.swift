@@ -86,7 +86,7 @@ import Testing
     @Test func namesAreChecked() {
         #expect(
             errorMessage { $0.indices = ["ndv"] }
-                == "unknown index \"ndv\"; use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
+                == "unknown index \"ndv\"; did you mean ndvi? Use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
                 + "truecolor, a band by its common name (coastal, blue, green, red, rededge1, rededge2, "
                 + "rededge3, nir, nir08, nir09, cirrus, swir16, swir22), or define your own: "
                 + "`indices=NAME=EXPR`" + FormulaNames.inspectHint)

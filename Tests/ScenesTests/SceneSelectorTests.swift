@@ -55,7 +55,8 @@ import Testing
         let paths = try scenes([("june", "2024-06-30", 5)])
         #expect(
             thrownMessage { try chosen(paths, "2025") }
-                == "no scene matches `datetime=2025`: june (2024-06-30); choose other limits, or name "
+                == "no scene matches `datetime=2025`: the scenes are from 2024-06-30; choose dates such "
+                + "as `datetime=2024`, or name "
                 + "other scenes" + FormulaNames.inspectHint)
     }
 

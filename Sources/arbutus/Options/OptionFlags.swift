@@ -117,14 +117,11 @@ extension RequestOption {
     }
 }
 
-/// An argument that must be one of a fixed set of words, ignoring case.
+/// An argument whose help lists a fixed set of words. The option itself rejects others, with a suggestion.
 private struct Word<Choice: OptionChoice>: ExpressibleByArgument {
     let text: String
 
-    init?(argument: String) {
-        guard Choice(word: argument) != nil else { return nil }
-        text = argument
-    }
+    init?(argument: String) { text = argument }
 
     static var allValueStrings: [String] { Choice.words }
     static var defaultCompletionKind: CompletionKind { .list(Choice.words) }

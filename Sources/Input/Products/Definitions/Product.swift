@@ -220,7 +220,7 @@ extension Product {
         }
         guard let product = Self.named(text) else {
             let names = Self.builtIn.map(\.name)
-            let near = NameSuggestions.of(text, among: names).first.map { "did you mean \($0)? Use" } ?? "use"
+            let near = NameSuggestions.use(insteadOf: text, among: names)
             throw RequestError(
                 "unknown product \(text.quoted); \(near) one of \(names.joined(separator: ", ")), or a "
                     + "profile in YAML")

@@ -14,6 +14,18 @@ struct MissingBands {
     let isOneOfSeveral: Bool
     /// Whether other scenes of the job have the bands.
     let isElsewhere: Bool
+    let request: MosaicRequest
+
+    /// Whether temporal resampling would let the missing bands come from other scenes.
+    private var isSolvedBySteps: Bool {
+        var resampled = request
+        resampled.step = PeriodRule(rawValue: "10-days")
+        // The advice is left out if it would make the request invalid.
+        guard isElsewhere, draft.about.acquired != nil, request.step == nil, request.each?.days ?? 10 >= 10,
+            request.select.rules.count == 1, let groups = try? BandGroups(resampled)
+        else { return false }
+        return groups.required(of: draft.bands(among: groups.all)).isDisjoint(with: missing)
+    }
 
     /// - Throws: `SceneError` or `RasterError` when the scene's raster cannot be described.
     func error() throws -> SceneError {
@@ -33,7 +45,7 @@ struct MissingBands {
         }
         let isResult = draft.whole.map(SourceAddress.name) == "mosaic.json"
         let defaultRemedy = "remove the scene or choose another index" + FormulaNames.inspectHint
-        if Set(missing).isDisjoint(with: BandName.common), isElsewhere {
+        if Set(missing).isDisjoint(with: BandName.common) || isSolvedBySteps, isElsewhere {
             guard let day = draft.about.acquired.map(Timestamp.day) else {
                 return "it has no date, so it cannot be joined with other scenes; to use it as a layer, pass "
                     + "it to `layers`"
@@ -42,7 +54,8 @@ struct MissingBands {
             return
                 "no other scene of \(day) at the same location has the missing bands; add such a scene, or "
                 + "exclude the date with `datetime`"
-                + (isResult ? "; pass a result that holds for all dates to `layers`" : "")
+                + (isSolvedBySteps ? "; to combine bands of different dates, add `step=10-days`" : "")
+                + "; pass a \(isResult ? "result" : "raster") that holds for all dates to `layers`"
         }
         if let firstBand = draft.sources.keys.sorted().first(where: { $0 != BandName.classification }),
             isResult

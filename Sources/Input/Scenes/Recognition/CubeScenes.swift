@@ -74,7 +74,7 @@ struct CubeScenes {
             }
             draft.warnings.add(
                 "\(name) has \(levels.count) layers but no time axis; using the first of these layers: "
-                    + "\(choice)")
+                    + "\(choice); if they are dates, \(Scene.timeAxisAdvice)")
         }
         guard let time else { return nil }
         let axis = variable.axes[time]

@@ -1,3 +1,4 @@
+import Basics
 import Requests
 
 // Warns where the scale or the offset of reflectance had to be assumed (Radiometry.md).
@@ -22,13 +23,19 @@ extension SceneAssembler {
                     + "reflectance = DN × \(scale) (use `scale` to change it)"
                     + (scale == 1e-4 ? "; Sentinel-2 of baseline 04.00 and later needs `offset=-1000`" : ""))
         }
+        // In Earth Engine, the scale is the pixel size.
+        let sizeAdvice = request.scale.flatMap {
+            $0 >= 10 && request.resolution == nil
+                ? "; for a pixel size, set `resolution=\($0.brief)` instead" : nil
+        }
         if request.scale != nil, request.scale != 1,
             !bands.contains(where: { $0.value.radiometry.scale == request.scale })
         {
             warnings.append(
                 "`scale` has no effect, because the scene's files or product declare a different scale; to "
-                    + "override that scale, set `product` to a YAML profile"
-            )
+                    + "override that scale, set `product` to a YAML profile" + (sizeAdvice ?? ""))
+        } else if let sizeAdvice, [20, 30, 60, 250, 500].contains(request.scale) {
+            warnings.append("`scale` multiplies the values" + sizeAdvice)
         }
         let floats = bands.filter { !$0.value.sample.isInteger }
         if let offset = request.offset, offset != 0, !floats.isEmpty {

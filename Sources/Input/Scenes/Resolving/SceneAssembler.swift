@@ -201,7 +201,7 @@ struct SceneAssembler {
         guard missing.isEmpty else {
             throw try MissingBands(
                 draft: draft, shown: shown, missing: missing, isOneOfSeveral: !isAlone,
-                isElsewhere: known.isSuperset(of: missing)
+                isElsewhere: known.isSuperset(of: missing), request: request
             )
             .error()
         }

@@ -43,13 +43,30 @@ struct SceneSelector {
         }
         guard excluded.isEmpty || !kept.isEmpty || others > 0 else {
             throw SceneError(
-                "no scene matches \(limitsText): \(list(excluded)); choose other limits, or name other "
-                    + "scenes" + FormulaNames.inspectHint)
+                "no scene matches \(limitsText): "
+                    + (rangeAdvice(drafts) ?? "\(list(excluded)); \(percentAdvice ?? "choose other limits")")
+                    + ", or name other scenes" + FormulaNames.inspectHint)
         }
-        guard !unknown.isEmpty else { return (kept, nil) }
+        guard !unknown.isEmpty else { return (kept, excluded.isEmpty ? nil : percentAdvice) }
         return (
             kept, "left out \(unknown.count) of \(drafts.count) scenes for \(limitsText): \(list(unknown))"
         )
+    }
+
+    /// Names the dates of the scenes, if all of them are outside the requested ones.
+    private func rangeAdvice(_ drafts: [SceneDraft]) -> String? {
+        let known = drafts.compactMap(\.about.date)
+        guard let dates, known.count == drafts.count, !known.contains(where: { $0.belongs(to: dates) }),
+            let first = known.map(\.start).min(), let last = known.map(\.start).max()
+        else { return nil }
+        return "the scenes are from \(DateRange(from: first, to: last).sentence); choose dates such as "
+            + "`datetime=\(Timestamp.day(last).prefix(4))`"
+    }
+
+    private var percentAdvice: String? {
+        guard let maxCloud, maxCloud > 0, maxCloud < 1 else { return nil }
+        let percent = Self.shown(100 * maxCloud)
+        return "`max_cloud` is a percentage, so for \(percent) % set `max_cloud=\(percent)`"
     }
 
     /// Returns the scenes that match a filter, and any warning. A scene without an item has the properties
@@ -116,7 +133,7 @@ struct SceneSelector {
             guard let acquired = draft.about.acquired else {
                 throw SceneError(
                     "cannot choose scenes for \(wanted): scene \(draft.about.id.onOneLine) has no "
-                        + "acquisition date; remove the scene, or put its STAC item next to it"
+                        + "acquisition date; \(Scene.dateAdvice(after: draft.warnings)), or remove the scene"
                         + FormulaNames.inspectHint)
             }
             return acquired

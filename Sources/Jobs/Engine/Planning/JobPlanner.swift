@@ -188,10 +188,11 @@ public struct JobPlanner {
         of plan: MosaicPlan, _ request: MosaicRequest, _ uses: BandUses, sampled: [JobWarning] = []
     ) throws -> [JobWarning]? {
         var warnings = plan.jobWarnings ?? []
-        warnings += try request.expressionWarnings() + plan.shortSeriesWarnings(by: uses)
+        warnings += try request.expressionWarnings(for: plan.scenes) + plan.shortSeriesWarnings(by: uses)
         warnings += sampled + plan.gridWarnings(for: request)
         warnings += try [
-            plan.trendWarning, plan.referenceWarning, request.seasonWarning(for: plan.scenes),
+            plan.trendWarning, plan.referenceWarning, plan.singleDateWarning,
+            request.seasonWarning(for: plan.scenes),
             request.changeWarning(for: plan.scenes),
         ].compactMap(\.self)
         return warnings.isEmpty ? nil : warnings

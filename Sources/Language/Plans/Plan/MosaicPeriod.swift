@@ -52,7 +52,8 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
             guard let acquired = scene.acquired, CivilDate(secondsSince1970: acquired) != nil else {
                 throw PlanError(
                     "cannot make a mosaic for each \(rule.rawValue): scene \(scene.id) has no acquisition "
-                        + "date; put its STAC item next to its files, remove the scene, or leave out `each`"
+                        + "date; \(Scene.dateAdvice(after: scene.warnings)), remove the scene, "
+                        + "or leave out `each`"
                         + FormulaNames.inspectHint)
             }
             return acquired

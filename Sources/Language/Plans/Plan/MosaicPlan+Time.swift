@@ -42,8 +42,8 @@ extension MosaicPlan {
     public func checkTime() throws {
         if usesDates, let scene = scenes.first(where: { $0.acquired.flatMap(CivilDate.init) == nil }) {
             throw PlanError(
-                "the job depends on dates, and scene \(scene.id) has no acquisition date; remove it, or put "
-                    + "its STAC item beside it" + FormulaNames.inspectHint)
+                "the job depends on dates, and scene \(scene.id) has no acquisition date; "
+                    + "\(Scene.dateAdvice(after: scene.warnings)), or remove it" + FormulaNames.inspectHint)
         }
         try checkTimeConflicts()
         if hasTimeFormulas, let empty = brackets.first(where: { $0.dates == 0 }), rules.time?.fill == nil {

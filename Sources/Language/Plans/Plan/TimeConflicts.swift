@@ -97,6 +97,25 @@ extension MosaicPlan {
         }
     }
 
+    /// Warns if a formula compares statistics of one series, although each period has a single date.
+    public var singleDateWarning: JobWarning? {
+        guard rules.time?.each != nil, mosaicCount > 1 else { return nil }
+        for layer in layers {
+            guard let formula = layer.formula.overTime, formula.inputs.count == 1, formula.brackets.isEmpty,
+                Set(formula.nodes.compactMap { $0.statisticOfPeriod(in: formula)?.name }).subtracting([
+                    "count"
+                ]).count > 1,
+                let last = formula.statistics.last?.text, last.hasSuffix(")"), maxDates == 1
+            else { continue }
+            let years = scenes.compactMap(\.acquired).map { Timestamp.day($0).prefix(4) }
+            return JobWarning(
+                .time,
+                "the statistics in \(layer.name) see a single date in each period of `each`; for a statistic "
+                    + "of all dates, write \(last.dropLast())[\(years.min() ?? "")/\(years.max() ?? "")])")
+        }
+        return nil
+    }
+
     /// Warns if an output is the same for all periods, or if each period is compared with a reference that
     /// spans all seasons.
     public var referenceWarning: JobWarning? {

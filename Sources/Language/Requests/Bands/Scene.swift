@@ -259,6 +259,17 @@ extension Scene {
         _classification.postpone { decode()._classification }
     }
 
+    /// Ends the warning about a time axis without dates.
+    public static let timeAxisAdvice = "give its time axis units such as \"days since 2000-01-01\""
+
+    /// Returns how an undated scene with these warnings gets a date.
+    public static func dateAdvice(after warnings: [String]) -> String {
+        warnings.contains { $0.hasSuffix(timeAxisAdvice) }
+            ? timeAxisAdvice
+            : "put a date such as 2024-07-03 into the name of its file or of each band, put its STAC item "
+                + "next to it"
+    }
+
     /// Whether the lazily decoded bands are already available.
     public var isDecoded: Bool { _bands.isDecoded || _classification.isDecoded }
 

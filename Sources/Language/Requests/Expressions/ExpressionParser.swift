@@ -98,9 +98,12 @@ struct ExpressionParser {
                 at: position)
         }
         if let position = operandTypes.last?.seriesPosition, parsed.terms.hasStatistic {
+            let word = scanner.text.dropFirst(position).prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+            let name = word.isEmpty ? "ndvi" : word
+            let dates = scope.allDates.map { "[\($0)]" } ?? ""
             throw scanner.failure(
                 "this term has one value per date, but is combined with a statistic over all dates; wrap it "
-                    + "in a statistic too, such as latest(ndvi) - mean(ndvi)",
+                    + "in a statistic too, such as latest(\(name)) - mean(\(name)\(dates))",
                 at: position)
         }
     }

@@ -29,6 +29,8 @@ struct ExpressionScope {
     /// The request's custom indices. Each is computed per scene, and is a single operand in other formulas.
     var indices: [String: (text: String, parsed: ParsedExpression)] = [:]
     var months: MonthSet?
+    /// The period of all dates for advice, if `each` limits a statistic to a part of them.
+    var allDates: String?
     /// The model whose formulas take precedence if several define a name.
     var model: String?
     /// The model formulas that are being expanded, to detect recursion.

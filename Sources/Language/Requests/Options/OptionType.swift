@@ -121,9 +121,7 @@ extension OptionType where Value: OptionChoice {
     static func choice(of words: [String]) -> Self {
         @Sendable func read(_ word: String, _ option: String) throws -> Value {
             guard let choice = Value(word: word) else {
-                throw RequestError(
-                    "invalid value \(RequestError.quoted(word)) for \(option): use one of "
-                        + Value.words.joined(separator: ", "))
+                throw RequestError(invalid: word, for: option, among: Value.words)
             }
             return choice
         }

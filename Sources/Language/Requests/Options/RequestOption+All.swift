@@ -219,11 +219,15 @@ extension RequestOption {
             help: "Copy these columns of the fields into the tables, separated by commas."),
         Self(
             "columns", \.columns,
-            .names().absent { $0.isEmpty }.validating {
-                Set($0.compactMap(AreaColumn.init(word:))).count == $0.count
+            .names().absent { $0.isEmpty }.validating { words in
+                let known = AreaColumn.allCases.map(\.rawValue)
+                let near = words.filter { AreaColumn(word: $0) == nil }.flatMap {
+                    NameSuggestions.of($0, among: known)
+                }
+                return Set(words.compactMap(AreaColumn.init(word:))).count == words.count
                     ? nil
-                    : "takes each of these at most once: "
-                        + AreaColumn.allCases.map(\.rawValue).joined(separator: ", ")
+                    : "takes each of these at most once: " + known.joined(separator: ", ")
+                        + (near.first.map { "; did you mean \($0)?" } ?? "")
             }, Flag(.table, "names"),
             help: """
                 Additional columns: area (square metres of valid pixels), total (sum of value times area), \

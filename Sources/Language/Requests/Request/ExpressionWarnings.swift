@@ -5,7 +5,7 @@ extension MosaicRequest {
     /// Warns of shadowed names, mixed dates, mismatched models and conditions without a comparison.
     ///
     /// - Throws: `RequestError` for a formula that cannot be read.
-    public func expressionWarnings() throws -> [JobWarning] {
+    public func expressionWarnings(for scenes: [Scene] = []) throws -> [JobWarning] {
         let outputs = try RequestedOutputs(self)
         let expressionOutputs = outputs.all.filter(\.isExpression)
         var parsedFormulas = expressionOutputs.map { (name: "expression \($0.name)", parsed: $0.planes[0]) }
@@ -35,7 +35,7 @@ extension MosaicRequest {
                 "`where=\(condition)` has no comparison, so it masks only the value 0; put the whole "
                     + "condition in quotes: `where='\(condition) > 0.5'`")
         }
-        return (shadows + messages + [mixedDates(in: expressionOutputs)].compactMap(\.self)).map {
+        return (shadows + messages + [mixedDates(in: expressionOutputs, scenes)].compactMap(\.self)).map {
             JobWarning(.time, $0)
         }
     }
@@ -59,8 +59,14 @@ extension MosaicRequest {
         return nil
     }
 
-    private func mixedDates(in expressions: [RequestedOutputs.ParsedOutput]) -> String? {
-        let mixed = expressions.filter { $0.planes[0].terms.joinsSeries }
+    private func mixedDates(in expressions: [RequestedOutputs.ParsedOutput], _ scenes: [Scene]) -> String? {
+        // Bands that no scene has together, such as radar and NDVI, can only be combined across dates.
+        let mixed = expressions.filter { output in
+            var bands: [String] = []
+            for case .input(let formula) in output.planes[0].terms { bands += formula.bands }
+            return output.planes[0].terms.joinsSeries
+                && (scenes.isEmpty || scenes.contains { bands.allSatisfy($0.bands.keys.contains) })
+        }
         let isOneDate =
             select.guide != nil || [.first, .bySpectrum].contains(select.pick)
             || [.earliest, .latest, .geomedian].contains(select.statistic) || timeRules.steps == .date

@@ -48,7 +48,9 @@ package struct RequestedOutputs {
         self.request = request
         scope = ExpressionScope(
             layers: request.layers?.keys.sorted() ?? [], models: request.models?.keys.sorted() ?? [],
-            formulaNames: request.formulaNames, months: request.months)
+            formulaNames: request.formulaNames, months: request.months,
+            allDates: request.each == nil
+                ? nil : (request.datetime ?? request.search?.datetime)?.text ?? "1900/2100")
         let total = request.indices.count + request.expressions.count + (request.rgb == nil ? 0 : 1)
         try Self.check(count: total)
         for written in total == 0 && letColumnCount == 0 ? ["ndvi"] : request.indices {
@@ -408,13 +410,16 @@ package struct RequestedOutputs {
                     name: reservedNames.contains(file) ? file + "_band" : file, title: name, text: text,
                     planes: try planes([text]), basicColormap: .viridis)
             }
-            let hint = SyntaxHints.remedy(forName: name).map { "as a formula, \($0), or " } ?? ""
             let storedBands = (formulaNames.sceneBands ?? []).subtracting(BandName.common).sorted().map(
                 FormulaNames.quotedIfNeeded)
+            let names = OutputLayer.builtInNames + [OutputLayer.trueColour] + storedBands
+            let hint =
+                name == "rgb"
+                ? "for a colour image, set `indices=truecolor` or `rgb=nir,red,green`, or use"
+                : SyntaxHints.remedy(forName: name).map { "as a formula, \($0), or use" }
+                    ?? NameSuggestions.use(insteadOf: name, among: names + BandName.common)
             throw RequestError(
-                "unknown index \(RequestError.quoted(written)); \(hint)use "
-                    + (OutputLayer.builtInNames + [OutputLayer.trueColour] + storedBands).joined(
-                        separator: ", ")
+                "unknown index \(RequestError.quoted(written)); \(hint) " + names.joined(separator: ", ")
                     + ", a band by its common name (\(BandName.common.joined(separator: ", "))), or define "
                     + "your own: `indices=NAME=EXPR`"
                     + (formulaNames.sceneBands == nil ? "" : FormulaNames.inspectHint))
