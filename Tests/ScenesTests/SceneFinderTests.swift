@@ -38,7 +38,7 @@ import Testing
             "notes/todo": "x",
         ]
         for (name, text) in others { try folder.write(text, to: name) }
-        let (scenes, _, warnings) = try resolved(
+        let (scenes, _, warnings, _) = try resolved(
             path("README.txt"), path("a"), path(".DS_Store"), path("area.geojson"), path("notes"),
             path("out"), path("b"))
         #expect(scenes.map(\.id) == ["a", "b"])
@@ -68,7 +68,7 @@ import Testing
             "all/2023/a/B04.tif": .band(10), "all/2023/b/B04.tif": .band(10), "all/c/B04.tif": .band(10),
         ])
         try folder.write("x", to: "all/notes/todo")
-        let (scenes, _, warnings) = try resolved(path("all"))
+        let (scenes, _, warnings, _) = try resolved(path("all"))
         #expect(scenes.map(\.id) == ["a", "b", "c"])
         #expect(warnings.contains { $0.text.hasSuffix("not scenes: \(path("all/notes"))") })
     }

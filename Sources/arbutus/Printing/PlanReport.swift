@@ -42,6 +42,7 @@ struct PlanReport: Codable {
     var extents: [Bounds]
     /// The products and mask types that the scenes were recognised as.
     var readAs: [RecognitionCount]?
+    var unused: [UnusedInputs]?
     /// The warnings from reading the scenes' metadata.
     var warnings: [String]
 
@@ -71,6 +72,7 @@ struct PlanReport: Codable {
         scenes = plan.scenes.map(\.withoutSecrets)
         extents = plan.extents
         readAs = plan.recognitionCounts
+        unused = plan.unused
         warnings = plan.warnings
     }
 
@@ -109,6 +111,7 @@ struct PlanReport: Codable {
         for (index, line) in (readAs ?? []).flatMap(\.lines).enumerated() {
             table.add(index == 0 ? "read as" : "", Terminal.printable(line))
         }
+        table.add(unused ?? [])
         table.add("indices", indices.joined(separator: ", "))
         for output in outputs ?? [] { table.add("", Terminal.printable(output)) }
         table.add("selection", select.rawValue)

@@ -50,6 +50,7 @@ struct SeriesText {
                     + "or set the date pattern in a profile (--product)"
             )
         }
+        table.add(series.unused)
         for grid in series.grids.prefix(4) {
             table.add(
                 "grid",

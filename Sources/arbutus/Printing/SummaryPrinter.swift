@@ -26,6 +26,7 @@ enum SummaryPrinter {
         if let count = summary.assumedNodata {
             table.add("", "\(count) pixel values were assumed to be nodata; --nodata none keeps them")
         }
+        table.add(summary.unused ?? [])
         table.add("tasks", tasks(summary))
         table.add("time", Quantity.duration(summary.seconds))
         table.add(

@@ -1,3 +1,5 @@
+import Basics
+
 /// Splits a name into lower-case words, so that `500m 16 days NDVI` matches `_500m_16_days_ndvi`.
 package struct NameWords: Codable, Hashable, Sendable {
     package private(set) var words: [String] = []
@@ -27,6 +29,12 @@ package struct NameWords: Codable, Hashable, Sendable {
         var kept: [UInt8] = []
         for byte in bytes where isLetter(byte) || kept.last.map(isLetter) == true { kept.append(byte) }
         return String(decoding: kept.last.map(isLetter) == false ? kept.dropLast() : kept[...], as: UTF8.self)
+    }
+
+    /// Returns whether a word names one satellite of a constellation, such as `s2a` or FORCE's `lnd08`.
+    package static func isSatellite(_ word: String) -> Bool {
+        word.utf8.count <= 5 && (word.first == "s" || word.first == "l")
+            && word.wholeMatch(of: compiled(/s(?:en)?[123][a-d]|(?:lnd|l[cet])0[4-9]/)) != nil
     }
 
     /// The name as an identifier in expressions, such as `land_cover`.

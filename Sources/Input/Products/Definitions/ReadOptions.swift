@@ -22,6 +22,10 @@ package struct ReadOptions: Sendable {
     package private(set) var needsTimeSeries = false
     package private(set) var searchedDates: DateRange?
     private var dates: DateRange?
+    /// Whether the skipped entries of folders are listed.
+    package private(set) var listsSkipped = false
+    /// The file names of the request's layers and other inputs that are no scenes.
+    private var otherInputs: Set<String> = []
 
     package init() {}
 
@@ -30,6 +34,9 @@ package struct ReadOptions: Sendable {
         product = try request.product.map(Product.init(requested:))
         identifiers = try request.bandIdentifiers()
         maskFile = request.maskFile
+        listsSkipped = true
+        let others = [request.clipPath, request.fieldsPath, maskFile].compactMap(\.self)
+        otherInputs = Set((request.rasterPaths + others).map(SourceAddress.name))
         needsItemProperties = request.needsItemProperties
         filter = try request.filter.map(ItemFilter.init)
         assignsBands = !request.bands.isEmpty
@@ -67,6 +74,11 @@ package struct ReadOptions: Sendable {
                 ?? (candidates.count == 1 ? candidates[0] : nil)
         }
         return found.filter { $0.key != BandName.classification }
+    }
+
+    /// Returns whether the request reads a file as something other than a scene.
+    package func isOtherInput(_ path: String) -> Bool {
+        isMask(path) || otherInputs.contains(SourceAddress.name(of: path))
     }
 
     /// Returns whether a file is one of the custom masks. A mask named exactly like its scene is the scene.

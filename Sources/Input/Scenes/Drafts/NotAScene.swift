@@ -10,6 +10,13 @@ package struct NotAScene: Codable, Error, CustomStringConvertible {
     package let description: String
     /// The rasters of an earlier mosaic at this path, which are used if no other scene has their bands.
     var results: [SceneDraft] = []
+    /// Why the summary lists the path as unused.
+    var reason = noScene
+    /// Whether the user may have expected the job to read it.
+    var deservesWarning = true
+
+    private static let noScene = "not a scene"
+    static let otherBand = "no band that the job reads"
 
     init(_ address: String, _ description: String) {
         self.address = address
@@ -18,10 +25,14 @@ package struct NotAScene: Codable, Error, CustomStringConvertible {
 
     /// Returns the warning about skipped paths, or nil if there are none.
     static func warning(about strays: [NotAScene]) -> String? {
-        guard !strays.isEmpty else { return nil }
-        let shown = strays.prefix(5).map(\.address.onOneLine).joined(separator: ", ")
-        let more = strays.count > 5 ? " and \(strays.count - 5) more" : ""
-        return "ignoring files and folders that are not scenes: \(shown)\(more)"
+        let groups = Dictionary(grouping: strays.filter(\.deservesWarning), by: \.reason)
+        let sentences = groups.sorted { $0.key < $1.key }.map { reason, strays in
+            let shown = strays.prefix(5).map(\.address.onOneLine).joined(separator: ", ")
+            let more = strays.count > 5 ? " and \(strays.count - 5) more" : ""
+            return "ignoring files and folders \(reason == noScene ? "that are not scenes" : "(\(reason))"): "
+                + shown + more
+        }
+        return sentences.isEmpty ? nil : sentences.joined(separator: "; ")
     }
 
     /// An unreadable file with one of these extensions is an error, because a scene would be missing.
@@ -35,6 +46,20 @@ package struct NotAScene: Codable, Error, CustomStringConvertible {
         "txt", "md", "xml", "html", "htm", "pdf", "csv", "log", "png", "jpg", "jpeg", "gif", "kml", "kmz",
         "gml", "ovr", "aux", "hdr", "prj", "tfw", "pgw", "jgw", "wld", "qml", "md5", "safe", "gpkg", "shp",
     ]
+
+    /// Returns whether a name is that of a file which only accompanies scenes.
+    static func isSidecar(_ name: String) -> Bool {
+        let fileExtension = name.split(separator: ".").last?.lowercased() ?? ""
+        return name.hasPrefix(".") || fileExtension != "safe" && sidecarExtensions.contains(fileExtension)
+            || ["json", "geojson", "msk", "idx", "dbf", "shx", "cpg", "yaml"].contains(fileExtension)
+    }
+
+    /// Returns whether a name has the extension of a raster or an archive.
+    static func hasSceneExtension(_ name: String) -> Bool {
+        BandFolder.isContainer(name)
+            || name.contains(".")
+                && sceneExtensions.contains(name.split(separator: ".").last?.lowercased() ?? "")
+    }
 
     /// Returns whether a file is unrelated rather than a damaged scene, by its name or else its contents.
     static func isStray(_ path: String, in files: SceneFiles) -> Bool {

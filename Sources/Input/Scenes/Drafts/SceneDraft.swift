@@ -138,6 +138,8 @@ package struct SceneDraft: Codable, Equatable, Sendable {
     var notes: [String] = []
     /// Further band names in the scene's file.
     var otherBands: [String] = []
+    /// The bands of its file that are not among `sources`. Of a file's dates, only the first lists them.
+    var unreadBands: [String]?
     /// For a partial draft from one file, the key that it shares with the other parts of its scene.
     var whole: String?
     /// The product's further masks, in addition to the one in `sources`.

@@ -25,8 +25,10 @@ struct DatedBands {
 
     /// Returns nil if the bands do not form a time series.
     ///
-    /// - Parameter period: the period of the raster's STAC item.
-    init?(_ info: RasterInfo, within period: SceneDate? = nil) {
+    /// - Parameters:
+    ///   - period: the period of the raster's STAC item.
+    ///   - separatesSatellites: whether each satellite in the band names has a series of its own.
+    init?(_ info: RasterInfo, within period: SceneDate? = nil, separatesSatellites: Bool = false) {
         guard info.variable == nil, info.bands.count > 1 || info.driver == "GRIB" else { return nil }
         let labels = info.bands.map { $0.description ?? "" }
         let parts: DatedLabels
@@ -36,7 +38,13 @@ struct DatedBands {
             parts = found
             evidence = "their metadata"
         } else if let found = Self.datesFromLabels(labels) ?? Self.numberedRepeats(labels) {
-            parts = found
+            parts = found.map { label, date in
+                let words = NameWords(label).words
+                guard !separatesSatellites, words.contains(where: NameWords.isSatellite) else {
+                    return (label, date)
+                }
+                return (words.filter { !NameWords.isSatellite($0) }.joined(separator: "_"), date)
+            }
             evidence = "their names"
         } else if let (start, days) = Self.days(of: info, period), Set(labels).count == 1 {
             (parts, evidence) = (
@@ -63,6 +71,16 @@ struct DatedBands {
 
     /// Returns the steps of the series that starts at this band number.
     func steps(from number: Int) -> [CubeStep]? { series.first { $0.steps[0].number == number }?.steps }
+
+    /// Warns if series that the job does not read have only other dates, as if they were parts of one series.
+    func warning(reading numbers: [Int]) -> String? {
+        let read = Set(numbers.flatMap { steps(from: $0) ?? [] }.map(\.date))
+        let others = series.filter { read.isDisjoint(with: $0.steps.map(\.date)) }
+        guard !read.isEmpty, !others.isEmpty else { return nil }
+        let count = Set(others.flatMap(\.steps).map(\.date)).count
+        return "\(count) of \(count + read.count) dates are not used, because their bands have other names: "
+            + others.prefix(5).map { NameWords($0.label).identifier }.joined(separator: ", ")
+    }
 
     /// Reads the band dates from metadata tags: MODIS's list of days, or the NetCDF time axis that
     /// gdal_translate preserves.

@@ -56,9 +56,10 @@ enum PlainScenes {
             draft.sources[named.word] = raster.layers[0].source
             draft.sources[named.word]?.isQualified =
                 !named.range.isEmpty && NameWords(raster.stem).isQualified(named.range)
-        } else if draft.sources.isEmpty, name(of: raster.stem) == "b1" {
+        } else if draft.sources.isEmpty, [name(of: raster.stem), literalName(of: raster.stem)].contains("b1")
+        {
             // A file that is named by its date alone has the band that its folder names.
-            let folder = pathNames.dropFirst().first { name(of: $0) != "b1" } ?? ""
+            let folder = pathNames.dropFirst().first { literalName(of: $0) != "b1" } ?? ""
             if let word = bandIdentifier(in: folder, readOptions)?.word
                 ?? (readOptions.identifiers == nil ? "b1" : nil)
             {
@@ -94,9 +95,10 @@ enum PlainScenes {
             }
             .sorted()
         ) { [NameWords($0)] }
-        return found.map { ($0.thing, $0.range) }
-            ?? (bandName != "b1" && readOptions.identifiers?.contains(bandName) != false
-                ? (bandName, 0..<0) : nil)
+        if let found { return (found.thing, found.range) }
+        return [bandName, literalName(of: stem, beside: other)].first {
+            $0 != "b1" && readOptions.identifiers?.contains($0) != false
+        }.map { ($0, 0..<0) }
     }
 
     /// Returns the files that may hold the requested bands. If the names settle this, other files are not
@@ -121,8 +123,22 @@ enum PlainScenes {
         }.joined(separator: "_")
     }
 
-    /// Derives the name of a file's only band from the file name, omitting dates, tiles and versions.
+    /// Derives the name of a file's only band from the file name, so that all tiles, dates and satellites of
+    /// a series get the same one. A word keeps its letters if a year is attached, as in `treecover2000`.
     static func name(of file: String, beside other: String = "") -> String {
+        let shared = NameWords(other).words
+        let words = NameWords(BandFileName.stem(file)).words.compactMap { word -> String? in
+            guard word.first?.isLetter == true, word.contains(where: \.isNumber) else { return word }
+            guard !shared.contains(word), !NameWords.isSatellite(word),
+                word.wholeMatch(of: compiled(/[nsewh][0-9]{2}|(?:tile|part)[0-9]+|r[0-9]c[0-9]/)) == nil
+            else { return nil }
+            return word.wholeMatch(of: compiled(/([a-z]{4,})(?:19|20)[0-9]{2}/)).map { String($0.1) } ?? word
+        }
+        return literalName(of: words.joined(separator: "_"), beside: other)
+    }
+
+    /// Returns a file name without dates, long numbers and versions. Released requests use these names.
+    static func literalName(of file: String, beside other: String = "") -> String {
         let shared = NameWords(other).words + ["nc", "nc4", "doy"] + NamedDate.monthWords
         let words = NameWords(BandFileName.stem(file)).words.filter { word in
             let digits = word.utf8.count { (48...57).contains($0) }

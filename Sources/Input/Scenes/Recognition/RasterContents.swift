@@ -45,7 +45,12 @@ struct RasterContents {
                 label: $0.description ?? "", number: $0.number,
                 source: SceneDraft.Source(address: info.file.address, number: $0.number))
         }
-        if let dated = DatedBands(info) { groupBySeries(dated, readOptions) }
+        let namesSatellite = readOptions.identifiers?.contains {
+            NameWords($0).words.contains(where: NameWords.isSatellite)
+        }
+        if let dated = DatedBands(info, separatesSatellites: namesSatellite == true) {
+            groupBySeries(dated, readOptions)
+        }
     }
 
     private mutating func add(_ member: CubeFile.Member, isAlone: Bool, _ readOptions: ReadOptions) {
@@ -139,11 +144,24 @@ struct RasterContents {
         {
             draft.sources[name]?.address = layers[0].source.address
         }
-        guard !hasVariables, stack == nil else {
-            return try cubes.steps(of: draft, stack: { stack ?? DatedBands($1) })
+        let read = Set(draft.sources.values.map { "\($0.number) \($0.address)" })
+        let unread = layers.filter {
+            layers.count > 1 && !read.contains("\($0.source.number) \($0.source.address)")
         }
-        draft.about.date = try cubes.files.info(path).bands[0].date ?? draft.about.date
-        if let warning { draft.warnings.append(warning) }
-        return [draft]
+        if let warning = warning ?? stack?.warning(reading: draft.sources.values.map(\.number)) {
+            draft.warnings.append(warning)
+        }
+        var drafts = [draft]
+        if hasVariables || stack != nil {
+            drafts = try cubes.steps(of: draft, stack: { stack ?? DatedBands($1) })
+        } else {
+            drafts[0].about.date = try cubes.files.info(path).bands[0].date ?? draft.about.date
+        }
+        if !unread.isEmpty, !drafts.isEmpty {
+            drafts[0].unreadBands = unread.map {
+                $0.label.isEmpty ? "b\($0.number ?? 1)" : NameWords($0.label).identifier
+            }
+        }
+        return drafts
     }
 }

@@ -95,7 +95,15 @@ package struct SceneFinder {
             return (try rasters.drafts(path, called: address), [])
         }
         if status?.isFolder == true || Location(path).isArchived && status == nil {
-            return try folder(path, called: address, depth: depth)
+            let found = try folder(path, called: address, depth: depth)
+            // The folder of a single remote scene is not worth a second listing.
+            guard readOptions.listsSkipped, SourceAddress.isLocal(path) || found.drafts.count > 1 else {
+                return found
+            }
+            let skipped = SkippedEntries(
+                folder: try FolderScenes.unwrapped(path, in: files), address: address, files: files,
+                readOptions: readOptions)
+            return (found.drafts, try found.strays + skipped.besides(found.drafts, found.strays))
         }
         guard status != nil || !SourceAddress.isLocal(path) else {
             throw SceneError(
@@ -152,15 +160,21 @@ package struct SceneFinder {
     private func series(in folder: String, called address: String) throws -> Found? {
         let all = try BandFolder.names(in: folder, files)
         try BandFolder.rejectGzipped(all, called: address)
-        let names = all.filter { name in
+        var names = all.filter { name in
             (BandFileName.isRaster(name) || BandFolder.isContainer(name))
                 && !readOptions.isMask(SourceAddress.join(folder, name))
+        }
+        // Forecasts have names such as gfs.t00z.pgrb2.0p25.f003.
+        if names.isEmpty {
+            names = all.filter {
+                !NotAScene.isSidecar($0) && files.hasCubeSignature(SourceAddress.join(folder, $0))
+            }
         }
         let found = try drafts(
             at: PlainScenes.candidateFiles(among: names, readOptions), in: folder, called: address, .raster)
         if found.drafts.contains(where: \.hasBands) { return found }
         // The names of containers such as NetCDF files do not reveal their variables.
-        if let first = found.strays.first, names.allSatisfy(BandFolder.isContainer) {
+        if let first = found.strays.first, !names.contains(where: BandFileName.isRaster) {
             throw NotAScene(address, first.description)
         }
         return nil

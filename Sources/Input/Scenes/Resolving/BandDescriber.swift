@@ -58,6 +58,7 @@ struct BandDescriber {
             name: storedName,
             isOptical: !product.isProfileDefined && BandName.common.contains(where: draft.has))
         description = BandDescription(merging: sources, of: stored.sample)
+        checkName(storedName)
         if description.isReflectance?.value == true || description.scale?.value ?? 1 != 1 {
             for origin in [FactOrigin.item, .file, .name] { sources[origin]?.isClasses = nil }
         } else if options.uses.classes.contains(name) {
@@ -79,6 +80,34 @@ struct BandDescriber {
                 "\(name) is a file of \(count) bands without names; "
                     + "using the first band. To use another band, add _b2, _b3 and so on to the asset's name"
             )
+        }
+    }
+
+    /// Holds a band name that came from the file's name against the file. A lone colour may be part of a
+    /// place name, as in `green_bay.tif`.
+    private mutating func checkName(_ storedName: String) {
+        guard description.isReflectance?.value == true, info.bands.count == 1, info.variable == nil,
+            !options.assignsBands, !draft.isFound, case let label = stored.description?.lowercased(),
+            label != storedName
+        else { return }
+        if let label, BandName.common.contains(label), label.prefix(3) != storedName.prefix(3) {
+            warnings.append(
+                "\(source.name.onOneLine) is read as \(storedName) because of its name, but calls its band "
+                    + "\(label); if that is right, rename the file")
+        }
+        guard draft.about.profile == .plain, BandName.common.count(where: draft.has) == 1,
+            ["red", "green", "blue", "coastal"].contains(storedName),
+            case let words = NameWords(BandFileName.stem(source.name)).words, words.contains(storedName),
+            words.count(where: { $0.allSatisfy(\.isLetter) }) > 1
+        else { return }
+        let hasOtherUnit = sources[.file]?.unit.map { !$0.lowercased().contains("refl") && $0 != "DN" }
+        if sources[.file]?.isClasses == true || hasOtherUnit == true || options.facts.scale == 1 {
+            sources[.name] = nil
+            description = BandDescription(merging: sources, of: stored.sample)
+        } else if options.facts.scale == nil {
+            warnings.append(
+                "it is read as reflectance only because its name contains \(storedName), so it may be scaled "
+                    + "and lose its zeros and negative values; to keep the stored values, set `scale=1`")
         }
     }
 
@@ -345,6 +374,8 @@ struct BandOptions: Sendable {
     /// Whether the job reads more than one band.
     var readsSeveral = false
     var resampling = ResamplingChoice()
+    /// Whether the request names the bands, so that file names do not.
+    var assignsBands = true
 }
 
 extension Radiometry.Origin {

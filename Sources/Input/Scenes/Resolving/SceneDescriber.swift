@@ -21,7 +21,7 @@ struct SceneDescriber: Sendable {
         let options = BandOptions(
             facts: BandFacts(scale: request.scale, nodata: request.nodata, valid: request.valid),
             offset: request.offset, uses: try BandUses(request), readsSeveral: rules.needed?.count ?? 0 > 1,
-            resampling: request.resampling)
+            resampling: request.resampling, assignsBands: !request.bands.isEmpty)
         assembler = SceneAssembler(
             request: request, needed: rules.needed,
             masks: rules.appliesOwnMasks ? try CustomMasks(of: request, providers, registry) : nil,

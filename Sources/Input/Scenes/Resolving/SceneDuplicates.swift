@@ -1,4 +1,5 @@
 import Basics
+import Products
 import Requests
 
 /// Removes duplicate scenes, such as several processings of one acquisition (Compositing.md, Duplicates). A
@@ -41,7 +42,9 @@ enum SceneDuplicates {
 
     /// Drops copies among scenes with unknown data strips, with a warning. Copies have the same datatake,
     /// name, grids and file sizes. The halves of a granule may share a name, and both are kept.
-    static func withoutCopies(_ scenes: [(draft: SceneDraft, scene: Scene)]) -> [Scene] {
+    static func withoutCopies(_ scenes: [(draft: SceneDraft, scene: Scene)]) -> [(
+        draft: SceneDraft, scene: Scene
+    )] {
         var kept: [(draft: SceneDraft, scene: Scene)] = []
         // Indices into `kept` of the scenes without a strip, by tile and datatake.
         var indicesByKey: [[String]: [Int]] = [:]
@@ -58,7 +61,7 @@ enum SceneDuplicates {
                 kept.append((draft, scene))
             }
         }
-        return kept.map(\.scene)
+        return kept
     }
 
     /// Returns a warning if scenes on the same grid got the same date from their names.
@@ -78,6 +81,26 @@ enum SceneDuplicates {
                 + "; all of them are used. Remove or rename files, or set `product` to a profile with the "
                 + "pattern of their names"
         }
+    }
+
+    /// Warns if a band's name is the whole name of some files, and a part of other names on the same grid.
+    static func ambiguity(in scenes: [Scene]) -> String? {
+        var first: [Grid: [String: String]] = [:]
+        for scene in scenes where scene.reading?.evidence == SceneRecognition.Evidence.none {
+            for (name, band) in scene.bands.sorted(by: { $0.key < $1.key }) where band.chunks == nil {
+                let file = SourceAddress.name(of: band.file.address)
+                let other = first[band.grid]?[name] ?? file
+                first[band.grid, default: [:]][name] = other
+                guard file.utf8.count != other.utf8.count,
+                    [file, other].contains(where: { PlainScenes.literalName(of: $0) == name }),
+                    case let names = [file, other].map({ PlainScenes.name(of: $0) }), names[0] != names[1],
+                    names.allSatisfy({ $0.contains(name) })
+                else { continue }
+                return "\(name) is ambiguous, so both \(other.onOneLine) and \(file.onOneLine) are read as "
+                    + "that band; if they differ, give only one kind of file" + FormulaNames.inspectHint
+            }
+        }
+        return nil
     }
 
     /// Returns the id without the suffix that file managers and browsers add to duplicates.

@@ -20,7 +20,13 @@ struct SceneJoin {
     private let needed: Set<String>
     private var overlaps: [[Grid]: Bool] = [:]
 
-    init(needed: Set<String>) { self.needed = needed }
+    /// Whether parts without a date may join the others if these all have the same date.
+    private let joinsUndated: Bool
+
+    init(needed: Set<String>, joinsUndated: Bool) {
+        self.needed = needed
+        self.joinsUndated = joinsUndated
+    }
 
     /// Returns the joined drafts in their original order. A draft without a counterpart is unchanged.
     ///
@@ -41,9 +47,13 @@ struct SceneJoin {
                 grid: try drafts[$0.number].files.info($0.file).grid)
         }
         var replacements: [Int: [SceneDraft]] = [:]
+        let times = Set(drafts.compactMap(\.about.acquired))
+        let onlyTime = joinsUndated && times.count == 1 ? times.first : nil
         // Parts are first matched by their exact time, and then by their day.
-        for date in [Timestamp.text, Timestamp.day] {
-            let groups = Dictionary(grouping: unmatched) { $0.draft.about.acquired.map(date) ?? "" }
+        for (date, assumed) in [(Timestamp.text, nil), (Timestamp.day, onlyTime)] {
+            let groups = Dictionary(grouping: unmatched) {
+                ($0.draft.about.acquired ?? assumed).map(date) ?? ""
+            }
             for (key, parts) in groups.sorted(by: { $0.key < $1.key }) {
                 let sets = try combinations([], from: parts)
                 let isShared = Set(sets.joined().map(\.number)).count < sets.joined().count
@@ -128,6 +138,12 @@ struct SceneJoin {
             kept[index].draft.warnings += part.draft.warnings
         }
         var draft = kept[0].draft
+        if let date = set.compactMap(\.draft.about.date).first {
+            draft.about.date = draft.about.date ?? date
+            for band in set.filter({ $0.draft.about.date == nil }).flatMap(\.bands).sorted() {
+                draft.notes.append("\(band): has no date, and is joined with the only date of the job")
+            }
+        }
         draft.parts = kept.dropFirst().map(\.draft)
         return draft
     }

@@ -8,10 +8,10 @@ import Requests
 // draft is a scene as known from names and metadata.
 
 extension SceneResolver {
-    /// Returns the drafts of the request's scenes, and the addresses that hold no scene.
+    /// Returns the drafts of the request's scenes, and a ledger with the addresses that hold no scene.
     ///
     /// - Throws: `SceneError` if no scene is found.
-    func drafts(_ readOptions: ReadOptions) throws -> (drafts: [SceneDraft], strays: [NotAScene]) {
+    func drafts(_ readOptions: ReadOptions) throws -> (drafts: [SceneDraft], ledger: InputLedger) {
         var drafts: [SceneDraft] = []
         var strays: [NotAScene] = []
         // A pattern such as `scenes/*` catches the masks beside them.
@@ -27,12 +27,15 @@ extension SceneResolver {
                 strays.append(stray)
             }
         }
+        var ledger = InputLedger()
+        ledger.note(drafts, droppedAs: "another file has its band")
         drafts = try IntervalDates.redated(SceneDraft.joined(drafts)) {
             readOptions.identifiers == nil ? [] : try BandGroups(request).groups
         }
         drafts += try InlineItems.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
         drafts += try earlierOutputs(among: &strays, besides: drafts)
-        return try separatingStrays(drafts, strays, readOptions)
+        (drafts, ledger.strays) = try separatingStrays(drafts, strays, readOptions)
+        return (drafts, ledger)
     }
 
     /// Returns the outputs of earlier jobs that have needed bands which no other scene has.
@@ -90,7 +93,9 @@ extension SceneResolver {
                 "cannot use \($0.address.onOneLine): it is a mask; give the scene that it belongs to")
         }
         drafts.removeAll(where: isStray)
-        if drafts.isEmpty, request.found == nil, let stray = strays.first {
+        if drafts.isEmpty, request.found == nil,
+            let stray = strays.first(where: \.deservesWarning) ?? strays.first
+        {
             throw SceneError(stray.description)
         }
         if request.mask != .none, request.maskFile == nil {

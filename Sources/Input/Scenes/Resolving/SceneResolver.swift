@@ -9,8 +9,11 @@ public import Requests
 /// Only the headers of bands are read. Scenes are processed in parallel, but results and errors are the same
 /// as in sequential order.
 public struct SceneResolver: Sendable {
-    /// The scenes of a job, its request with all names resolved, and the warnings about the job as a whole.
-    public typealias Resolution = (scenes: [Scene], request: MosaicRequest, warnings: [JobWarning])
+    /// The scenes of a job, its request with all names resolved, the warnings about the job as a whole, and
+    /// the inputs that it does not use.
+    public typealias Resolution = (
+        scenes: [Scene], request: MosaicRequest, warnings: [JobWarning], unused: [UnusedInputs]
+    )
 
     private let submitted: MosaicRequest
     /// The request by which scenes are looked for, before their band names are known.
@@ -89,7 +92,7 @@ public struct SceneResolver: Sendable {
     public func resolved(checkingRadiometry: Bool = false) throws -> Resolution {
         var skipped = SkippedScenes()
         let readOptions = try ReadOptions(request)
-        var (drafts, selectionNotes) = try selectedDrafts(readOptions, &skipped)
+        var (drafts, selectionNotes, ledger) = try selectedDrafts(readOptions, &skipped)
         for index in drafts.indices where !drafts[index].agrees(with: request.bands) {
             drafts[index].warnings.append(
                 "`bands` has no effect here, because it applies only to single rasters; the bands are "
@@ -114,11 +117,12 @@ public struct SceneResolver: Sendable {
             models: models, checksRadiometry: checkingRadiometry, appliesOwnMasks: true)
         drafts = try joined(SceneDuplicates.withoutSuperseded(drafts), for: resolved, &skipped, &rules)
         let describer = try SceneDescriber(resolved, rules, providers, registry)
-        let scenes = SceneDuplicates.withoutCopies(
-            try scenes(of: drafts, by: describer, &skipped))
+        let kept = SceneDuplicates.withoutCopies(try scenes(of: drafts, by: describer, &skipped))
+        let scenes = kept.map(\.scene)
         let notes: [Note] =
             [(.scenesUnusable, try skipped.warning(besides: scenes.count))] + selectionNotes + [
                 (.time, SceneDuplicates.warning(about: scenes)),
+                (.scene, SceneDuplicates.ambiguity(in: scenes)),
                 (.time, rules.groups.flatMap { Self.warning(about: scenes, in: $0) }),
             ]
         // The request is untrusted, so its warnings are limited in number and length.
@@ -126,7 +130,8 @@ public struct SceneResolver: Sendable {
         return (
             scenes, resolved,
             searched.map { JobWarning(.search, String($0.prefix(500)).onOneLine) }
-                + notes.compactMap { code, text in text.map { JobWarning(code, $0) } }
+                + notes.compactMap { code, text in text.map { JobWarning(code, $0) } },
+            ledger.unused(kept: kept.map(\.draft), scenes: scenes)
         )
     }
 
@@ -135,7 +140,7 @@ public struct SceneResolver: Sendable {
 
     /// Returns the scenes that pass the request's filters, before their bands are opened.
     func selectedDrafts(_ readOptions: ReadOptions, _ skipped: inout SkippedScenes) throws -> (
-        drafts: [SceneDraft], notes: [Note]
+        drafts: [SceneDraft], notes: [Note], ledger: InputLedger
     ) {
         let catalogueDrafts = try FoundDrafts.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
         let listed = try SceneSelector.applyFilter(
@@ -153,17 +158,21 @@ public struct SceneResolver: Sendable {
         let filtered = try SceneSelector.applyFilter(
             readOptions.filter, found.drafts, besides: foundDrafts.count)
         work.willRead?(filtered.kept.flatMap(\.addresses))
-        let chosen = try SceneSelector(request).choose(
-            SceneSelector.datedByPass(cubes.opened(filtered.kept, &skipped, by: work)),
-            besides: foundDrafts.count)
+        let dated = try SceneSelector.datedByPass(cubes.opened(filtered.kept, &skipped, by: work))
+        let chosen = try SceneSelector(request).choose(dated, besides: foundDrafts.count)
         let drafts = try SceneSelector.inRequestedPeriods(
             chosen.kept + SceneSelector.datedByPass(foundDrafts), by: request)
+        var ledger = found.ledger
+        if readOptions.filter != nil { ledger.note(found.drafts, droppedAs: InputLedger.filtered) }
+        if dated.count > chosen.kept.count { ledger.note(dated, droppedAs: InputLedger.beyondLimits) }
+        ledger.note(chosen.kept, droppedAs: "outside the chosen months or periods")
+        ledger.note(drafts, droppedAs: InputLedger.duplicate)
         return (
             drafts,
             [
-                (.scenesLeftOut, chosen.note), (.notScenes, NotAScene.warning(about: found.strays)),
+                (.scenesLeftOut, chosen.note), (.notScenes, NotAScene.warning(about: ledger.strays)),
                 (.scenesLeftOut, filtered.note ?? listed.note),
-            ]
+            ], ledger
         )
     }
 
@@ -187,12 +196,12 @@ public struct SceneResolver: Sendable {
         _ rules: inout DescriptionRules
     ) throws -> [SceneDraft] {
         guard let all = rules.needed, all.count > 1 else { return drafts }
-        func join(_ drafts: [SceneDraft], by bands: Set<String>) throws -> [SceneDraft] {
-            var join = SceneJoin(needed: bands)
-            return try join.joined(drafts, by: work)
-        }
         let groups = try BandGroups(request)
         let maySplit = groups.groups.count > 1 && groups.all == all && rules.known == all
+        func join(_ drafts: [SceneDraft], by bands: Set<String>) throws -> [SceneDraft] {
+            var join = SceneJoin(needed: bands, joinsUndated: !maySplit)
+            return try join.joined(drafts, by: work)
+        }
         var joined = maySplit && groups.separatesRadar ? drafts : try join(drafts, by: all)
         if maySplit, joined.contains(where: { $0.joinedBands(among: all) != all }) {
             joined = try groups.groups.reduce(drafts, join)

@@ -44,6 +44,8 @@ public struct SeriesDescription: Encodable, Sendable {
     /// A summary of the values of each STAC property that differs between the items.
     public var properties: [String: String] = [:]
     public var warnings: [String] = []
+    /// The inputs that no job with these options reads.
+    public var unused: [UnusedInputs] = []
     /// A suggested output that can be computed from the scenes.
     public var index: String?
     /// The paths or URLs whose scenes lack the bands for `index`.
@@ -83,13 +85,17 @@ extension SceneResolver {
         let found = first + listed.dropFirst(first.isEmpty ? 0 : 1)
         named.drafts = (try? cubes.opened(named.drafts, &skipped, by: work)) ?? named.drafts
         let filtered = try SceneSelector.applyFilter(readOptions.filter, named.drafts, besides: found.count)
-        let drafts = SceneDuplicates.withoutSuperseded(
-            try SceneSelector(request).choose(filtered.kept, besides: found.count).kept + found)
+        let chosen = try SceneSelector(request).choose(filtered.kept, besides: found.count).kept
+        let drafts = SceneDuplicates.withoutSuperseded(chosen + found)
+        named.ledger.note(named.drafts, droppedAs: InputLedger.filtered)
+        named.ledger.note(filtered.kept, droppedAs: InputLedger.beyondLimits)
+        named.ledger.note(chosen, droppedAs: InputLedger.duplicate)
         var series = SeriesDescription(
             scenes: drafts.count, dates: SeriesDescription.Dates(drafts.compactMap(\.about.date)))
         series.undated = drafts.filter { $0.about.acquired == nil }.map(\.about.id)
+        series.unused = named.ledger.unused(kept: drafts, scenes: nil)
         series.compare(drafts.compactMap(\.about.properties))
-        series.warnings = [NotAScene.warning(about: named.strays), filtered.note].compactMap(\.self)
+        series.warnings = [NotAScene.warning(about: named.ledger.strays), filtered.note].compactMap(\.self)
 
         let bands = Self.bands(of: drafts)
         let addresses = drafts.prefix(3).flatMap { $0.sources.values.map(\.address) }

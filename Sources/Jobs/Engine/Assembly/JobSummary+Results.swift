@@ -47,7 +47,7 @@ extension JobSummary {
             tasksFailed: total(tasks.count { !$0.failures.isEmpty }, \.tasksFailed),
             blocksDecoded: run.blocksDecoded, failures: failures,
             warnings: plan.warningsByScene + empty + outputs.compactMap(\.emptyWarning),
-            readAs: plan.recognitionCounts,
+            readAs: plan.recognitionCounts, unused: plan.unused,
             assumedNodata: nodata > 0 ? nodata : nil, emptyOutputs: empty.isEmpty ? nil : empty, usage: usage,
             bottleneck: Bottleneck(
                 usage, slots: run.slots,

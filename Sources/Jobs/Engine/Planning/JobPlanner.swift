@@ -120,7 +120,7 @@ public struct JobPlanner {
             work: work)
         try resolver.readModels()
         let like = try resolver.likeGrid()
-        let (found, resolved, warnings) = try resolver.resolved(checkingRadiometry: checkRadiometry)
+        let (found, resolved, warnings, unused) = try resolver.resolved(checkingRadiometry: checkRadiometry)
         var placed = try resolved.measuringWindows(on: found)
         let bands = try placed.neededBands()
         try placed.resampling.checkNames(among: bands.union((placed.layers ?? [:]).keys))
@@ -153,6 +153,10 @@ public struct JobPlanner {
             }
         }
         try plan.checkTime()
+        let outside = Set(plan.scenes.indices).subtracting(plan.tasks.lazy.flatMap(\.scenes))
+        let names = request.found == nil ? outside.map { plan.scenes[$0].id } : []
+        let allUnused = unused + [UnusedInputs(.scene, names, "outside the area")].compactMap(\.self)
+        plan.unused = allUnused.isEmpty ? nil : allUnused
         plan.jobWarnings = try warnings + plan.assignLayerMonths()
         return Draft(plan: plan, sources: resolver.sources, request: placed)
     }

@@ -77,6 +77,8 @@ public struct JobSummary: Sendable, Codable {
     public var warnings: [String]
     /// The product types and masks that the scenes were recognised as having.
     public var readAs: [RecognitionCount]?
+    /// The given files, bands and dates that the job does not use, or nil if it uses all.
+    public var unused: [UnusedInputs]?
     /// The number of samples assumed to be nodata in bands that declare no nodata value, or nil if none.
     public var assumedNodata: Int?
     /// The entries of `warnings` that explain why an output is empty.

@@ -5,7 +5,7 @@ import Requests
 /// by the hash of these bytes, and open the plans of all earlier releases.
 extension MosaicPlan: Codable {
     private enum CodingKeys: String, CodingKey {
-        case grid, scenes, extents, rules, taskEdge, tasks, jobWarnings
+        case grid, scenes, extents, rules, taskEdge, tasks, jobWarnings, unused
         case layers = "indices"
     }
 
@@ -20,6 +20,7 @@ extension MosaicPlan: Codable {
         taskEdge = try keys.decode(Int.self, forKey: .taskEdge)
         tasks = try keys.decode([MosaicTask].self, forKey: .tasks)
         jobWarnings = try keys.decodeIfPresent([JobWarning].self, forKey: .jobWarnings)
+        unused = try keys.decodeIfPresent([UnusedInputs].self, forKey: .unused)
         result = try StoredResult(from: decoder).result()
     }
 
@@ -34,6 +35,7 @@ extension MosaicPlan: Codable {
         try keys.encode(taskEdge, forKey: .taskEdge)
         try keys.encode(tasks, forKey: .tasks)
         try keys.encodeIfPresent(jobWarnings, forKey: .jobWarnings)
+        try keys.encodeIfPresent(unused, forKey: .unused)
         try StoredResult(result).encode(to: encoder)
     }
 }

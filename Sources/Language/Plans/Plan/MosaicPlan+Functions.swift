@@ -79,6 +79,7 @@ extension MosaicPlan {
             grid: grid, scenes: scenes, extents: extents, layers: outputs, rules: rules,
             taskEdge: Grid.blockEdge, result: result)
         plan.jobWarnings = jobWarnings
+        plan.unused = unused
         return plan
     }
 

@@ -22,6 +22,8 @@ public struct MosaicPlan: Hashable, Sendable {
     public internal(set) var result: PlanResult
     /// The warnings that do not concern a particular scene.
     public var jobWarnings: [JobWarning]?
+    /// The given files, bands and dates that the job does not use, or nil if it uses all.
+    public var unused: [UnusedInputs]?
 
     /// How the values of the outputs are computed. An overview has the computation of its sheets.
     public var computation: PlanResult.Computation {

@@ -127,6 +127,7 @@ extension MosaicPlan {
             rules: rules,
             taskEdge: taskEdge, result: .rasters(.init(periods: periods)))
         plan.jobWarnings = jobWarnings
+        plan.unused = unused
         return plan
     }
 
