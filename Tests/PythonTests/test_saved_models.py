@@ -1,5 +1,6 @@
 """A saved model computes what its estimator predicts, from the values on which it was trained."""
 
+import json
 from pathlib import Path
 
 import arbutus_eo as ab
@@ -79,6 +80,18 @@ def test_other_models_are_refused(table):
         with pytest.raises(ab.ArbutusError, match=reason):
             ab.save_model(fitted(estimator, given), "m.onnx")
     assert not Path("m.onnx").exists()
+
+
+def test_long_class_codes_can_be_compared_and_are_published(table):
+    forest = ensemble.RandomForestClassifier(**FEW, random_state=0)
+    forest.fit(table, np.where(table.wet > table.wet.median(), 3301090400, 3301090401))
+    ab.save_model(forest, "m.onnx")
+    said = run(f"stack.tif {APPLY} --expression 'y = m() == 3301090401' --expression 'z = x == 7'")
+    assert "7 is no class of model m" in said
+    assert np.nansum(read("y")) == (read("x") == 2).sum() > 0
+    classes = json.loads(Path("out/mosaic.json").read_text())["assets"]["x"]["classification:classes"]
+    assert [(one["value"], one["name"]) for one in classes] == [(1, "3301090400"), (2, "3301090401")]
+    assert b"<F>2</F><F>3301090401</F>" in Path("out/x.tif").read_bytes()
 
 
 def test_another_scale_gets_a_warning(table):

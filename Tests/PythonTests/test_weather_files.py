@@ -1,6 +1,7 @@
 """GRIB, NetCDF and Zarr files with the peculiarities of real archives."""
 
 import json
+import struct
 import subprocess
 import zipfile
 
@@ -16,18 +17,24 @@ from harness import PROGRAM
 from numpy.testing import assert_allclose
 from rasterio.transform import from_origin
 from server_case import Server
+from small_jobs import read, refusal, run
 
 pytestmark = pytest.mark.short
 
 
-def message(values, box=(10, 49, 11, 50), parameter=134, day=1, member=0, grid=0, table=(128, 98), scan=0):
+def message(
+    values, box=(10, 49, 11, 50), parameter=134, day=1, member=0, grid=0, table=(128, 98), scan=0, hours=None
+):
     """Returns a padded message of GRIB edition 1."""
 
     def number(value, size=3):
         return (abs(round(value)) | (value < 0) << 8 * size - 1).to_bytes(size, "big")
 
     (rows, columns), (west, south, east, north) = values.shape, (1000 * float(edge) for edge in box)
-    product = bytes([*table, 1, 255, 128, parameter, 1, 0, 0, 21, 1, day, 0, 0, 1, *[0] * 6, 21, *[0] * 15])
+    span = (*hours, 4) if hours else (0, 0, 0)
+    product = bytes(
+        [*table, 1, 255, 128, parameter, 1, 0, 0, 21, 1, day, 0, 0, 1, *span, 0, 0, 0, 21, *[0] * 15]
+    )
     product += bytes([1, 23, 2, 4, 6, *b"0001", member, 10, 0])
     place = (
         bytes([0, 255, grid]) + number(columns, 2) + number(rows, 2) + number(north) + number(west) + b"\x80"
@@ -184,3 +191,39 @@ class Arrays(Case):
                 zarr.open_array(zipped, path="v")[1], data.v[1] = 14, 7
             assert self.gives(path, data.v)[2] == "2021-01-03"
             self.gives(f"{Server(path.parent).url}/{path.name}", data.v)
+
+
+def daily_rain(value, day, packing=0):
+    """Returns a message of GRIB edition 2 with the total of a day in January 2021."""
+    start, end = (struct.pack(">H5B", 2021, 1, number, 0, 0, 0) for number in (day, day + 1))
+    grid = struct.pack(">xI4xB15xII4xi", 25, 6, 5, 5, -1)
+    grid += struct.pack(">IIBIIIIx", 50_000_000, 10_000_000, 48, 49_000_000, 11_000_000, 250_000, 250_000)
+    product = struct.pack(">2xH5B3xBIB5xB5x", 8, 1, 8, 2, 0, 96, 1, 0, 1, 255)
+    sections = {
+        1: bytes([0, 7, 0, 0, 2, 1, 1, *start, 0, 1]),
+        3: grid,
+        4: product + end + struct.pack(">B4x3BIB4x", 1, 1, 2, 1, 24, 255),
+        5: struct.pack(">IH8xBx", 25, packing, 16),
+        6: b"\xff",
+        7: level(value).astype(">u2").tobytes(),
+    }
+    body = b"".join(struct.pack(">IB", len(data) + 5, number) + data for number, data in sections.items())
+    return b"GRIB\0\0\0\2" + struct.pack(">Q", len(body) + 20) + body + b"7777"
+
+
+def test_intervals_are_dated_to_their_start(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "forecast").mkdir()
+    for day in 1, 2:
+        (tmp_path / f"forecast/gfs.f00{day}").write_bytes(daily_rain(10 * day, day))
+    assert not run("forecast --each date --expression 'x = sum(apcp24)'")
+    assert [read(f"x_2021-01-0{day}")[0, 0] for day in (1, 2)] == [10, 20]
+    rain = [message(level(day), parameter=228, day=day, hours=(0, 24)) for day in (1, 2, 3)]
+    path = grib(*rain, *(message(level(day), day=day) for day in (2, 3, 4)))
+    run(f"{path} --each date --expression 'x = sum(tp)' --expression 'y = mean(sp)'")
+    assert read("x_2021-01-02")[0, 0] == read("y_2021-01-02")[0, 0] == 2
+    assert "end of its interval" in run(f"{path} --expression 'x = sum(tp where sp > 2)'")
+    assert read("x")[0, 0] == 5
+    path = grib(*(message(level(hour), parameter=228, hours=(0, hour)) for hour in (6, 12)))
+    assert "tp is a running total" in run(f"{path} --expression 'x = sum(tp)'")
+    assert "packingType=grid_simple" in refusal(f"{grib(daily_rain(1, 1, packing=61))} --index b1")

@@ -11,16 +11,18 @@ from harness import PROGRAM
 LEFT, TOP = 500000, 5200000
 
 
-def write(path, values, pixel=10, at=(LEFT, TOP), names=None, **options):
+def write(path, values, pixel=10, at=(LEFT, TOP), names=None, crs="EPSG:32633", unit=None, **options):
     values = np.array(values, ndmin=3)
     Path(path).parent.mkdir(parents=True, exist_ok=True)
     transform = rasterio.Affine(pixel, 0, at[0], 0, -pixel, at[1])
     with rasterio.open(
-        path, "w", "GTiff", *values.shape[::-1], "EPSG:32633", transform, values.dtype, **options
+        path, "w", "GTiff", *values.shape[::-1], crs, transform, values.dtype, **options
     ) as file:
         file.write(values)
         if names:
             file.descriptions = names
+        if unit:
+            file.units = [unit]
     return str(path)
 
 

@@ -1,0 +1,102 @@
+"""Compares the resampling methods sum and mode with GDAL's warper, and with exact areas."""
+
+import json
+from pathlib import Path
+
+import arbutus_eo as ab
+import numpy as np
+import pandas as pd
+import pytest
+import rasterio
+from numpy.testing import assert_allclose, assert_array_equal
+from rasterio.warp import Resampling, reproject
+from small_jobs import LEFT, TOP, read, refusal, run, write
+
+pytestmark = pytest.mark.short
+
+
+@pytest.fixture(autouse=True)
+def chance(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    return np.random.default_rng(0)
+
+
+def warped(path, name, method):
+    with rasterio.open(path) as source, rasterio.open(f"out/{name}.tif") as like:
+        values = np.full(like.shape, np.nan, "float32")
+        grid = {"dst_transform": like.transform, "dst_crs": like.crs, "dst_nodata": np.nan}
+        return reproject(rasterio.band(source, 1), values, resampling=method, **grid)[0]
+
+
+@pytest.mark.parametrize(
+    "grid",
+    ["--resolution 70", "--resolution 23", "--resolution 1.7", "--crs 3035 --resolution 45", "--crs 4326"],
+)
+def test_sums_equal_those_of_gdal_however_the_raster_is_tiled(chance, grid):
+    people = chance.integers(0, 50, (96, 96)).astype("int16")
+    people[20:40, 30:60] = -1
+    write("people.tif", people, nodata=-1)
+    assert not run(f"people.tif --index people --resampling sum {grid}")
+    whole = read("people")
+    assert_allclose(np.nansum(whole, dtype=float), people[people > 0].sum(), rtol=1e-6)
+    assert_allclose(
+        np.nan_to_num(whole),
+        np.nan_to_num(warped("people.tif", "people", Resampling.sum)),
+        atol=2e-3 * np.nanmax(whole),
+    )
+    for name, (x, y) in zip("abcd", [(0, 0), (48, 0), (0, 48), (48, 48)], strict=True):
+        write(
+            f"tiles/people_{name}.tif",
+            people[y : y + 48, x : x + 48],
+            at=(LEFT + 10 * x, TOP - 10 * y),
+            nodata=-1,
+        )
+    run("tiles --index people --resampling people=sum --like out/people.tif", "tiled")
+    assert_allclose(read("people", "tiled"), whole, rtol=1e-5, atol=1e-3)
+
+
+def test_a_sum_crosses_the_seam_of_a_global_raster():
+    write("people.tif", np.ones((180, 360), "float32"), 1, (-180, 90), crs="EPSG:4326")
+    write("grid.tif", np.ones((4, 9), "uint8"), 111319.49, (2.9e6, 2e5), crs="EPSG:3832")
+    run("people.tif --index people --resampling sum --like grid.tif")
+    assert_allclose(read("people"), 1.006, atol=0.002)
+
+
+def test_a_large_sum_includes_the_offset_of_each_sample():
+    write("n.tif", np.ones((2000, 2000), "uint8"))
+    run("n.tif --index n --scale 2 --offset 3 --resampling sum --resolution 10000")
+    assert_array_equal(read("n"), np.full((2, 2), 8e6))
+
+
+def test_the_mode_is_the_class_with_the_largest_area(chance):
+    classes = chance.integers(-1, 4, (100, 100)).astype("int16")
+    write("class.tif", classes + 1, nodata=0)
+    assert not run("class.tif --index class --resampling mode --resolution 40")
+    assert_array_equal(read("class"), warped("class.tif", "class", Resampling.mode))
+    # GDAL before 3.11 counts a partly covered sample as a whole one.
+    write("class.tif", classes)
+    run("class.tif --index class --resampling mode --resolution 25")
+    cells = classes.repeat(2, 0).repeat(2, 1).reshape(40, 5, 40, 5)
+    largest = np.max([(cells == code).sum((1, 3)) for code in range(-1, 4)], 0)
+    assert_array_equal((cells == read("class")[:, None, :, None]).sum((1, 3)), largest)
+
+
+def test_each_layer_has_its_method_and_a_stated_count_needs_none(chance):
+    people = chance.uniform(10, 30, (6, 6)).astype("float32")
+    write("flood.tif", np.repeat(np.uint8([1, 0]), 1800).reshape(60, 60))
+    write("census.tif", people, 100, unit="people per pixel")
+    write("cover.tif", np.tile(np.uint8([[7, 7, 7], [7, 1, 7], [7, 7, 7]]), (60, 60)), 10 / 3)
+    line = "flood.tif --layer n=census.tif --layer c=cover.tif --expression 'x = n * flood where c == 7'"
+    assert not run(f"{line} --columns sum --resampling c=mode")
+    assert_allclose(pd.read_csv("out/x.csv")["sum"], people[:3].sum(), rtol=1e-5)
+    assert "did you mean flood?" in refusal(f"{line} --resampling flod=sum")
+    result = ab.run(
+        "census.tif", indices=["census"], resolution=200, resampling="nearest,census=sum", out="python"
+    )
+    assert_allclose(result.to_xarray().census.sum(), people.sum(), rtol=1e-5)
+    with rasterio.open("python/census.tif") as file:
+        assert file.units == ("people per pixel",)
+    assert (
+        json.loads(Path("python/mosaic.json").read_text())["assets"]["census"]["bands"][0]["unit"]
+        == "people per pixel"
+    )
