@@ -68,7 +68,7 @@ public struct FieldColumns: Sendable {
     ///
     /// - Throws: `RasterError` when the column asked for is missing, or does not tell the rows apart.
     func names(of layer: FieldLayer, warnings: inout [String]) throws -> FieldColumn? {
-        guard let id else { return Self.choose(in: layer, &warnings) }
+        guard let id else { return choose(in: layer, &warnings) }
         let column = layer.formattedAsNames(try Self.find(id, in: layer, for: "field_id"))
         if let namingProblem = Self.namingProblem(of: column.values) {
             throw RasterError(
@@ -93,7 +93,7 @@ public struct FieldColumns: Sendable {
         return nil
     }
 
-    private static func choose(in layer: FieldLayer, _ warnings: inout [String]) -> FieldColumn? {
+    private func choose(in layer: FieldLayer, _ warnings: inout [String]) -> FieldColumn? {
         // These columns hold automatic row numbers.
         let counters = ["fid", "ogc_fid", "objectid", "fid_"]
         let candidates = layer.columns.filter { !counters.contains($0.lowercased()) }
@@ -104,11 +104,12 @@ public struct FieldColumns: Sendable {
         }
         let key = layer.key.map { FieldColumn(name: $0.name, values: $0.values) }
         let chosen =
-            columns.first { namingProblem(of: $0.values) == nil }
-            ?? key.flatMap { namingProblem(of: $0.values) == nil ? $0 : nil }
+            columns.first { Self.namingProblem(of: $0.values) == nil }
+            ?? key.flatMap { Self.namingProblem(of: $0.values) == nil ? $0 : nil }
         // Users expect a column called `name` to name the fields.
-        if let name = column("name", of: candidates), name != chosen?.name,
-            layer.values[name].map({ namingProblem(of: $0) != nil }) ?? true
+        if let name = Self.column("name", of: candidates), name != chosen?.name,
+            Self.column(name, of: kept ?? []) == nil,
+            layer.values[name].map({ Self.namingProblem(of: $0) != nil }) ?? true
         {
             let choice = chosen.map { "named by the column \($0.name.quoted)" } ?? "numbered"
             warnings.append(

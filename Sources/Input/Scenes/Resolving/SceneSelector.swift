@@ -140,6 +140,11 @@ struct SceneSelector {
         }
         let kept = zip(drafts, times).filter { timeline.needs($1) }.map(\.0)
         guard kept.isEmpty, let first = times.min(), let last = times.max() else { return kept }
+        if request.step != nil, request.months == nil,
+            timeline.brackets.contains(where: { times.contains(where: $0.contains) })
+        {
+            throw SceneError("\(wanted) covers only part of a time step; use `step=date`")
+        }
         throw SceneError(
             "no scene is left for \(wanted): the scenes are from "
                 + "\(DateRange(from: first, to: last).sentence); choose other dates, or name other scenes")

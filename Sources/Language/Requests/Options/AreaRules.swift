@@ -49,7 +49,7 @@ extension MosaicRequest {
         guard !OutputLayer.builtInNames.contains(by) || select == .count else {
             throw RequestError(
                 "`by` needs integers, but \(by) has fractional values; make classes with "
-                    + "`expressions='high = \(by) > 0.5'`"
+                    + "`expressions='high = \(by) > 0.5'` `by=high`"
             )
         }
     }

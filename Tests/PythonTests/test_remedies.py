@@ -1,0 +1,222 @@
+"""Applies the remedies of errors and warnings as they are printed, and checks the values that they give."""
+
+import contextlib
+import json
+import re
+import shutil
+from pathlib import Path
+
+import geopandas
+import numpy as np
+import pandas as pd
+import pytest
+import rasterio
+import shapely
+import xarray as xr
+from small_jobs import LEFT, TOP, attempt, granule, read, refusal, run, write
+
+pytestmark = pytest.mark.short
+
+# Each row has a request, a part of its message, the remedy in that message, and an output with its mean.
+# The remedy replaces the text in «», or else is appended to the request.
+REMEDIES = """
+maps --expression 'x = «ndvi - mean(ndvi)»' | one value per date | latest(ndvi) - mean(ndvi) | x 0.4
+maps --each date --expression 'x = «ndvi - mean(ndvi)»' | one value per date
+  | latest(ndvi) - mean(ndvi[1900/2100]) | x_2024-07-25 0.4
+maps --each date --expression 'x = latest(ndvi) - «mean(ndvi)»' | a single date | mean(ndvi[2024/2024])
+  | x_2024-07-25 0.4
+maps --expression 'x = «ndvi[2024]»' | only valid inside | median(ndvi[2024]) | x 0.4
+maps --expression 'x = «moving(ndvi, 3)»' | return a time series | max(moving(ndvi, 3)) | x 0.5
+maps --expression 'x = sum(moving(ndvi < 0.5, 3) == 1 «»)' | first windows | where lag(doy, 2) > 0 | x 0
+maps --select «meadian» | did you mean median? | median | ndvi 0.4
+maps --each «mnth» | did you mean month? | month | ndvi_2024-07 0.2
+maps --resampling «cubik» | did you mean cubic? | cubic | ndvi 0.2
+maps --columns «summ» | did you mean sum? | sum | ndvi 0.2
+maps «--datetime 2023» | 2024-07-05 to 2024-07-25 | --datetime 2024 | ndvi 0.2
+maps «--scale 30» | multiplies the values | --resolution 30 | ndvi 0.2
+maps «--where ndvi» | no comparison | --where 'ndvi > 0.5' | ndvi 0.9
+maps «--step month-of-year» | different years | --step month | ndvi 0.4
+maps --each month «--step year» | is longer than | --step month | ndvi_2024-07 0.4
+maps --fill linear:60 | consecutive periods | --step 10-days | ndvi 0.4
+maps «--select least-cloud» | has no cloud | --select first | ndvi 0.2
+maps --index ndvi «--by ndvi» | needs integers | --expression 'high = ndvi > 0.5' --by high | ndvi 0.2
+maps --fields fields.gpkg --each month | first clear scene | --select mean | ndvi 0.5
+maps --fields twins.gpkg --datetime 2024-07-05 | include it in the table | --keep name | ndvi 0.2
+maps «--bbox 46.952,15,46.953,15.002» | did you mean | --bbox 15,46.952,15.002,46.953 | ndvi 0.2
+years.tif --expression 'x = slope(ndvi)' | seasonal variation | --step year | x 0.1
+years.tif «--step year» --expression 'x = mean(ndvi[2021-06])' | only part of | --step date | x 0.16
+years.tif «--step year» --expression 'x = mean(ndvi[2021-07])' | only part of | --step month | x 0.17
+years.tif «--each month» --expression 'x = mean(ndvi[2022]) - mean(ndvi[2020])' | same result
+  | --each month-of-year | x_*07 0.2
+years.tif --months 7 --each year --expression 'x = mean(ndvi - lag(ndvi, 1))' | too few dates | --step year
+  | x_2021 0.1
+years.tif --each year --fill linear:5 --expression 'x = max(ndvi)' | a single value | --step 10-days
+  | x_2021 0.22
+years.tif «--datetime summer» --select mean | the season | --months 6-8 | ndvi 0.17
+years.tif --expression 'x = mean(ndvi[2022-06/2022-08]) - mean(ndvi[2020])' | different seasons
+  | --months 6-8 | x 0.2
+years.tif --months 12-2 --each year --select max | incomplete | --datetime 2020-12/2022-02 | ndvi_2021 0.12
+scenes --index «ndiv» | did you mean ndvi? | ndvi | ndvi 0.2
+scenes --index ndvi «--index rgb» | unknown index | --rgb nir,red,green | ndvi 0.2
+scenes --index ndvi «--index rgb» | unknown index | --index truecolor | ndvi 0.2
+scenes «--scale 30» | has no effect | --resolution 30 | ndvi 0.2
+scenes «--offset 1000» | wrong sign | --offset -1000 | ndvi 0.2
+scenes «--offset -0.1» | is a reflectance | --offset -1000 | ndvi 0.2
+scenes --expression 'x = mean(ndvi > «5000»)' | never reaches | 0.5 | x 0.5
+scenes --step month --select max «--expression 'x = nir / red'» | different dates
+  | --index 'x = nir / red' | x 9
+scenes «--expression 'x = qualityMosaic(ndvi)'» | write | --select max:ndvi | ndvi 0.8
+scenes radar --expression 'x = min(vv where ndvi < 0.3)' | has no band | --step 10-days | x 0.1
+radar scenes --expression 'x = min(vv where ndvi < 0.3)' | has no band | --step 10-days | x 0.1
+radar | choose a band | --index vv | vv 0.1
+item.json «--max-cloud 0.2» | is a percentage | --max-cloud 20 | ndvi 0.2
+bare | is unknown | --offset -1000 | ndvi 0.2
+floats | instead of classes | --mask none | ndvi 0.2
+height.tif | gives no name | --index height | height 700
+height.tif --index height «--resolution 10» | not aligned | --like height.tif | height 700
+classes | do not say which | --index class | class 10
+classes --index class «--select median» | would mix | --select mode | class 30
+classes --expression 'x = «mean(class)»' | would mix | mode(class) | x 30
+classes «--index class» --select mean | would mix | --index 'share = class == 30' | share 0.6667
+landcover.tif --index landcover --resolution 40 | nearest value | --resampling landcover=mode | landcover 10
+landcover.tif --index landcover «--resolution 40» | nearest value | --like landcover.tif | landcover 14.375
+soil.tif --index soil --resolution 40 | is interpolated | --resampling soil=mode | soil 10
+soil.tif --index soil --resolution 5 | is interpolated | --resampling nearest | soil 14.375
+maps --layer n=census.tif --expression 'x = n * (ndvi > 0)' --columns sum | multiplies its sums
+  | --resampling n=sum | x 0.5
+maps --layer n=census.tif --expression 'x = area_sum(n) + 0 * ndvi' | multiplies its sums
+  | --resampling n=sum | x 200
+maps --layer n=stated.tif --expression 'x = n > 9 and ndvi > 0' | its threshold
+  | --resampling n=nearest | x 1
+ndvi_stored.tif | far outside | --scale 0.0001 | ndvi 0.5
+ndvi_tagged.tif | far outside | --product '{name: own, scale: 0.0001}' | ndvi 0.5
+twice.tif --index twice | already scaled | --product '{name: own, scale: 1, offset: 0}' | twice 2.5
+mixed.tif --expression 'x = extra / red' | is not scaled | --scale 0.0001 | x 2
+depth.tif --index depth | far from its other | --nodata -999 | depth 5
+snow.tif --index snow | the codes 237, 250 | --valid 0,100 | snow 40
+gamma0.tif --index gamma0 | has zeros | --nodata 0 | gamma0 0.2
+green_bay.tif --expression 'x = green' | its zeros | --scale 1 | x 2
+daily.nc --each date --expression 'x = «sum(tp)»' | running total
+  | sum(lag(tp, -1) where lag(doy, -1) != doy) | x_2023-06-11 24
+forecast.nc --each date --expression 'x = «sum(tp)»' | running total
+  | sum(where(lag(tp, -1) < 0.99 * tp, lag(tp, -1), lag(tp, -1) - tp)) | x_2023-06-11 24
+"""
+
+# The functions and names of other tools, with the values that their advised formulas give on `scenes`.
+FOREIGN = """
+avg() 0.5 med() 0.5 amax() 0.8 amin() 0.2 total() 1 sd() 0.4243 var() 0.18 ptp() 0.6 iqr() 0.3 len() 2
+countif() 1 any() 1 all() 0 argmax() 103 argmin() 93 first() 0.2 last() 0.8 clip() 0.2 isin() 1 nd() 0.2
+updatemask() 0.8 isnan() 0 mndwi 0 ndbi -0.5 gndvi 0.5 evi2 0.12315 swir1 0.08
+"""
+
+
+def pattern(*values, kind="float32"):
+    return np.resize(np.array(values, kind), (20, 20))
+
+
+def write_series():
+    for day, value, code in ("05", 0.2, 10), ("15", 0.4, 30), ("25", 0.9, 30):
+        write(f"maps/ndvi_202407{day}.tif", pattern(value))
+        write(f"classes/class_202407{day}.tif", pattern(code, kind="uint8"))
+    months = [(year, month) for year in range(3) for month in range(1, 13)]
+    write(
+        "years.tif",
+        [pattern(y / 10 + m / 100) for y, m in months],
+        names=[f"ndvi_202{y}{m:02}15" for y, m in months],
+    )
+    others = dict.fromkeys(["B02", "B03", "B11"], pattern(1800))
+    for day, red, power in (20240402, 2600, 0.1), (20240412, 1400, 0.05):
+        granule(day, B04=pattern(red), B08=pattern(6000 - red), **others)
+        write(f"radar/S1A_IW_{day + 5}T170512_DVP_RTC10_G_gpuned_A1B2_VV.tif", pattern(power))
+    hours = np.arange(96)
+    axes = {
+        "time": pd.date_range("2023-06-10 01:00", periods=96, freq="h"),
+        "lat": [47.0, 46],
+        "lon": [10.0, 11],
+    }
+    for name, values in ("daily", hours % 24 + 1), ("forecast", hours + 1), ("hourly", hours * 5 % 11):
+        cube = xr.DataArray(
+            values[:, None, None] * np.ones((2, 2)), axes, name="tp", attrs={"GRIB_stepType": "accum"}
+        )
+        cube.to_netcdf(f"{name}.nc")
+    cube.assign_coords(time=hours).to_netcdf("undated.nc")
+
+
+def write_rasters():
+    for name, value in ("B04", 2600), ("B08", 3400):
+        write(f"bare/{name}.tif", pattern(value, kind="uint16"))
+        write(f"floats/{name}.tif", pattern(value - 1000, kind="uint16"))
+    write("floats/SCL.tif", pattern(4))
+    assets = {"red": {"href": "floats/B04.tif"}, "nir": {"href": "floats/B08.tif"}}
+    properties = {"datetime": "2020-07-01T10:00:00Z", "eo:cloud_cover": 12}
+    item = {"type": "Feature", "stac_version": "1.0.0", "id": "a", "properties": properties, "assets": assets}
+    Path("item.json").write_text(json.dumps(item))
+    write("height.tif", pattern(700), at=(LEFT + 3, TOP))
+    cover = pattern(10, kind="uint8")
+    cover[2::4, 2::4] = 80
+    shutil.copy(write("landcover.tif", cover), "soil.tif")
+    write("census.tif", pattern(50)[:2, :2], 100)
+    write("stated.tif", pattern(50)[:2, :2], 100, unit="people")
+    shutil.copy(write("ndvi_stored.tif", pattern(5000, kind="int16")), "ndvi_tagged.tif")
+    for path in "ndvi_tagged.tif", write("twice.tif", pattern(2.5)):
+        with rasterio.open(path, "r+") as file:
+            file.scales = [0.1]
+    write("mixed.tif", [pattern(n, kind="uint16") for n in (1000, 2000)], names=["red", "extra"])
+    write("depth.tif", pattern(4, 5, 6, -999))
+    write("snow.tif", pattern(0, 80, 237, 250, kind="uint8"), nodata=255)
+    write("gamma0.tif", pattern(0, 0.2))
+    write("green_bay.tif", pattern(0, 1, 2, 3, 4, kind="uint8"))
+    box = shapely.box(LEFT, TOP - 100, LEFT + 100, TOP)
+    for path, names in ("fields.gpkg", "ab"), ("twins.gpkg", "aa"):
+        geopandas.GeoDataFrame({"name": list(names)}, geometry=[box, box], crs=32633).to_file(path)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def inputs(tmp_path_factory):
+    with contextlib.chdir(tmp_path_factory.mktemp("remedies")):
+        write_series()
+        write_rasters()
+        yield
+
+
+def messages(line):
+    shutil.rmtree("out", ignore_errors=True)
+    done = attempt(line)
+    return done.returncode, " ".join((done.stdout + done.stderr).split())
+
+
+@pytest.mark.parametrize("row", REMEDIES.strip().replace("\n  |", " |").splitlines())
+def test_the_remedy_ends_the_message_and_gives_the_right_value(row):
+    request, message, remedy, result = row.split(" | ")
+    _, said = messages(re.sub("[«»]", "", request))
+    assert message in said
+    assert remedy in said
+    code, said = messages(re.sub("«.*»", remedy, request) if "«" in request else f"{request} {remedy}")
+    assert code == 0, said
+    assert message not in said
+    name, wanted = result.split()
+    rasters = list(Path("out").glob(f"{name}.tif"))
+    values = read(rasters[0].stem) if rasters else pd.read_csv(f"out/{name}.csv")["mean"]
+    assert np.nanmean(values) == pytest.approx(float(wanted), rel=1e-3)
+
+
+def test_the_formulas_for_words_of_other_tools():
+    words = FOREIGN.split()
+    line = "scenes"
+    for number, word in enumerate(words[::2]):
+        said = refusal(f"scenes --expression 'x = {word.replace('()', '(ndvi)')}'")
+        formula = re.search(r"write (.*?)(, or | for the |;|$)", said, re.MULTILINE)[1]
+        line += f" --expression 'x{number} = {formula}'"
+    run(line)
+    for number, wanted in enumerate(words[1::2]):
+        assert read(f"x{number}")[0, 0] == pytest.approx(float(wanted), abs=1e-4), words[2 * number]
+
+
+def test_sound_requests_get_no_advice():
+    assert not run("hourly.nc --expression 'x = sum(tp)'")
+    assert not run("scenes radar --step 10-days --expression 'x = min(vv where ndvi < 0.3)'")
+    assert not run("maps --layer n=census.tif --expression 'x = ndvi where n > 9' --columns sum")
+
+
+def test_steps_without_dates_are_blamed_on_their_axis():
+    assert "give its time axis units" in refusal("undated.nc --index tp --each month")
