@@ -96,10 +96,17 @@ depth.tif --index depth | far from its other | --nodata -999 | depth 5
 snow.tif --index snow | the codes 237, 250 | --valid 0,100 | snow 40
 gamma0.tif --index gamma0 | has zeros | --nodata 0 | gamma0 0.2
 green_bay.tif --expression 'x = green' | its zeros | --scale 1 | x 2
+maps --layer n=stated.tif --layer m=census.tif --expression 'x = m / n + 0 * ndvi' | multiplies its sums
+  | --resampling m=sum | x 1
+stated.tif --index stated --resolution 50 --resampling cubic | multiplies its sums | --resampling stated=sum
+  | stated 12.5
+hourly.nc --each date --expression 'x = «sum(tp)»' | day before | sum(lag(tp, -1)) | x_2023-06-11 124
+evaporation.nc --each date --expression 'x = «sum(tp)»' | running total
+  | sum(lag(tp, -1) where lag(doy, -1) != doy) | x_2023-06-11 -24
 daily.nc --each date --expression 'x = «sum(tp)»' | running total
   | sum(lag(tp, -1) where lag(doy, -1) != doy) | x_2023-06-11 24
 forecast.nc --each date --expression 'x = «sum(tp)»' | running total
-  | sum(where(lag(tp, -1) < 0.99 * tp, lag(tp, -1), lag(tp, -1) - tp)) | x_2023-06-11 24
+  | sum(where(abs(lag(tp, -1)) < 0.99 * abs(tp), lag(tp, -1), lag(tp, -1) - tp)) | x_2023-06-11 24
 """
 
 # The functions and names of other tools, with the values that their advised formulas give on `scenes`.
@@ -139,6 +146,7 @@ def write_series():
             values[:, None, None] * np.ones((2, 2)), axes, name="tp", attrs={"GRIB_stepType": "accum"}
         )
         cube.to_netcdf(f"{name}.nc")
+    cube.copy(data=-xr.load_dataarray("daily.nc").values)[5::6].to_netcdf("evaporation.nc")
     cube.assign_coords(time=hours).to_netcdf("undated.nc")
 
 
@@ -213,9 +221,14 @@ def test_the_formulas_for_words_of_other_tools():
 
 
 def test_sound_requests_get_no_advice():
+    assert not run(write("flood_vv.tif", pattern(0, 1, kind="uint8")) + " --index flood_vv")
     assert not run("hourly.nc --expression 'x = sum(tp)'")
     assert not run("scenes radar --step 10-days --expression 'x = min(vv where ndvi < 0.3)'")
     assert not run("maps --layer n=census.tif --expression 'x = ndvi where n > 9' --columns sum")
+
+
+def test_overlapping_files_are_not_summed_in_silence():
+    assert "count that time twice" in run("hourly.nc daily.nc --expression 'x = sum(tp)'")
 
 
 def test_steps_without_dates_are_blamed_on_their_axis():

@@ -119,7 +119,8 @@ def test_listed_names_read_their_own_maps_and_join_without_a_date():
     assert "gfc is ambiguous" in run("forest --index gfc")
 
 
-def test_a_unit_in_the_file_overrides_a_colour_in_its_name():
-    write("red_sea.tif", flat(-900).astype("int16"), unit="m")
+@pytest.mark.parametrize("metadata", [{"unit": "m"}, {"names": ["elevation"]}])
+def test_the_file_overrides_a_colour_in_its_name(metadata):
+    write("red_sea.tif", flat(-900).astype("int16"), **metadata)
     assert not run("red_sea.tif --expression 'x = red'")
     assert (read("x") == -900).all()

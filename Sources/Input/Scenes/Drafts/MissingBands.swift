@@ -21,7 +21,8 @@ struct MissingBands {
         var resampled = request
         resampled.step = PeriodRule(rawValue: "10-days")
         // The advice is left out if it would make the request invalid.
-        guard isElsewhere, draft.about.acquired != nil, request.step == nil, request.each?.days ?? 10 >= 10,
+        guard isElsewhere, draft.about.acquired != nil, draft.about.until == nil, request.step == nil,
+            request.each?.days ?? 10 >= 10,
             request.select.rules.count == 1, let groups = try? BandGroups(resampled)
         else { return false }
         return groups.required(of: draft.bands(among: groups.all)).isDisjoint(with: missing)

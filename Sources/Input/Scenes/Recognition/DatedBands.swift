@@ -72,12 +72,15 @@ struct DatedBands {
     /// Returns the steps of the series that starts at this band number.
     func steps(from number: Int) -> [CubeStep]? { series.first { $0.steps[0].number == number }?.steps }
 
-    /// Warns if series that the job does not read have only other dates, as if they were parts of one series.
+    /// Warns if series that the job does not read have mostly other dates, as if they were parts of one
+    /// series.
     func warning(reading numbers: [Int]) -> String? {
         let read = Set(numbers.flatMap { steps(from: $0) ?? [] }.map(\.date))
-        let others = series.filter { read.isDisjoint(with: $0.steps.map(\.date)) }
+        let others = series.filter {
+            2 * read.intersection($0.steps.map(\.date)).count <= min(read.count, $0.steps.count)
+        }
         guard !read.isEmpty, !others.isEmpty else { return nil }
-        let count = Set(others.flatMap(\.steps).map(\.date)).count
+        let count = Set(others.flatMap(\.steps).map(\.date)).subtracting(read).count
         return "\(count) of \(count + read.count) dates are not used, because their bands have other names: "
             + others.prefix(5).map { NameWords($0.label).identifier }.joined(separator: ", ")
     }

@@ -41,9 +41,11 @@ enum PlainScenes {
         draft.about.date = draft.about.date ?? NamedDate.of(pathNames)
         draft.otherBands = raster.layers.map { NameWords($0.label).identifier }.filter(FormulaNames.isBand)
         draft.sources = sources(in: raster, readOptions, byNumber: true)
-        // The 64 band names of a renamed file are only a hint, so its values stay as they are.
-        if readOptions.product == nil, draft.otherBands.count > 1,
-            let product = Product.builtIn.first(where: { $0.isSquared && $0.bandNames == draft.otherBands }),
+        // The band names of a renamed file are only a hint, so its values stay as they are.
+        if readOptions.product == nil, !draft.otherBands.isEmpty,
+            let product = Product.builtIn.first(where: {
+                $0.isSquared && draft.otherBands.allSatisfy($0.bandNames.contains)
+            }),
             (try? files.info(raster.path))?.bands[0].sample == product.sample
         {
             draft.warnings.append(
@@ -127,10 +129,13 @@ enum PlainScenes {
     /// a series get the same one. A word keeps its letters if a year is attached, as in `treecover2000`.
     static func name(of file: String, beside other: String = "") -> String {
         let shared = NameWords(other).words
-        let words = NameWords(BandFileName.stem(file)).words.compactMap { word -> String? in
+        // A latitude counts as a tile only beside a longitude, because `n50` alone may name a quantity.
+        let stem = BandFileName.stem(file).lowercased().replacing(
+            compiled(/(?:^|_)(?:[ns][0-9]{2}(?:_00)?_[ew][0-9]{2,3}|[ew][0-9]{2,3}_[ns][0-9]{2})/), with: "_")
+        let words = NameWords(stem).words.compactMap { word -> String? in
             guard word.first?.isLetter == true, word.contains(where: \.isNumber) else { return word }
             guard !shared.contains(word), !NameWords.isSatellite(word),
-                word.wholeMatch(of: compiled(/[nsewh][0-9]{2}|(?:tile|part)[0-9]+|r[0-9]c[0-9]/)) == nil
+                word.wholeMatch(of: compiled(/(?:tile|part)[0-9]+|r[0-9]c[0-9]/)) == nil
             else { return nil }
             return word.wholeMatch(of: compiled(/([a-z]{4,})(?:19|20)[0-9]{2}/)).map { String($0.1) } ?? word
         }

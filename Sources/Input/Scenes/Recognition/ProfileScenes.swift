@@ -223,7 +223,10 @@ struct ProfileScenes {
         about.describe(as: file.product, file.match)
         about.evidence = readOptions.product == nil ? .name : .request
         if file.product.isDatedByFolder, file.match != nil {
-            about.date = pathNames.dropFirst().prefix(2).lazy.compactMap { NamedDate.of([$0]) }.first
+            // A folder that is named for a single day is probably that of the download.
+            about.date = pathNames.dropFirst().prefix(2).compactMap { NamedDate.of([$0]) }.first {
+                $0.end != nil
+            }
         } else {
             about.date = about.date ?? NamedDate.of(pathNames)
         }

@@ -50,7 +50,7 @@ struct AuxiliaryRasters {
         guard info.bands.count - (info.alpha == nil ? 0 : 1) == 1 else {
             throw SceneError(
                 "cannot use layer \(name): \(address.onOneLine) has \(info.bands.count) bands; give a "
-                    + "single-band file, which gdal_translate -b 1 can create"
+                    + "single-band file, which gdal_translate -b 1 can create, or give this one as a scene"
             )
         }
         var grid = info.grid

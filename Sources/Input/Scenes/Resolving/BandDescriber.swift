@@ -101,7 +101,14 @@ struct BandDescriber {
             words.count(where: { $0.allSatisfy(\.isLetter) }) > 1
         else { return }
         let hasOtherUnit = sources[.file]?.unit.map { !$0.lowercased().contains("refl") && $0 != "DN" }
-        if sources[.file]?.isClasses == true || hasOtherUnit == true || options.facts.scale == 1 {
+        // Labels such as "Band 1" and "B4" do not contradict the name.
+        let hasOtherLabel = label.map { text in
+            !text.contains(where: \.isNumber)
+                && !(["refl", "band", "gray"] + BandName.common).contains { text.contains($0) }
+        }
+        if sources[.file]?.isClasses == true || hasOtherUnit == true || hasOtherLabel == true
+            || options.facts.scale == 1
+        {
             sources[.name] = nil
             description = BandDescription(merging: sources, of: stored.sample)
         } else if options.facts.scale == nil {
@@ -163,7 +170,11 @@ struct BandDescriber {
         band.isClasses = description.isClasses?.value == true ? true : nil
         if band.isClasses == true { band.classes = sources[.item]?.classes ?? sources[.file]?.classes }
         band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
-        if stored.tags["grib_steptype"] == "accum" { band.accumulation = .unspecified }
+        if stored.tags["grib_steptype"] == "accum",
+            info.variable?.axes.contains(where: { $0.bounds != nil }) != true
+        {
+            band.accumulation = .unspecified
+        }
         if source.interval ?? 0 > 0 { band.accumulation = .running }
         band.method = options.resampling.method(
             of: name, mayBeClasses: band.isClasses == true, isCount: isCount)
@@ -173,7 +184,7 @@ struct BandDescriber {
     /// Whether the unit or the CF attribute `cell_methods` says that each value is the total of its cell.
     var isCount: Bool {
         if stored.tags["cell_methods"]?.contains("area: sum") == true { return true }
-        let filler = ["number", "of", "per", "pixel", "grid", "cell"]
+        let filler = ["number", "of", "per", "pixel", "px", "grid", "cell"]
         let words = NameWords(description.unit?.value ?? "").words.filter { !filler.contains($0) }
         return words.count == 1 && ["people", "persons", "person", "inhabitants"].contains(words[0])
     }

@@ -9,32 +9,51 @@ import Requests
 extension PixelCheck {
     /// This many consecutive dates show two days of an hourly series.
     private static let sampledDates = 50
+    private static let populationWords = [
+        "pop", "population", "ppp", "people", "persons", "inhabitants", "worldpop", "landscan",
+    ]
 
     var totalWarnings: [JobWarning] {
         let layers = plan.rules.auxiliaryLayers ?? [:]
-        let counts = (plan.usedBands + layers.keys.sorted()).compactMap { name in
-            (layers[name] ?? firstBand(name)).flatMap {
-                resampledCount(name, $0, isLayer: layers[name] != nil)
-            }
+        let bands = plan.usedBands.reduce(into: layers) { $0[$1] = firstBand($1) }
+        let summedGrids = bands.values.filter { $0.method == .sum }.map(\.grid)
+        let counts = bands.sorted { $0.key < $1.key }.compactMap { name, band in
+            resampledCount(
+                name, band, isLayer: layers[name] != nil, isBesideSum: summedGrids.contains(band.grid))
         }
-        return counts.map { JobWarning(.scene, $0) }
-            + uses.summed.overTime.sorted().compactMap(runningTotal).map { JobWarning(.time, $0) }
+        let totals = uses.summed.overTime.sorted().compactMap { repeatedTime($0) ?? runningTotal($0) }
+        return counts.map { JobWarning(.scene, $0) } + totals.map { JobWarning(.time, $0) }
     }
 
-    private func resampledCount(_ name: String, _ band: Band, isLayer: Bool) -> String? {
-        let words = Set(NameWords("\(name) \(SourceAddress.name(of: band.file.address))").words)
+    /// Warns if two files state the same time for one grid, as overlapping forecasts do.
+    private func repeatedTime(_ name: String) -> String? {
+        var files: [Grid: [Double: String]] = [:]
+        for scene in plan.scenes
+        where scene.reading?.evidence == SceneRecognition.Evidence.none && scene.reading?.dates == nil {
+            guard let band = scene.bands[name], let time = scene.acquired,
+                let other = files[band.grid, default: [:]].updateValue(band.file.address, forKey: time),
+                other != band.file.address
+            else { continue }
+            return "both \(other.onOneLine) and \(band.file.address.onOneLine) have \(name) for "
+                + "\(Timestamp.text(time)), so its sum may count that time twice; give files that do not "
+                + "overlap"
+        }
+        return nil
+    }
+
+    /// - Parameter isBesideSum: whether another band on its grid is summed, so that their ratio may be wrong.
+    private func resampledCount(_ name: String, _ band: Band, isLayer: Bool, isBesideSum: Bool) -> String? {
+        let words = Set(
+            NameWords("\(name) \(SourceAddress.name(of: band.file.address)) \(band.unit ?? "")").words)
         let isPopulation =
-            !words.isDisjoint(with: [
-                "pop", "population", "ppp", "people", "inhabitants", "worldpop", "landscan",
-            ])
-            && words.isDisjoint(with: ["density", "pd"]) && band.unit == nil
-        let isCompared = uses.thresholds.contains { $0.name == name }
+            !words.isDisjoint(with: Self.populationWords)
+            && words.isDisjoint(with: ["density", "pd", "km", "km2", "km²", "kilometer", "ha"])
         let isSuspect =
             band.method == .sum
-            ? isCompared && request.resampling.general != .sum
-            : band.method == nil
-                && (uses.summed.overArea.contains(name) || isPopulation && !isCompared
-                    || request.resampling.general == .sum)
+            ? uses.thresholds.contains { $0.name == name && $0.value != 0 }
+                && request.resampling.general != .sum
+            : uses.summed.overArea.contains(name) || isPopulation && uses.summed.inOutputs.contains(name)
+                || isBesideSum || request.resampling.general == .sum
         guard isSuspect, request.resampling.named[name] == nil, isLayer || band.radiometry.keepsSign == true,
             !uses.classes.contains(name), let size = plan.pixelSize(in: band.grid),
             abs(size.columns * size.rows - 1) > 0.02
@@ -55,22 +74,37 @@ extension PixelCheck {
     private func runningTotal(_ name: String) -> String? {
         guard let band = plan.scenes.lazy.compactMap({ $0.bands[name] }).last,
             band.accumulation != nil || ["tp", "total_precipitation"].contains(name) || name.contains("cumul")
+                || NameWords(name).words.contains("acc")
         else { return nil }
         let (rises, resets) = changes(of: name, on: band.grid)
-        guard band.accumulation == .running || rises >= 3 && rises >= 3 * resets.count else { return nil }
+        func isMidnight(_ time: Double) -> Bool { time.remainder(dividingBy: 86_400) == 0 }
+        let times = plan.scenes.compactMap(\.acquired)
+        let isSubdaily = times.contains(where: isMidnight) && !times.allSatisfy(isMidnight)
+        // ERA5-Land stores the total of each day at the following midnight.
+        let resetsDaily = isSubdaily && !resets.isEmpty && resets.allSatisfy(isMidnight)
         let now = FormulaNames.quotedIfNeeded(name)
         let next = "lag(\(now), -1)"
-        // ERA5-Land stores the total of each day at the following midnight.
-        let amount =
-            !resets.isEmpty && resets.allSatisfy({ $0.remainder(dividingBy: 86_400) == 0 })
-            ? "\(next) where lag(doy, -1) != doy"
-            : "where(\(next) < 0.99 * \(now), \(next), \(next) - \(now))"
+        let write = (request.step == nil ? "" : "use `each` instead of `step`, and ") + "write"
+        guard band.accumulation == .running || rises >= 3 && (resetsDaily || rises >= 3 * resets.count) else {
+            guard band.accumulation != nil, isSubdaily, request.each ?? request.step != nil else {
+                return nil
+            }
+            return
+                "\(name) has probably accumulated up to each time, so its value at midnight belongs to the "
+                + "day before; to count it there, \(write) sum(\(next))"
+        }
+        let remedy =
+            resetsDaily
+            ? "for the total of all days whose following midnight is given, "
+                + "\(write) sum(\(next) where lag(doy, -1) != doy)"
+            : "for the amount after the first date of each period, "
+                + "\(write) sum(where(abs(\(next)) < 0.99 * abs(\(now)), \(next), \(next) - \(now)))"
         return "\(name) \(band.accumulation == .running ? "is" : "seems to be") a running total, so its sum "
-            + "over time counts the same amounts several times; for the amount after the first date of each "
-            + "period, write sum(\(amount))"
+            + "over time counts the same amounts several times; \(remedy)"
     }
 
-    /// Returns how often a sample rises without falling anywhere, and the times after which it falls.
+    /// Returns how often the magnitude of a sample rises without falling anywhere, and the times after which
+    /// it falls.
     private func changes(of name: String, on grid: Grid) -> (rises: Int, resets: [Double]) {
         let series = plan.scenes.filter { $0.bands[name]?.grid == grid }.sorted {
             $0.acquired ?? 0 < $1.acquired ?? 0
@@ -84,11 +118,11 @@ extension PixelCheck {
                 let sample = try? sources.sampled(band.file).sparseSample(
                     band: band.number, side: 32, rest: .nan)
             else { break }
-            let values = sample.values.map { band.reflectance(of: $0) ?? .nan }
+            let values = sample.values.map { abs(band.reflectance(of: $0) ?? .nan) }
             defer { previous = (scene.acquired ?? 0, values) }
             guard let previous else { continue }
             // Packing rounds each field differently.
-            let noise = (values.filter(\.isFinite).max() ?? 0).magnitude / 1000
+            let noise = (values.filter(\.isFinite).max() ?? 0) / 1000
             if zip(previous.values, values).contains(where: { $1 < $0 - noise }) {
                 resets.append(previous.time)
             } else if zip(previous.values, values).contains(where: { $1 > $0 + noise }) {

@@ -204,9 +204,10 @@ struct PixelCheck {
             let low = others.first, let high = others.last
         else { return nil }
         let radar: Set = ["vv", "vh", "hh", "hv", "sigma0", "gamma0", "beta0", "backscatter"]
+        let isMeasured = Set(others).count > 32
         guard
             NameWords(name).words.contains(where: radar.contains)
-                || max(low, -high) > high - low && Set(others).count > 32
+                ? isMeasured || low != low.rounded() : isMeasured && max(low, -high) > high - low
         else { return nil }
         let declared = [band.nodata.value].compactMap(\.self) + (band.nodata.gaps?.values ?? [])
         return "\(name) has zeros beside stored values from \(low.brief) to \(high.brief), and treats them "

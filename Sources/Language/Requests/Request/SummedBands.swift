@@ -6,12 +6,16 @@ public struct SummedBands: Sendable {
     /// The names that are summed over dates, in formulas that take no differences with `lag`.
     public private(set) var overTime: Set<String> = []
 
+    /// The names with which some output grows.
+    public private(set) var inOutputs: Set<String> = []
+
     init() {}
 
     init(_ request: MosaicRequest, _ outputs: RequestedOutputs) {
         for output in outputs.all where output.planes.count == 1 {
             let names = amounts(
                 in: output.isCustomIndex ? output.inputs[0].termsOfBands : output.planes[0].terms)
+            inOutputs.formUnion(names)
             if request.columns?.contains(where: { $0.lowercased() == "sum" }) == true {
                 overArea.formUnion(names)
             }
