@@ -10,24 +10,27 @@ extension MosaicPlan {
         var coarse = grid
         coarse.pixelWidth *= Double(scale)
         coarse.pixelHeight *= Double(scale)
-        var rules = rules
-        rules.maskBuffer /= Double(scale)
-        // Counts keep the size that they have in one of the job's pixels.
-        func perJobPixel(_ band: Band) -> Band {
-            guard band.method == .sum else { return band }
-            var band = band
-            band.radiometry.scale /= Double(scale * scale)
-            band.months = band.months?.mapValues(perJobPixel)
-            return band
-        }
-        rules.auxiliaryLayers = rules.auxiliaryLayers?.mapValues(perJobPixel)
-        var scenes = scenes
-        for index in scenes.indices where scenes[index].bands.values.contains(where: { $0.method == .sum }) {
-            scenes[index].bands = scenes[index].bands.mapValues(perJobPixel)
-        }
+        var (scenes, rules) = (scenes, rules)
+        Self.adapt(&scenes, &rules, toPixelsWiderBy: Double(scale))
         return MosaicPlan(
             grid: coarse.part(window.cells(of: scale)), scenes: scenes, extents: extents, layers: layers,
             rules: rules, taskEdge: Grid.blockEdge, result: result)
+    }
+
+    /// Keeps the width of the mask buffer, and the size that counts have in one of the job's own pixels.
+    static func adapt(_ scenes: inout [Scene], _ rules: inout RenderRules, toPixelsWiderBy scale: Double) {
+        func perJobPixel(_ band: Band) -> Band {
+            guard band.method == .sum else { return band }
+            var band = band
+            band.radiometry.scale /= scale * scale
+            band.months = band.months?.mapValues(perJobPixel)
+            return band
+        }
+        rules.maskBuffer /= scale
+        rules.auxiliaryLayers = rules.auxiliaryLayers?.mapValues(perJobPixel)
+        for index in scenes.indices where scenes[index].bands.values.contains(where: { $0.method == .sum }) {
+            scenes[index].bands = scenes[index].bands.mapValues(perJobPixel)
+        }
     }
 
     /// Returns the plan with only the tasks that a window needs to get the values of the whole plan.

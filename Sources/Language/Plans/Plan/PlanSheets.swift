@@ -75,11 +75,11 @@ extension MosaicPlan {
             touching = Set(all.filter { $0.contains(where: near.contains) }.joined()).sorted()
         }
         var rules = rules
+        var scenes = touching.map { self.scenes[$0] }
         if part.scale > 1 {
             rules.averaging = .overviews
-            rules.maskBuffer /= scale
+            Self.adapt(&scenes, &rules, toPixelsWiderBy: scale)
         }
-        let scenes = touching.map { self.scenes[$0] }
         var computation = computation
         if case .function(var function) = computation {
             let time = rules.time ?? TimeRules(each: function.periods == nil ? nil : rule)
