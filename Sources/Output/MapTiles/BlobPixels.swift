@@ -44,7 +44,7 @@ public final class BlobPixels: MosaicPixels {
     private let levelCount: Int
     private let cells: [Int: Int]
     private let cellColumns: Int
-    private let coder = FloatBlockCoder()
+    private let coder: FloatBlockCoder
     private lazy var colourCoder = ColourBlockCoder()
     private let isTrueColour, isStretched: Bool
     private let block = UnsafeMutablePointer<Float>.allocate(
@@ -59,6 +59,7 @@ public final class BlobPixels: MosaicPixels {
         self.index = index
         self.locate = locate
         grid = plan.grid
+        coder = FloatBlockCoder(storage: plan.layers[index].storage)
         isTrueColour = plan.layers[index].isTrueColour
         isStretched = plan.layers[index].isStretched == true
         levelCount = Blob.levelCount(taskEdge: plan.taskEdge)

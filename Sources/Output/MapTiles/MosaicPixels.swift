@@ -75,6 +75,17 @@ public final class CogPixels: MosaicPixels {
                 "cannot read \(dataset.address): \(outcome.message ?? "GDAL gave no reason"); "
                     + "resume the job to write the file again")
         }
+        if !isTrueColour { Self.unscale(target, count: window.count, of: bands[0]) }
+    }
+
+    /// Turns the numbers of an integer band into physical values, with NaN for nodata.
+    static func unscale(_ values: UnsafeMutablePointer<Float>, count: Int, of band: GDALRasterBandH) {
+        guard GDALGetRasterDataType(band) != GDT_Float32 else { return }
+        let (scale, offset) = (GDALGetRasterScale(band, nil), GDALGetRasterOffset(band, nil))
+        let nodata = Float(GDALGetRasterNoDataValue(band, nil))
+        for index in 0..<count {
+            values[index] = values[index] == nodata ? .nan : Float(Double(values[index]) * scale + offset)
+        }
     }
 
     private func readColours(

@@ -56,10 +56,7 @@ public enum OverviewPlanes {
         guard outcome.value == CE_None else {
             throw RasterError("cannot read \(path): \(outcome.message ?? "GDAL gave no reason")")
         }
-        guard GDALGetRasterDataType(band) != GDT_Float32 else { return values }
-        // Colour images have scaled integers, and 0 for nodata.
-        let scale = GDALGetRasterScale(band, nil)
-        let offset = GDALGetRasterOffset(band, nil)
-        return values.map { $0 == 0 ? .nan : Float(Double($0) * scale + offset) }
+        CogPixels.unscale(&values, count: window.count, of: band)
+        return values
     }
 }

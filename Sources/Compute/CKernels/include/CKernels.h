@@ -9,6 +9,7 @@
 #include "hashing.h"
 #include "hidden.h"
 #include "inflate.h"
+#include "integers.h"
 #include "jpeg2000.h"
 #include "kernels.h"
 #include "models.h"

@@ -23,7 +23,7 @@ extension FloatBlockCoder: LayerCoder {
     static var imagePixelBytes: Int { 1 }
 
     func pixels(of plane: FinishedPlane, _ layer: OutputLayer) -> UnsafePointer<Float> {
-        UnsafePointer(plane.values)
+        storable(plane.values, count: plane.count)
     }
 
     func statistics(_ pixels: UnsafePointer<Float>, columns: Int, rows: Int) -> PixelStatistics {

@@ -37,7 +37,7 @@ public final class TaskRenderer {
     private var zone: Int?
     private(set) var blocks: BlockRenderer
     var plan: MosaicPlan { planContext.jobPlan }
-    private let coder = FloatBlockCoder()
+    private var coders: [IntegerStorage?: FloatBlockCoder] = [:]
     private lazy var colourCoder = ColourBlockCoder()
     let planeCoder = PlaneCoder()
     let sink = ByteSink(capacity: 1 << 24)
@@ -259,6 +259,8 @@ public final class TaskRenderer {
         let columns = window.width
         let rows = window.height
         let edge = plan.taskEdge
+        let coder = coders[layer.storage] ?? FloatBlockCoder(storage: layer.storage)
+        coders[layer.storage] = coder
         return layer.isTrueColour
             ? LayerBuilder(
                 layer: layer, coder: colourCoder, columns: columns, rows: rows, taskEdge: edge,

@@ -34,8 +34,8 @@ extension BandFacts {
             NodataSet(values: nodata ?? [], valid: valid)?.contains($0) != true
         }
         if scale == nil, band.hasLegend || hasCodes || band.tags["flag_masks"] != nil { isClasses = true }
-        // A floating-point output of this program states in its `kind` tag whether it is categorical.
-        guard band.tags["arbutus_version"] != nil, !band.sample.isInteger else { return }
+        // A single-band output of this program states in its `kind` tag whether it is categorical.
+        guard band.tags["arbutus_version"] != nil else { return }
         isReflectance = false
         let kind = band.tags["kind"]
         isClasses = kind == "classes" || kind.flatMap(OutputKind.init(rawValue:))?.isDate == true ? true : nil

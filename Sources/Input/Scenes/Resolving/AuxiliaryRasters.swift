@@ -84,6 +84,13 @@ struct AuxiliaryRasters {
         }
         band.method = request.resampling.method(
             of: name, mayBeClasses: band.isClasses ?? band.sample.isInteger, isCount: describer.isCount)
+        // A result is resampled in the same way whether it is stored as floats or as integers.
+        if band.sample.isInteger, info.bands[0].tags["arbutus_version"] != nil || result != nil,
+            band.isClasses != true
+        {
+            band.isClasses = false
+            band.method = band.method ?? request.resampling.general
+        }
         if band.method == .sum { band.isClasses = false }
         return band
     }

@@ -289,14 +289,15 @@ final class AssemblyPhase: Sendable {
         let isTrueColour = draft.band.isTrueColour
         let top =
             try isTrueColour
-            ? topLevels(draft, files, as: ColourBlockCoder.self)
-            : topLevels(draft, files, as: FloatBlockCoder.self)
+            ? topLevels(draft, files, by: ColourBlockCoder())
+            : topLevels(draft, files, by: FloatBlockCoder(storage: draft.band.storage))
         var image = CogImage(
             grid: plan.grid, bandName: draft.band.name,
             items: OutputMetadata.items(plan, draft.band, in: draft.period),
             statistics: draft.totals.statistics, isTrueColour: isTrueColour,
             time: draft.period.flatMap { OutputMetadata.times(of: plan.scenes, in: $0).first })
         image.colours = ColourScale(draft.band)
+        image.storage = draft.band.storage
         image.unit = draft.band.unit
         image.classes = draft.band.legend.map { member, _, colour in
             (member.value, member.name ?? "\(member.value)", [colour.red, colour.green, colour.blue])
@@ -315,14 +316,14 @@ final class AssemblyPhase: Sendable {
 
     /// Builds the overview levels whose blocks span several tasks.
     private func topLevels<Coder: BlockCoder>(
-        _ draft: Draft, _ files: DraftFiles, as coder: Coder.Type
+        _ draft: Draft, _ files: DraftFiles, by coder: Coder
     ) throws -> [LevelBlock: BlockLocation] {
         let grid = draft.part.job.plan.grid
         let blobs = draft.part.blobs
         let layout = CogLayout(columns: grid.columns, rows: grid.rows)
         let remnants = blobs.prefetchRemnants(index: draft.number)
-        let top = TopLevels<Coder>(
-            layout: layout, firstLevel: blobs.levelCount, isDiscrete: draft.band.isDiscrete,
+        let top = TopLevels(
+            coder: coder, layout: layout, firstLevel: blobs.levelCount, isDiscrete: draft.band.isDiscrete,
             spool: files.spool
         ) {
             [self] column, row, target in

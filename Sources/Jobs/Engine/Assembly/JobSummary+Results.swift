@@ -29,7 +29,7 @@ extension JobSummary {
         let failures = (jobTasks.flatMap(\.failures) + sheets.flatMap(\.failures)).filter {
             known.insert($0).inserted
         }
-        let empty = WrittenOutput.emptyOutputs(outputs, of: plan)
+        let empty = WrittenOutput.emptyOutputs(outputs, of: plan) + WrittenOutput.overflows(outputs)
         let nodata = total(tasks.reduce(0) { $0 + $1.counters.assumedNodata }) { $0.assumedNodata ?? 0 }
         let usage = JobUsage(of: plan, run, tasks: jobTasks)
         let size = job.request.sheet?.window ?? plan.grid.window
@@ -84,7 +84,7 @@ extension JobSummary {
                     let spread = part.standardDeviation
                 else { continue }
                 var sums = PixelStatistics.none
-                sums.count = part.counts[.valid]
+                sums.count = part.counts[.valid] - (part.outOfRange ?? 0)
                 sums.minimum = Float(low)
                 sums.maximum = Float(high)
                 (sums.sum, sums.deviations) = (

@@ -315,6 +315,12 @@ struct StacItemWriter {
                 "name": .text(output.band), "description": .text(output.layer.title),
                 "data_type": "float32", "nodata": "nan", "raster:spatial_resolution": .number(metres),
             ]
+            if let storage = output.layer.storage {
+                band["data_type"] = .text(storage.sample.rawValue)
+                band["nodata"] = .integer(storage.nodata)
+                band["raster:scale"] = .number(storage.scale)
+                band["raster:offset"] = .number(storage.offset)
+            }
             band["unit"] = output.layer.unit.map(JSONValue.text)
             band["arbutus:classes"] = Self.classes(of: output.layer)
             band["classification:classes"] = Self.standardClasses(of: output.layer)

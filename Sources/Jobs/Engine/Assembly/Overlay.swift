@@ -99,12 +99,18 @@ struct Overlay {
         var shown = try OutputLayer.resolve(request)
         shown[0].classes = layer.classes
         let bands = names.enumerated().map { number, name in
-            let band = Band(
+            var band = Band(
                 file: SourceFile(address: cogPath, size: nil, version: nil), number: number + 1, grid: mosaic,
                 sample: layer.isTrueColour ? .uint16 : .float32, nodata: layer.isTrueColour ? 0 : nil,
                 radiometry: Radiometry(
                     scale: layer.isTrueColour ? colours.scale : 1, offset: colours.offset / colours.scale,
                     origin: .assumed))
+            if let storage = layer.storage {
+                band.sample = storage.sample
+                band.nodata = Nodata(Double(storage.nodata), zero: .value)
+                band.radiometry.scale = storage.scale
+                band.radiometry.offset = storage.offset / storage.scale
+            }
             return (name, band)
         }
         let scene = Scene(

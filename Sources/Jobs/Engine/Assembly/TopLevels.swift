@@ -18,7 +18,7 @@ final class TopLevels<Coder: BlockCoder> {
     private let remnant:
         (_ column: Int, _ row: Int, _ into: UnsafeMutablePointer<Pixel>) throws -> (Int, Int)?
     private let spool: SpoolFile
-    private let coder = Coder()
+    private let coder: Coder
     private let isDiscrete: Bool
     private let sink = ByteSink(capacity: 1 << 21)
     private(set) var locations: [LevelBlock: BlockLocation] = [:]
@@ -30,10 +30,11 @@ final class TopLevels<Coder: BlockCoder> {
     ///   - remnant: fills the pixels of a task's remnant, at most 256 × 256 and row by row without gaps, and
     ///     returns their columns and rows, or nil if all are NaN.
     init(
-        layout: CogLayout, firstLevel: Int, isDiscrete: Bool, spool: SpoolFile,
+        coder: Coder, layout: CogLayout, firstLevel: Int, isDiscrete: Bool, spool: SpoolFile,
         remnant:
             @escaping (_ column: Int, _ row: Int, _ into: UnsafeMutablePointer<Pixel>) throws -> (Int, Int)?
     ) {
+        self.coder = coder
         self.layout = layout
         self.isDiscrete = isDiscrete
         self.firstLevel = firstLevel

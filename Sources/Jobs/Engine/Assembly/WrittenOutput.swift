@@ -28,6 +28,20 @@ struct WrittenOutput: Sendable {
         return "no \(layer.name) file written, because it has no valid pixel (\(Self.percentages(counts)))"
     }
 
+    /// The pixels that the integer type cannot hold. They count as valid, but are not in the statistics.
+    var outOfRange: Int { layer.storage == nil ? 0 : counts[.valid] - statistics.count }
+
+    /// Returns a warning for each output with values that its integer type cannot hold.
+    static func overflows(_ outputs: [WrittenOutput]) -> [String] {
+        Dictionary(grouping: outputs, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
+            let count = group.reduce(0) { $0 + $1.outOfRange }
+            guard let storage = group[0].layer.storage, count > 0 else { return nil }
+            return "\(name) has \(count) value\(count == 1 ? "" : "s") outside the range of "
+                + "\(storage.sample.rawValue) (\(storage.values.sentence)), stored as nodata; choose a "
+                + "larger scale or another type, such as `type=float32`"
+        }
+    }
+
     /// Returns a warning for each output that is empty in all periods, with the cause and relevant options.
     static func emptyOutputs(_ outputs: [WrittenOutput], of plan: MosaicPlan) -> [String] {
         Dictionary(grouping: outputs, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
@@ -71,6 +85,6 @@ extension JobSummary.Output {
             name: output.layer.name, counts: output.counts,
             minimum: statistics.map { Double($0.minimum) }, maximum: statistics.map { Double($0.maximum) },
             mean: statistics?.mean, standardDeviation: statistics?.standardDeviation,
-            files: output.files.map(\.name))
+            files: output.files.map(\.name), outOfRange: output.outOfRange > 0 ? output.outOfRange : nil)
     }
 }

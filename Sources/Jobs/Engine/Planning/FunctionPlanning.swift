@@ -22,7 +22,7 @@ extension MosaicPlan {
         let variables = probe.outputs.map {
             OutputLayer($0, of: request, inputs: layers, sampled: SampledRange.range(of: $0))
         }
-        var plan = try applying(function, giving: variables)
+        var plan = try applying(function, giving: request.assigningStorage(to: variables))
         for text in (probe.warnings ?? []).prefix(10) {
             let warning = JobWarning(.function, String(text.prefix(1000)).onOneLine)
             plan.jobWarnings = (plan.jobWarnings ?? []) + [warning]

@@ -178,6 +178,10 @@ public struct JobPlanner {
             isChecked: checkRadiometry)
         plan.layers = try OutputLayer.resolve(request, ranges: ranges)
         plan.describeOutputs(by: uses)
+        // A function gets its inputs as float32, and `type` applies to its results.
+        if request.function == nil, request.margin == nil {
+            plan.layers = try request.assigningStorage(to: plan.layers)
+        }
         let check = PixelCheck(
             plan: plan, request: request, uses: uses, sources: sources, knownSamples: samples)
         let sampled =

@@ -42,6 +42,8 @@ public struct JobSummary: Sendable, Codable {
         public var standardDeviation: Double?
         /// Names in the output folder.
         public var files: [String]
+        /// The valid pixels that the integer type cannot hold, or nil if there are none.
+        public var outOfRange: Int?
     }
 
     /// For zonal statistics, the number of fields and how they are named.
@@ -81,7 +83,7 @@ public struct JobSummary: Sendable, Codable {
     public var unused: [UnusedInputs]?
     /// The number of samples assumed to be nodata in bands that declare no nodata value, or nil if none.
     public var assumedNodata: Int?
-    /// The entries of `warnings` that explain why an output is empty.
+    /// The entries of `warnings` that explain why an output is empty, or has lost values to its type.
     public var emptyOutputs: [String]?
     /// The warnings of the sheets that have searched for their own scenes.
     public var sheetWarnings: [String]?

@@ -46,7 +46,7 @@ extension RenderPlan {
         _ stored: Blob.Layer, of blob: Blob, as output: OutputLayer, in bytes: UnsafeMutableRawBufferPointer
     ) throws {
         guard let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return }
-        let (edge, coder) = (Grid.blockEdge, FloatBlockCoder())
+        let (edge, coder) = (Grid.blockEdge, FloatBlockCoder(storage: output.storage))
         let values = UnsafeMutablePointer<Float>.allocate(capacity: edge * edge)
         defer { values.deallocate() }
         let blocks = PixelWindow(x: 0, y: 0, width: blob.columns, height: blob.rows).blocks

@@ -157,6 +157,9 @@ extension MosaicPlan {
         bytes.append(layer.range.high)
         bytes.append(layer.canMaskSnow)
         if layer.isStretched == true { bytes.append("stretched") }
+        if let storage = layer.storage {
+            bytes.append("stored as \(storage.sample.rawValue) \(storage.scale) \(storage.offset)")
+        }
         if layer.isDiscrete { bytes.append("overviews of dates") }
         if let formula = layer.formula.overTime {
             bytes.append("by \(formula.method)")

@@ -51,6 +51,7 @@ extension MosaicRequest {
         request.functionFiles = nil
         request.functionMemory = nil
         request.functionTimeout = nil
+        if function != nil { request.type = nil }
         // The job groups by an output of the function, which its input lacks.
         if function != nil, by != nil {
             request.by = nil

@@ -368,6 +368,15 @@ extension RequestOption {
 
     private static let outputs: [Self] = [
         Self(
+            "type", \.type,
+            .json("string", limits: #""pattern": "^(float32|(int16|uint16|uint8)(:[0-9.eE+-]+)?)$""#).parsing
+            { try OutputType($0) },
+            Flag(.outputs, "type", completion: .words(OutputType.words)),
+            help: """
+                Store rasters as int16, uint16 or uint8 (default: float32). Indices get the scale 0.0001 and \
+                classes none; for other outputs, add a scale, as in int16:0.01.
+                """),
+        Self(
             "colormap", \.colormap, .choice, Flag(.outputs, "name"),
             help: "Colour map of the PNG (default: depends on the output, such as rdylgn for ndvi)."),
         Self(

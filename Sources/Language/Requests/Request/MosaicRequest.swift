@@ -113,6 +113,8 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     /// Is true if smaller chunks are padded to the full size.
     public var pad: Bool?
     public var colormap: Colormap?
+    /// The data type of the output rasters, or nil for float32.
+    public var type: OutputType?
     /// The colour range. The default is −1 to 1, but for expressions it is estimated from the scenes.
     public var range: ValueRange?
     public var png = true

@@ -33,6 +33,8 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     public internal(set) var isStretched: Bool?
     /// Is set if a user's function computes the output.
     public var result: FunctionResult?
+    /// Is nil if the file has float32 values, or is a colour image.
+    public var storage: IntegerStorage?
 
     package init(
         name: String, title: String, formula: IndexFormula, formulaText: String, range: ValueRange,
@@ -56,17 +58,18 @@ public struct OutputLayer: Codable, Hashable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case name, title, formula, formulaText, range, canMaskSnow, ownColormap, kind, isOwnIndex, bandUnit,
             isClasses
-        case classes, channels, isStretched, result
+        case classes, channels, isStretched, result, storage
         case basicColormap = "colormap"
     }
 
     /// The colours of the values in `range`.
     public var colormap: Colormap { ownColormap ?? basicColormap }
 
-    /// A copy without the display metadata that older releases do not plan.
+    /// A copy without the metadata that depend on the scenes, or that older releases do not plan.
     package var basic: OutputLayer {
         var layer = self
         layer.ownColormap = nil
+        layer.storage = nil
         layer.kind = nil
         layer.bandUnit = nil
         layer.isClasses = nil

@@ -56,8 +56,6 @@ extension Float: OutputPixel {
 public protocol BlockCoder<Pixel>: AnyObject {
     associatedtype Pixel: OutputPixel
 
-    init()
-
     /// Appends a block of `rows` x `columns` pixels (1...512 each; rows are `stride` pixels apart) to `sink`.
     /// A smaller block is padded to 512 x 512 with nodata on the right and at the bottom.
     ///

@@ -1,8 +1,10 @@
 import CKernels
 public import Platform
+public import Requests
 
-/// Encodes and decodes one block of a float32 COG: 512 x 512 pixels, predictor 3, zlib, between the size
-/// leader and the trailer of GDAL's COG layout. Reused for all blocks of a worker; not thread-safe.
+/// Encodes and decodes one block of a single-band COG: 512 x 512 floats with predictor 3 or scaled integers
+/// with predictor 2, zlib, between the size leader and the trailer of GDAL's COG layout. Reused for all
+/// blocks of a worker; not thread-safe.
 public final class FloatBlockCoder {
     /// Columns and rows of a block.
     public static let side = 512
@@ -17,12 +19,36 @@ public final class FloatBlockCoder {
     private let padded = UnsafeMutablePointer<Float>.allocate(capacity: pixelCount)
     private let shuffled = UnsafeMutableRawBufferPointer.allocate(byteCount: pixelCount * 4, alignment: 64)
 
+    private let integers: arb_integers?
+
     /// A coder with its scratch memory (3.6 MB).
-    public init() {}
+    public init(storage: IntegerStorage? = nil) {
+        integers = storage.map {
+            arb_integers(
+                scale: $0.scale, offset: $0.offset, low: Int32($0.numbers.lowerBound),
+                high: Int32($0.numbers.upperBound),
+                nodata: Int32($0.nodata), bytes: $0.sample == .uint8 ? 1 : 2)
+        }
+    }
 
     deinit {
         padded.deallocate()
         shuffled.deallocate()
+    }
+
+    private var rowBytes: Int { Self.side * Int(integers?.bytes ?? 4) }
+    private var blockBytes: UnsafeMutableRawBufferPointer {
+        .init(rebasing: shuffled[..<(Self.side * rowBytes)])
+    }
+
+    /// Returns up to a block of values as the file gives them back, with NaN for those that do not fit. They
+    /// are valid until the next call.
+    public func storable(_ values: UnsafePointer<Float>, count: Int) -> UnsafePointer<Float> {
+        guard let integers else { return values }
+        precondition(count <= Self.pixelCount, "a block of \(count) pixels")
+        // Integer rows are padded as they are encoded, so this buffer is free.
+        arb_round_to_integers(values, padded, count, integers)
+        return UnsafePointer(padded)
     }
 
     /// Appends a block of `rows` x `columns` pixels (1...512 each; rows are `stride` pixels apart) to `sink`:
@@ -39,14 +65,20 @@ public final class FloatBlockCoder {
         precondition((1...side).contains(columns) && (1...side).contains(rows), "block \(rows) x \(columns)")
         guard arb_all_nan(pixels, stride, columns, rows) == 0 else { return nil }
         let bytes = shuffled.baseAddress!.assumingMemoryBound(to: UInt8.self)
-        if columns == side && rows == side {
+        if let integers {
+            for row in 0..<side {
+                arb_encode_integers(
+                    pixels + min(row, rows - 1) * stride, row < rows ? columns : 0, bytes + row * rowBytes,
+                    integers)
+            }
+        } else if columns == side && rows == side {
             arb_predictor3_encode(pixels, stride, side, side, bytes)
         } else {
             padded.update(repeating: .nan, count: Self.pixelCount)
             for row in 0..<rows { (padded + row * side).update(from: pixels + row * stride, count: columns) }
             arb_predictor3_encode(padded, side, side, side, bytes)
         }
-        return sink.appendFramed { deflater.compress(UnsafeRawBufferPointer(shuffled), into: sink) }
+        return sink.appendFramed { deflater.compress(UnsafeRawBufferPointer(blockBytes), into: sink) }
     }
 
     /// Decodes a framed block, as `encode` appends it, to 512 x 512 pixels with rows `stride` pixels apart.
@@ -69,8 +101,11 @@ public final class FloatBlockCoder {
     public func decode(
         payload: UnsafeRawBufferPointer, into pixels: UnsafeMutablePointer<Float>, stride: Int = side
     ) throws {
-        try inflater.inflate(payload, into: shuffled)
+        try inflater.inflate(payload, into: blockBytes)
         let bytes = shuffled.baseAddress!.assumingMemoryBound(to: UInt8.self)
-        arb_predictor3_decode(bytes, Self.side, Self.side, pixels, stride)
+        guard let integers else { return arb_predictor3_decode(bytes, Self.side, Self.side, pixels, stride) }
+        for row in 0..<Self.side {
+            arb_decode_integers(bytes + row * rowBytes, pixels + row * stride, integers)
+        }
     }
 }

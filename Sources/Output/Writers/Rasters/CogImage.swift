@@ -1,4 +1,5 @@
 public import Basics
+public import Requests
 
 /// The georeferencing and metadata of a Cloud Optimized GeoTIFF (COG) that is to be written.
 public struct CogImage: Sendable {
@@ -16,6 +17,7 @@ public struct CogImage: Sendable {
     public var colours = ColourScale()
     /// When the image was taken, as ISO 8601 writes it: `2024-07-03T09:57:57Z`.
     public var time: String?
+    public var storage: IntegerStorage?
     public var unit: String?
     /// The classes of the band, with their colours as red, green and blue.
     public var classes: [(value: Int, name: String, colour: [UInt8])] = []
@@ -51,9 +53,9 @@ public struct CogImage: Sendable {
         }
         let names = isTrueColour ? colours.names : [bandName]
         for (sample, name) in names.enumerated() {
-            let facts =
-                isTrueColour
-                ? [("OFFSET", WorldFile.decimal(colours.offset)), ("SCALE", "\(colours.scale)")] : []
+            let scaling =
+                isTrueColour ? (colours.offset, colours.scale) : storage.map { ($0.offset, $0.scale) }
+            let facts = scaling.map { [("OFFSET", WorldFile.decimal($0)), ("SCALE", "\($1)")] } ?? []
             for (key, value) in facts + [("DESCRIPTION", XML.escaped(XML.escaped(name)))] {
                 let role = key.lowercased()
                 xml += "  <Item name=\"\(key)\" sample=\"\(sample)\" role=\"\(role)\">\(value)</Item>\n"
@@ -85,7 +87,8 @@ public struct CogImage: Sendable {
 
     /// GDAL's names for band statistics, in the order in which GDAL writes them.
     private var statisticsItems: [(String, String)] {
-        guard let statistics, statistics.count > 0 else { return [] }
+        guard var statistics, statistics.count > 0 else { return [] }
+        if let storage { statistics = statistics.ofNumbers(in: storage) }
         let percent = 100 * Double(statistics.count) / Double(grid.columns * grid.rows)
         return [
             ("STATISTICS_MAXIMUM", "\(statistics.maximum)"), ("STATISTICS_MEAN", "\(statistics.mean)"),

@@ -1,5 +1,6 @@
 import Basics
 import Projection
+import Requests
 
 /// Computes the header, TIFF directories and block offsets of a COG before its first byte is written.
 struct CogPlan {
@@ -24,7 +25,7 @@ struct CogPlan {
     private let layout: CogLayout
     /// Tags of the first directory that do not depend on offsets.
     private let descriptiveTags: [TiffTag]
-    private let isTrueColour: Bool
+    private let sampleTags: [TiffTag]
 
     init(_ image: CogImage, locate: (Int, Int, Int) throws -> BlockLocation?) throws {
         let (columns, rows) = (image.grid.columns, image.grid.rows)
@@ -35,7 +36,7 @@ struct CogPlan {
         }
         let layout = CogLayout(columns: columns, rows: rows)
         self.layout = layout
-        isTrueColour = image.isTrueColour
+        sampleTags = Self.sampleTags(of: image)
         descriptiveTags = try Self.descriptiveTags(of: image)
         locations = try layout.levels.enumerated().map { number, level in
             var blocks: [BlockLocation?] = []
@@ -47,7 +48,7 @@ struct CogPlan {
         }
         let data = locations.joined().reduce(0) { $0 + ($1?.length ?? 0) }
         let classic = Self.directories(
-            layout, locations, descriptiveTags, isTrueColour, big: false, dataStart: nil)
+            layout, locations, descriptiveTags, sampleTags, big: false, dataStart: nil)
         let head = Self.firstDirectory(big: false) + classic.reduce(0) { $0 + $1.byteCount }
         big = head + data > Int(UInt32.max)
     }
@@ -60,7 +61,7 @@ struct CogPlan {
     /// Header, ghost area and all directories with their values.
     func header() -> [UInt8] {
         let draft = Self.directories(
-            layout, locations, descriptiveTags, isTrueColour, big: big, dataStart: nil)
+            layout, locations, descriptiveTags, sampleTags, big: big, dataStart: nil)
         var bytes: [UInt8] = big ? [0x49, 0x49, 43, 0, 8, 0, 0, 0] : [0x49, 0x49, 42, 0]
         let first = Self.firstDirectory(big: big)
         bytes += big ? TiffTag.packed([UInt64(first)]) : TiffTag.packed([UInt32(first)])
@@ -68,7 +69,7 @@ struct CogPlan {
         bytes += [UInt8](repeating: 0, count: first - bytes.count)
         let dataStart = first + draft.reduce(0) { $0 + $1.byteCount }
         let final = Self.directories(
-            layout, locations, descriptiveTags, isTrueColour, big: big, dataStart: dataStart)
+            layout, locations, descriptiveTags, sampleTags, big: big, dataStart: dataStart)
         for (number, directory) in final.enumerated() {
             let next = number + 1 < final.count ? bytes.count + directory.byteCount : 0
             bytes += directory.bytes(at: bytes.count, next: next)
@@ -80,7 +81,7 @@ struct CogPlan {
     /// only the sizes are right.
     private static func directories(
         _ layout: CogLayout, _ locations: [[BlockLocation?]], _ descriptiveTags: [TiffTag],
-        _ isTrueColour: Bool,
+        _ sampleTags: [TiffTag],
         big: Bool, dataStart: Int?
     ) -> [TiffDirectory] {
         var next = dataStart
@@ -96,7 +97,7 @@ struct CogPlan {
                 next = start + location.length
             }
             let counts = locations[number].map { UInt32($0.map { $0.length - FloatBlockCoder.frame } ?? 0) }
-            var tags = imageTags(layout.levels[number], isOverview: number > 0, isTrueColour)
+            var tags = imageTags(layout.levels[number], isOverview: number > 0) + sampleTags
             tags.append(.offsets(324, offsets, big: big))  // TileOffsets
             tags.append(.long(325, counts))  // TileByteCounts
             return TiffDirectory(number == 0 ? tags + descriptiveTags : tags, big: big)
@@ -104,28 +105,32 @@ struct CogPlan {
         return reversed.reversed()
     }
 
-    /// Returns the tags of one level: one band of floats with predictor 3, or interleaved 16-bit RGB with
-    /// predictor 2. The tags are 254 subfile type, 256 and 257 size, 258 bits, 259 compression, 262
-    /// photometric, 277 samples, 284 planar layout, 317 predictor, 322 and 323 tile size, 339 sample format,
-    /// 42113 nodata.
-    private static func imageTags(
-        _ level: CogLayout.Level, isOverview: Bool, _ isTrueColour: Bool
-    ) -> [TiffTag] {
+    /// Returns the tags of one level: 254 subfile type, 256 and 257 size, 259 compression, 284 planar layout,
+    /// 322 and 323 tile size.
+    private static func imageTags(_ level: CogLayout.Level, isOverview: Bool) -> [TiffTag] {
         let side = UInt16(FloatBlockCoder.side)
-        let samples: [TiffTag] =
-            isTrueColour
-            ? [
-                .short(258, [16, 16, 16]), .short(262, [2]), .short(277, [3]), .short(317, [2]),
-                .short(339, [1, 1, 1]), .ascii(42113, "0"),
-            ]
-            : [
-                .short(258, [32]), .short(262, [1]), .short(277, [1]), .short(317, [3]), .short(339, [3]),
-                .ascii(42113, "nan"),
-            ]
         return (isOverview ? [.long(254, [1])] : []) + [
             .long(256, [UInt32(level.columns)]), .long(257, [UInt32(level.rows)]), .short(259, [8]),
             .short(284, [1]), .short(322, [side]), .short(323, [side]),
-        ] + samples
+        ]
+    }
+
+    /// Returns the tags 258 bits, 262 photometric, 277 samples, 317 predictor, 339 sample format and 42113
+    /// nodata, for interleaved 16-bit RGB or for one band.
+    private static func sampleTags(of image: CogImage) -> [TiffTag] {
+        guard !image.isTrueColour else {
+            return [
+                .short(258, [16, 16, 16]), .short(262, [2]), .short(277, [3]), .short(317, [2]),
+                .short(339, [1, 1, 1]), .ascii(42113, "0"),
+            ]
+        }
+        let sample = image.storage?.sample ?? .float32
+        let format: UInt16 = sample == .float32 ? 3 : sample == .int16 ? 2 : 1
+        let nodata = image.storage.map { "\($0.nodata)" } ?? "nan"
+        return [
+            .short(258, [UInt16(8 * sample.bytes)]), .short(262, [1]), .short(277, [1]),
+            .short(317, [sample.isInteger ? 2 : 3]), .short(339, [format]), .ascii(42113, nodata),
+        ]
     }
 
     /// Returns the tags for georeferencing (33550 ModelPixelScale, 33922 ModelTiepoint, GeoKeys), time (306)

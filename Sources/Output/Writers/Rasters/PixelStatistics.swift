@@ -1,4 +1,5 @@
 import CKernels
+import Requests
 
 /// Summary statistics of the valid (not NaN) pixels of a block or mosaic. Blocks must be merged in block
 /// order, because float64 addition is not associative (Indices.md, Arithmetic).
@@ -35,6 +36,17 @@ public struct PixelStatistics: Codable, Hashable, Sendable {
 
     /// Population standard deviation; 0 when there is no valid pixel.
     public var standardDeviation: Double { count == 0 ? 0 : (deviations / Double(count)).squareRoot() }
+
+    /// Returns the statistics of the stored numbers, which GDAL expects.
+    func ofNumbers(in storage: IntegerStorage) -> PixelStatistics {
+        func number(_ value: Float) -> Float {
+            Float(((Double(value) - storage.offset) / storage.scale).rounded())
+        }
+        return PixelStatistics(
+            count: count, minimum: number(minimum), maximum: number(maximum),
+            sum: (sum - storage.offset * Double(count)) / storage.scale,
+            deviations: deviations / storage.scale / storage.scale)
+    }
 
     /// Merges statistics using the two means (Chan, Golub, LeVeque 1983, equation 2.1b). Subtracting two
     /// large sums would lose the precision of a small variance.
