@@ -20,6 +20,7 @@ struct BucketRequest {
         var needsGDAL = false
         /// Looking for credentials may take seconds, so their absence is remembered for a while.
         var lacksCredentialsUntil: ContinuousClock.Instant?
+        var loginFailure: AWSLoginFailure?
     }
 
     private static let buckets = Mutex([String: Bucket]())
@@ -55,6 +56,9 @@ struct BucketRequest {
     }
     var isSignedByGDAL: Bool { if case .signedURL = login { true } else { false } }
     var isAnonymous: Bool { if case .none = login { true } else { false } }
+    /// Is set if requests are anonymous only because the configured login has failed.
+    var loginFailure: AWSLoginFailure? { isAnonymous ? bucket.loginFailure : nil }
+
     /// GDAL cannot sign the URL of a listing, and Azure has another protocol for listings.
     var canList: Bool { !isSignedByGDAL && store != .azure }
     /// The object's name within the bucket.
@@ -76,10 +80,19 @@ struct BucketRequest {
             return .keys(signer)
         }
         if let end = bucket.lacksCredentialsUntil, end > .now { return Login.none }
-        guard url(of: objectPath, isUnsigned: false) == nil else {
-            return signedURL() == nil ? nil : .signedURL
+        var failure: AWSLoginFailure?
+        // The retries are short, because the bucket may be public.
+        let deadline = ContinuousClock.now + .seconds(6)
+        for pause in [0.5, 1, 2, 4, 0] {
+            guard url(of: objectPath, isUnsigned: false) == nil else {
+                return signedURL() == nil ? nil : .signedURL
+            }
+            failure = isS3 ? AWSLoginFailure(region: region, option: option) : nil
+            guard failure?.isTransient == true, ContinuousClock.now < deadline else { break }
+            Thread.sleep(forTimeInterval: pause)
         }
         Self.buckets.withLock {
+            $0[bucketName, default: Bucket()].loginFailure = failure
             $0[bucketName, default: Bucket()].lacksCredentialsUntil = .now + .seconds(60)
         }
         return Login.none
@@ -107,7 +120,10 @@ struct BucketRequest {
 
     private func signedURL() -> String? {
         askGDAL {
-            let url = VSIGetSignedURL(objectPath, nil)
+            // GDAL renews a role's credentials if they end before the URL, and by default both last an hour.
+            let url = StringList.with(isS3 ? ["EXPIRATION_DELAY=600"] : []) {
+                VSIGetSignedURL(objectPath, $0)
+            }
             defer { VSIFree(url) }
             return url.map { String(cString: $0) }
         }
@@ -129,11 +145,15 @@ struct BucketRequest {
 
     /// Remembers the region that a response names. Returns whether the request should be sent there.
     func learnRegion(from answer: BufferedResponse) -> Bool {
+        // A region that accounts must enable may not name itself.
+        let configured =
+            answer.storeValue("Code") == StoreEndpoint.wrongRegionCode && region != "us-east-1" ? region : nil
         guard isS3, [301, 307, 400].contains(answer.status),
-            let named = answer.head.field("x-amz-bucket-region") ?? answer.storeValue("Region"),
+            let named = answer.head.field("x-amz-bucket-region") ?? answer.storeValue("Region") ?? configured,
             named.wholeMatch(of: /[a-z0-9-]+/) != nil
         else { return false }
         Self.buckets.withLock { $0[bucketName, default: Bucket()].region = named }
+        StoreEndpoint.useOwnHost(of: named, below: "/\(bucketName)/")
         return true
     }
 

@@ -81,3 +81,13 @@ package struct ReadRemedy {
             : "check the AWS keys, and whether they may read the bucket"
     }
 }
+
+extension ReadRemedy {
+    /// The remedies for those error codes of S3 that other keys would not cure.
+    static let storeCodes = [
+        "RequestTimeTooSkewed": "correct the clock of the machine that signs the requests",
+        "ExpiredToken": "the temporary credentials have expired; renew them, including AWS_SESSION_TOKEN",
+        "InvalidObjectState": "the file is archived; restore it with aws s3api restore-object",
+        StoreEndpoint.wrongRegionCode: "set AWS_REGION to the region of the bucket",
+    ]
+}

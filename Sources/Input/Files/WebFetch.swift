@@ -265,7 +265,9 @@ struct WebFetch {
     }
 
     private var remedy: String {
-        file.access?.remedy ?? bucket.map { ReadRemedy.bucket($0.path, hasCredentials: !$0.isAnonymous) }
+        file.access?.remedy ?? bucket?.loginFailure?.text ?? bucket.map {
+            ReadRemedy.bucket($0.path, hasCredentials: !$0.isAnonymous)
+        }
             ?? NodeCredentials.remedy(for: url) ?? ReadRemedy.login
     }
 
@@ -292,9 +294,9 @@ struct WebFetch {
             : failure == .absent ? credentialsAdvice.map { "check the path; \($0)" } : nil
         return Refusal(
             reason: "\(server) \(meaning) (HTTP \(answer.status)\(code.map { ", \($0)" } ?? ""))",
-            remedy: code == "RequestTimeTooSkewed"
-                ? "correct the clock of the machine that signs the requests" : advice,
-            failure: failure, failureThreshold: isLocked ? 3 : nil,
+            remedy: code.flatMap { ReadRemedy.storeCodes[$0] } ?? advice,
+            failure: failure.isRefusal && bucket?.loginFailure?.isTransient == true ? .unreachable : failure,
+            failureThreshold: isLocked ? 3 : nil,
             fault: isBusy ? .busy : mayRecover ? .refused : nil, retryAfter: answer.head.retryAfter,
             code: code, isRateLimit: [429, 503].contains(answer.status))
     }

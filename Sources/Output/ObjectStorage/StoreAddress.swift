@@ -97,6 +97,9 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
     func prepare() {
         GDALRuntime.start()
         if store != nil { NodeCredentials.current?.grant(below: path(of: []) + "/") }
+        if store == .s3 {
+            StoreEndpoint.useOwnHost(of: nil, below: Location(.bucket(.s3), bucket).path + "/")
+        }
         guard let account else { return }
         for service in [Location.Store.azure, .dataLake] {
             VSISetPathSpecificOption(

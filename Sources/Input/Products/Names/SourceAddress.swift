@@ -16,7 +16,8 @@ package enum SourceAddress {
         var path = address
         while path.hasSuffix("/"), path.count > 1 { path.removeLast() }
         guard let scheme = Location.scheme(of: path) else { return path }
-        guard ["http", "https", "s3", "gs", "file"].contains(scheme.lowercased()) else {
+        guard ["http", "https", "s3", "gs", "az", "abfs", "abfss", "file"].contains(scheme.lowercased())
+        else {
             throw SceneError(
                 "cannot read \(address.quoted): unknown scheme \(scheme); use a path, "
                     + "https://, s3:// or a GDAL virtual path (/vsi…)")
@@ -24,6 +25,13 @@ package enum SourceAddress {
         guard let location = Location(url: path) else {
             throw SceneError(
                 "cannot read \(address.quoted): a file URL starts with file:///; correct the URL")
+        }
+        if [.azure, .dataLake].contains(location.store),
+            location.name.prefix(while: { $0 != "/" }).contains("@")
+        {
+            throw SceneError(
+                "cannot read a scene whose URL names an Azure account; set AZURE_STORAGE_ACCOUNT, and write "
+                    + "\(scheme)://CONTAINER/PATH")
         }
         return location.path
     }
@@ -48,7 +56,7 @@ package enum SourceAddress {
         if location.isVirtual {
             guard
                 location.fileSystem == .web || location.isArchived
-                    || [.s3, .google, .azure].contains(location.store)
+                    || [.s3, .google, .azure, .dataLake].contains(location.store)
             else {
                 throw SceneError(
                     "the item refers to \(href.quoted), which is not allowed in items; give the "

@@ -160,6 +160,8 @@ struct Catalogue: Sendable {
             let response = try await http.send(request)
             guard let next = response.head.redirect else { return response }
             request.url = next
+            // The target of 303 is the result itself (RFC 9110, section 15.4.4).
+            if response.status == 303 { (request.method, request.body) = ("GET", nil) }
         }
         throw HTTPError(.other, "it redirects too often")
     }
