@@ -94,7 +94,7 @@ let package = Package(
             ]),
         .target(name: "Sodium", dependencies: ["CSodium"]),
         .target(name: "Cipher", dependencies: ["COpenSSL", "Sodium"]),
-        .target(name: "Blobs", dependencies: ["CISAL", "CKernels"]),
+        .target(name: "Blobs", dependencies: ["CISAL", "CKernels", "Platform"]),
         .target(
             name: "Transport",
             dependencies: [

@@ -62,6 +62,7 @@ struct Arbutus: ParsableCommand {
         GDALRuntime.discardPrintedOutput()
         ProgramFiles.configureLibraries()
         LargeBuffers.returnWhenFreed()
+        LargeBuffers.fitAddressSpace()
         allowOpenFiles()
         guard let number = firstNonUTF8Argument() else {
             let status = execute(Array(CommandLine.arguments.dropFirst()))

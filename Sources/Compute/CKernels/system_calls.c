@@ -2,12 +2,15 @@
 #include "system_calls.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 int arb_bypass_cache(int file, int bypass) {
@@ -34,6 +37,17 @@ void *arb_allocate_large(size_t bytes) {
     if (posix_memalign(&memory, bytes < ARB_LARGE_PAGE ? 4096 : ARB_LARGE_PAGE, bytes) != 0) return NULL;
     if (bytes >= ARB_LARGE_PAGE) (void)madvise(memory, bytes, MADV_HUGEPAGE);
     return memory;
+}
+
+void arb_limit_arenas(void) {
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur >> 30 > 1024) return;
+    (void)mallopt(M_ARENA_MAX, limit.rlim_cur >> 30 > 1 ? (int)(limit.rlim_cur >> 30) : 1);
+}
+
+int arb_is_in_memory(const char *folder) {
+    struct statfs status;
+    return statfs(folder, &status) == 0 && (status.f_type == TMPFS_MAGIC || status.f_type == RAMFS_MAGIC);
 }
 
 void arb_return_buffers_from(size_t bytes) {

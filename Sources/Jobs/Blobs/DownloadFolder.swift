@@ -1,5 +1,6 @@
 import CISAL
 public import Foundation
+import Platform
 import Synchronization
 
 /// A disk cache of byte ranges of remote files, stored as `downloads/URL/VERSION-OFFSET-LENGTH` with URL and
@@ -81,15 +82,17 @@ public final class DownloadFolder: Sendable {
     }
 
     /// A running job may exceed the store's limit, but leaves three quarters of the free space to results:
-    /// pieces are trimmed to a fifth of it, and may then grow by a twentieth before the next check.
+    /// pieces are trimmed to a fifth of it, and may then grow by a twentieth before the next check. On tmpfs,
+    /// they are trimmed to an eighth of the memory.
     private func makeRoom(for count: Int) -> Bool {
         allowance.withLock { allowance in
             if allowance < count {
                 if !BlobStore.exists(in: store), (try? BlobStore(folder: store)) == nil { return false }
                 let free = BlobStore.freeBytes(store)
+                let limit = MemoryFolders.contains(store) ? MachineSize.memory / 8 : .max
                 // The first check skips eviction, so that a small job never has to list all pieces.
-                if allowance > 0 { trim(to: { (free + $0) / 5 }, keepingSince: .infinity) }
-                allowance = max(1, (BlobStore.freeBytes(store) - Self.minFreeBytes) / 20)
+                if allowance > 0 { trim(to: { min(limit, (free + $0) / 5) }, keepingSince: .infinity) }
+                allowance = max(1, min(limit / 4, (BlobStore.freeBytes(store) - Self.minFreeBytes) / 20))
             }
             guard allowance >= count else { return false }
             allowance = max(1, allowance - count)

@@ -71,7 +71,12 @@ public struct ControlGroups: Sendable {
     public var memory: Int? {
         let files = ["memory.max", "memory.high", "memory.limit_in_bytes"]
         return memoryFolders.flatMap { folder in
-            files.compactMap { Self.tokens("\(folder)/\($0)").first.flatMap { Int($0) } }
+            // In version 1, this includes the limits of parents that a container cannot see.
+            let inherited = Self.tokens("\(folder)/memory.stat").drop { $0 != "hierarchical_memory_limit" }
+                .dropFirst().prefix(1)
+            return (files.compactMap { Self.tokens("\(folder)/\($0)").first } + inherited).compactMap {
+                Int($0)
+            }
         }.min()
     }
 

@@ -164,6 +164,9 @@ struct NodeCommand: ParsableCommand {
         let token = try Self.token(settings)
         var setup = try Self.setup(settings, logger, secret: try Self.secret(settings))
         setup.isTemporary = temporary != nil
+        if let temporary, MemoryFolders.contains(temporary.path) {
+            logger.warning("the files in \(temporary.path) are in memory; set TMPDIR to a folder on a disk")
+        }
         setup.python = try settings.pythonSetup(config: config)
         let cancellation = StopSignal()
         let stop = DispatchSemaphore(value: 0)

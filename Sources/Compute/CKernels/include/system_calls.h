@@ -34,6 +34,12 @@ void *arb_allocate_large(size_t bytes);
 /// Buffers of at least so many bytes go back to the system when they are freed: mallopt(3), M_MMAP_THRESHOLD.
 void arb_return_buffers_from(size_t bytes);
 
+/// Under `ulimit -v`, keeps glibc's arenas, which reserve 64 MiB each, within a sixteenth of that limit.
+void arb_limit_arenas(void);
+
+/// Returns 1 if a folder is on tmpfs or ramfs, so that its files take memory.
+int arb_is_in_memory(const char *folder);
+
 // A `struct stat` for GDAL, and one from it. Swift beside GDAL cannot touch it: several C modules declare that
 // structure, and which one the compiler takes changes with the order in which it reads them.
 

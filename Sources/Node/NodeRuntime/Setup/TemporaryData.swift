@@ -1,5 +1,6 @@
 import Foundation
 import NodeState
+import Platform
 
 /// A private, temporary data folder on a local disk, for a node that keeps no state after it exits.
 public struct TemporaryData: Sendable {
@@ -11,7 +12,7 @@ public struct TemporaryData: Sendable {
     public init() throws {
         let environment = ProcessInfo.processInfo.environment
         let named = ["SLURM_TMPDIR", "TMPDIR"].compactMap { environment[$0] }.filter { $0.hasPrefix("/") }
-        let folders = named + ["/tmp", "/dev/shm"]
+        let folders = named + (MemoryFolders.contains("/tmp") ? ["/var/tmp"] : []) + ["/tmp", "/dev/shm"]
         for folder in folders.filter({ FolderLock.refusal(at: $0) == nil }) + folders {
             let path = "\(folder)/arbutus-node-\(String(UInt64.random(in: 0 ... .max), radix: 16))"
             guard mkdir(path, 0o700) == 0 else { continue }
