@@ -52,6 +52,8 @@ import Testing
                 """)
         #expect(groups.memory == 1_073_741_824)
         #expect(groups.processors == 1.5)
+        try write(["memory/memory.stat": "cache 0\nhierarchical_memory_limit 4096\ntotal_cache 0\n"])
+        #expect(groups.memory == 4096)
     }
 
     /// A container mounts only its own group, while /proc gives the host's name for it, or no usable name.

@@ -1,6 +1,7 @@
 """Buckets are read by our HTTP client. botocore verifies the signatures."""
 
 import re
+import time
 from urllib.parse import parse_qsl, urlsplit
 from xml.sax.saxutils import escape
 
@@ -95,10 +96,64 @@ class Buckets(Case):
         self.right(*self.at("s3:/"), AWS_ENDPOINT_URL=Server(self.home, private).url, AWS_REGION="eu-west-1")
 
     def test_azure(self):
-        server = Server(self.home, lambda ask: ask.file() if "sig=" in ask.path else ask.say(403))
+        server = Server(
+            self.home,
+            lambda ask: ask.file() if "sig=" in ask.path or ask.headers["Authorization"] else ask.say(403),
+        )
         login = f"DefaultEndpointsProtocol=http;AccountName=a;AccountKey=YQ==;BlobEndpoint={server.url}"
-        self.right(*self.at("/vsiaz"), AZURE_STORAGE_CONNECTION_STRING=login)
+        for base in "/vsiaz", "az:/":
+            self.right(*self.at(base), AZURE_STORAGE_CONNECTION_STRING=login)
         assert server.seen("User-Agent") == {"arbutus"}
+        self.right(*self.at("abfs:/"), AZURE_STORAGE_CONNECTION_STRING=login)
+
+    def test_a_role_is_assumed_once_and_its_failures_are_named(self):
+        logins, failures = [], []
+
+        def sts(ask):
+            if failures:
+                return ask.say(400, f"<Error><Code>{failures.pop()}</Code></Error>".encode())
+            logins.append(ask.path)
+            end = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 3600))
+            fields = {"AccessKeyId": "a", "SecretAccessKey": "b", "SessionToken": "c", "Expiration": end}
+            body = "".join(f"<{name}>{value}</{name}>" for name, value in fields.items())
+            for name in "Credentials", "AssumeRoleWithWebIdentityResult", "AssumeRoleWithWebIdentityResponse":
+                body = f"<{name}>{body}</{name}>"
+            ask.say(200, body.encode())
+
+        (self.home / "identity").write_text("token")
+        store = Server(self.home, lambda ask: ask.file() if "Security-Token=c" in ask.path else ask.say(403))
+        hosts = dict.fromkeys(["AWS_ENDPOINT_URL", "CPL_AWS_EC2_API_ROOT_URL"], store.url)
+        role = hosts | {
+            "CPL_AWS_STS_ROOT_URL": Server(self.home, sts).url,
+            "AWS_ROLE_ARN": "arn:aws:iam::1:role/reader",
+            "AWS_WEB_IDENTITY_TOKEN_FILE": str(self.home / "identity"),
+        }
+        self.right(*self.at("s3:/"), **role)
+        assert len(logins) == 1
+        failures += ["Throttling"] * 2
+        self.right(*self.at("s3:/"), **role)
+        failures += ["InvalidIdentityToken"] * 1000
+        self.refused("role/reader.*InvalidIdentityToken", *self.at("s3:/"), **role)
+        self.refused("profile 'lba'", *self.at("s3:/"), **hosts, AWS_PROFILE="lba")
+
+    def test_newer_regions_have_their_own_hosts(self):
+        def proxy(ask):
+            if "af-south-1" in ask.headers["Host"]:
+                return ask.file()
+            ask.say(400, b"<Error><Code>IllegalLocationConstraintException</Code></Error>")
+
+        variables = AWS_KEYS | {"AWS_HTTPS": "NO", "http_proxy": Server(self.home, proxy).url, "no_proxy": ""}
+        self.right(*self.at("s3://team"), **variables, AWS_REGION="af-south-1")
+        self.refused("set AWS_REGION", *self.at("s3://team"), **variables)
+
+    def test_error_codes_have_their_own_remedies(self):
+        for status, code, remedy in (
+            (400, "ExpiredToken", "renew"),
+            (403, "InvalidObjectState", "restore-object"),
+        ):
+            answer = status, f"<Error><Code>{code}</Code></Error>".encode()
+            server = Server(self.home, lambda ask, answer=answer: ask.say(*answer))
+            self.refused(f"{code}.*{remedy}", *self.at("s3:/"), **AWS_KEYS, AWS_ENDPOINT_URL=server.url)
 
     def test_signed_fields(self):
         server = Server(self.home, lambda ask: ask.file() if ask.path.endswith("?sig=a.b") else ask.say(403))
