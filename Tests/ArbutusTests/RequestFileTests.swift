@@ -150,6 +150,8 @@ import Testing
         request.colormap = .grey
         request.range = ValueRange(low: 0, high: 1)
         request.averaging = .wavelet
+        request.statistics = ["mean"]
+        request.type = try JSONDecoder().decode(OutputType.self, from: Data(#""int16""#.utf8))
         (request.months, request.condition, request.step) = (try MonthSet("11-3"), "red > 0", .tenDays)
         (request.fill, request.layers, request.like) = (.gauss(7.5), ["cover": "c.tif"], "l.tif")
         request.sheets = 1024

@@ -113,7 +113,8 @@ import Testing
         request.maskBuffer = 60
         (request.offset, request.scale, request.product) = (-1000, 0.0001, "plain")
         request.clamp = .keep
-        request.resampling.general = .cubic
+        request.resampling = try ResamplingChoice("cubic,cover=mode")
+        (request.statistics, request.type) = (["mean"], try OutputType("int16:0.01"))
         request.averaging = .wavelet
         request.crs = "EPSG:32633"
         request.resolution = 20
@@ -175,12 +176,12 @@ import Testing
                 + "bands, product, filter, scenes, items, search, found, datetime, max_cloud, bbox, clip, "
                 + "crs, "
                 + "resolution, like, fields, field_id, field_layer, field_place, field_crs, inset, "
-                + "radius, pixels, keep, columns, by, select, each, mask, mask_file, "
+                + "radius, pixels, keep, statistics, columns, by, select, each, mask, mask_file, "
                 + "mask_kind, mask_buffer, offset, scale, nodata, valid, clamp, resampling, averaging, "
                 + "on_error, months, "
                 + "where, step, fill, layers, function, margin, chunk, pad, function_args, function_files, "
                 + "function_memory, function_timeout, function_code, function_probe, "
-                + "colormap, range, png, overlay, provenance, sheets, sheet")
+                + "type, colormap, range, png, overlay, provenance, sheets, sheet")
         #expect(
             decodingError(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)
                 == "an expression has an unknown key \"unit\"; use name, formula")

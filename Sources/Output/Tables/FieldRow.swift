@@ -1,10 +1,29 @@
 import Basics
 package import Plans
-import Requests
+package import Requests
+
+/// The statistics that the rows of a table have.
+package struct RowFormat {
+    package let statistics: [FieldStatistic]
+    /// The fractions of its percentiles in ascending order.
+    package let quantiles: [Double]
+
+    /// - Parameter chosen: is nil for all statistics.
+    package init(_ chosen: [FieldStatistic]?) {
+        statistics = FieldStatistic.allCases.filter { chosen?.contains($0) ?? true }
+        quantiles = statistics.compactMap(\.quantile)
+    }
+
+    /// The standard columns, which precede the optional ones and the attributes of the vector file.
+    package var titles: [String] {
+        ["field", "from", "to", "scenes", "valid"] + statistics.map(\.rawValue) + [
+            "masked", "no_data", "no_scene",
+        ]
+    }
+}
 
 /// Formats the zonal statistics of one field as cells of a CSV row.
 package struct FieldRow {
-    private static let quantiles = [0.1, 0.25, 0.5, 0.75, 0.9]
 
     private let sum: FieldSum
     private let area: Double
@@ -29,28 +48,32 @@ package struct FieldRow {
     }
 
     /// Appends the CSV columns `valid` to `no_scene`. Statistics are empty if no pixel is valid.
-    package func appendStatistics(to text: inout [UInt8]) {
+    package func appendStatistics(_ format: RowFormat, to text: inout [UInt8]) {
         if let cells = sum.formattedCells { return text.append(contentsOf: cells) }
         TableCell.put(fraction(sum.record.weight), &text)
         let record = sum.record
         if record.weight > 0 {
-            TableCell.put(record.mean, &text)
-            TableCell.put((max(0, record.deviations) / record.weight).squareRoot(), &text)
-            let start = text.count
-            TableCell.put(Double(record.minimum), &text)
-            if record.minimum == record.maximum {
-                // If all values are equal, as for a point, the maximum and the quantiles repeat the minimum.
-                let cell = Array(text[start...])
-                for _ in 0...Self.quantiles.count { text += cell }
+            for statistic in format.statistics {
+                switch statistic {
+                case .mean: TableCell.put(record.mean, &text)
+                case .std: TableCell.put((max(0, record.deviations) / record.weight).squareRoot(), &text)
+                case .min: TableCell.put(Double(record.minimum), &text)
+                case .max: TableCell.put(Double(record.maximum), &text)
+                case .p10, .p25, .p50, .p75, .p90: break
+                }
+            }
+            if record.minimum == record.maximum || format.quantiles.isEmpty {
+                // If all values are equal, as for a point, the quantiles repeat the minimum.
+                for _ in format.quantiles { TableCell.put(Double(record.minimum), &text) }
             } else {
-                TableCell.put(Double(record.maximum), &text)
-                for value in sum.quantiles(Self.quantiles) { TableCell.put(value, &text) }
+                for value in sum.quantiles(format.quantiles) { TableCell.put(value, &text) }
             }
         } else {
-            // The mean, standard deviation, minimum, maximum and quantiles are empty.
-            text += repeatElement(UInt8(ascii: ","), count: 4 + Self.quantiles.count)
+            text += repeatElement(UInt8(ascii: ","), count: format.statistics.count)
         }
-        for pixels in [record.masked, record.noData, noScene] { TableCell.put(fraction(pixels), &text) }
+        TableCell.put(fraction(record.masked), &text)
+        TableCell.put(fraction(record.noData), &text)
+        TableCell.put(fraction(noScene), &text)
     }
 
     private func fraction(_ pixels: Double) -> Double { area > 0 ? min(1, pixels / area) : 0 }
@@ -117,14 +140,19 @@ package enum TableCell {
             decimals -= 1
         }
         if number < 0 { text.append(UInt8(ascii: "-")) }
-        let start = text.count
-        // Digits are written in reverse order, with at least one before the decimal point.
-        while digits > 0 || decimals >= 0 {
-            text.append(UInt8(ascii: "0") + UInt8(digits % 10))
-            digits /= 10
-            decimals -= 1
-            if decimals == 0 { text.append(UInt8(ascii: ".")) }
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { cell in
+            var start = cell.count
+            // Digits are written from the right, with at least one before the decimal point.
+            while digits > 0 || decimals >= 0 {
+                start -= 1
+                cell[start] = UInt8(ascii: "0") + UInt8(digits % 10)
+                digits /= 10
+                decimals -= 1
+                guard decimals == 0 else { continue }
+                start -= 1
+                cell[start] = UInt8(ascii: ".")
+            }
+            text.append(contentsOf: UnsafeBufferPointer(rebasing: cell[start...]))
         }
-        text[start...].reverse()
     }
 }

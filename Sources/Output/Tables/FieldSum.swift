@@ -17,8 +17,12 @@ public struct FieldSum {
         let weight: Double
     }
 
+    private let hasValues: Bool
+
     /// Creates an empty sum.
-    public init() {}
+    ///
+    /// - Parameter hasValues: whether pixel values follow the records. Only percentiles need them.
+    public init(hasValues: Bool = true) { self.hasValues = hasValues }
 
     /// Adds a record and the packed values that follow it.
     ///
@@ -30,7 +34,7 @@ public struct FieldSum {
             formattedCells = Array(packed)
             return entries.isEmpty
         }
-        guard !packed.isEmpty else { return record.weight == 0 }
+        guard !packed.isEmpty else { return record.weight == 0 || !hasValues }
         let capacity = packed.count / 2 + 1
         let new = withUnsafeTemporaryAllocation(of: Float.self, capacity: capacity) { values in
             withUnsafeTemporaryAllocation(of: UInt32.self, capacity: capacity) { counts in

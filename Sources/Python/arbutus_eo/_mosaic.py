@@ -191,6 +191,7 @@ class Mosaic:
         field_crs: Any = None,
         columns: str | Iterable[str] = (),
         by: str | None = None,
+        statistics: str | Iterable[str] = (),
     ) -> pandas.DataFrame:
         """Returns zonal statistics as a DataFrame with one row per index, date and zone.
 
@@ -210,6 +211,7 @@ class Mosaic:
             "inset": inset,
             "columns": columns,
             "by": by,
+            "statistics": statistics,
             "field_layer": field_layer,
         }
         given |= {"field_place": field_place, "field_crs": field_crs, "fields": fields}

@@ -50,7 +50,7 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
     function_fields(request)
     if isinstance(request.get("like"), (str, os.PathLike)):
         request["like"] = os.path.expanduser(request["like"])
-    for name in ("keep", "field_place", "columns"):
+    for name in ("keep", "field_place", "columns", "statistics"):
         if isinstance(request.get(name), str):
             request[name] = request[name].split(",")
     if "select" in request:

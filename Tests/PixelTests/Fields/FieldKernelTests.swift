@@ -71,7 +71,8 @@ import Testing
         let record = FieldRecord(
             length: length, weight: sums.weight, mean: sums.mean, deviations: sums.deviations, masked: 0,
             noData: 0, minimum: sums.minimum, maximum: sums.maximum)
-        let again = record.bytes.withUnsafeBytes { FieldRecord($0) }
+        var again = FieldRecord()
+        record.withBytes { again = FieldRecord($0) }
         var sum = FieldSum()
         return again == record && packed[..<length].withUnsafeBytes { sum.add(again, $0) } ? sum : nil
     }

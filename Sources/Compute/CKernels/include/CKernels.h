@@ -13,6 +13,7 @@
 #include "jpeg2000.h"
 #include "kernels.h"
 #include "models.h"
+#include "moments.h"
 #include "over_time.h"
 #include "packing.h"
 #include "pixels.h"

@@ -23,6 +23,7 @@ final class ZonalAggregator {
     private let groundAreas = GrowingBuffer<Double>()
     /// The pixel areas of the previous task, which usually has the same window as the next.
     private var areas: PixelAreas?
+    private var coverage: FieldCoverage?
 
     /// The approximate number of pixels in a strip.
     private static let stripPixels = 1 << 18
@@ -40,7 +41,7 @@ final class ZonalAggregator {
             preconditionFailure("a mosaic has no fields to measure")
         }
         var failures: [RasterError] = []
-        for plane in planes { plane.begin(task.window, plan.rules.areas) }
+        for plane in planes { plane.begin(task.window, plan.rules) }
         if plan.rules.areas != nil, areas?.window != task.window || areas?.grid != plan.grid(of: task) {
             areas = nil
             do { areas = try PixelAreas(task.window, of: plan.grid(of: task)) } catch {
@@ -80,6 +81,16 @@ final class ZonalAggregator {
         _ fields: FieldOutlines, in task: MosaicTask, of plan: MosaicPlan, _ planes: [FieldPlane]
     ) {
         let listsPixels = plan.listsPixels
+        if !listsPixels, plan.rules.areas == nil, RowFormat(plan.rules.statistics).quantiles.isEmpty {
+            if coverage?.fits(task) != true {
+                coverage = nil
+                coverage = FieldCoverage(of: fields, in: task)
+            }
+            if let coverage {
+                for plane in planes { plane.measure(coverage) }
+                return
+            }
+        }
         for field in fields.fields(in: task.window) {
             guard listsPixels else {
                 let box = fields.window(of: field).intersection(task.window)
@@ -222,13 +233,15 @@ private final class FieldPlane {
     private var shares = [Double](repeating: 0, count: Reason.allCases.count)
 
     private var rules: AreaRules?
+    private var format = RowFormat(nil)
     private(set) var sum = AreaSum()
     private var cells: [UInt8] = []
 
     /// Resets the plane for a new task's window.
-    func begin(_ window: PixelWindow, _ rules: AreaRules?) {
+    func begin(_ window: PixelWindow, _ rules: RenderRules) {
         self.window = window
-        self.rules = rules
+        self.rules = rules.areas
+        format = RowFormat(rules.statistics)
         records.truncate()
     }
 
@@ -257,6 +270,17 @@ private final class FieldPlane {
             return PixelValue(values[index], reason: reasons[index]).bits.littleEndian
         }
         ([UInt32(pixels.count).littleEndian] + bitPatterns).withUnsafeBytes { records.append($0) }
+    }
+
+    /// Writes the records of all fields of a table without percentiles and areas.
+    func measure(_ coverage: FieldCoverage) {
+        let capacity = window.count + FieldCoverage.lanes
+        let (values, reasons) = (values.pointer(for: capacity), reasons.pointer(for: capacity))
+        for part in coverage.parts {
+            write(
+                coverage.moments(of: part, values, reasons), UnsafeRawBufferPointer(start: nil, count: 0),
+                wholeArea: part.wholeArea)
+        }
     }
 
     /// Starts a field that covers at most `capacity` pixels.
@@ -313,27 +337,31 @@ private final class FieldPlane {
     ) {
         let gathered = elements.pointer(for: count)
         var sums = arb_field_sums()
-        arb_field_sort(gathered, scratch, count)
+        if !format.quantiles.isEmpty { arb_field_sort(gathered, scratch, count) }
         arb_field_sum(gathered, count, &sums)
-        let length = arb_field_pack(gathered, count, packed)
+        let length = format.quantiles.isEmpty ? 0 : arb_field_pack(gathered, count, packed)
+        let moments = arb_field_totals(
+            valid: sums, masked: shares[Int(Reason.masked.rawValue)],
+            nodata: [.nodata, .undefined, .readFailed].reduce(0) { $0 + shares[Int(($1 as Reason).rawValue)] }
+        )
+        write(moments, UnsafeRawBufferPointer(start: packed, count: length), wholeArea: wholeArea)
+        if rules != nil { append(sum.numbers) }
+    }
+
+    private func write(_ moments: arb_field_totals, _ values: UnsafeRawBufferPointer, wholeArea: Double?) {
+        let sums = moments.valid
         var record = FieldRecord(
-            length: length, weight: sums.weight, mean: sums.mean, deviations: sums.deviations,
-            masked: shares[Int(Reason.masked.rawValue)],
-            noData: [.nodata, .undefined, .readFailed].reduce(0) {
-                $0 + shares[Int(($1 as Reason).rawValue)]
-            },
-            minimum: sums.minimum, maximum: sums.maximum)
-        let values = UnsafeRawBufferPointer(start: packed, count: length)
-        var whole = FieldSum()
+            length: values.count, weight: sums.weight, mean: sums.mean, deviations: sums.deviations,
+            masked: moments.masked, noData: moments.nodata, minimum: sums.minimum, maximum: sums.maximum)
+        var whole = FieldSum(hasValues: !format.quantiles.isEmpty)
         if let wholeArea, whole.add(record, values) {
             cells.removeAll(keepingCapacity: true)
-            FieldRow(whole, area: wholeArea).appendStatistics(to: &cells)
+            FieldRow(whole, area: wholeArea).appendStatistics(format, to: &cells)
             record.length = cells.count
             record.isFormatted = true
         }
-        records.append(record.bytes)
-        if record.isFormatted { records.append(cells) } else { records.append(values) }
-        if rules != nil { append(sum.numbers) }
+        record.withBytes { records.append($0) }
+        if record.isFormatted { records.append(cells) } else if !values.isEmpty { records.append(values) }
     }
 }
 

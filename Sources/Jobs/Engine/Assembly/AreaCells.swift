@@ -21,7 +21,7 @@ struct AreaCells {
     var titles: [String] {
         let requested = columns.map(\.rawValue)
         guard let by else { return requested }
-        return [(FieldTables.columns + requested).contains(by) ? by + "_1" : by] + requested
+        return [(RowFormat(nil).titles + requested).contains(by) ? by + "_1" : by] + requested
             + (names.isEmpty ? [] : [by + "_name"])
     }
 

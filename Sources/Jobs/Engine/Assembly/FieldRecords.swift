@@ -10,6 +10,7 @@ import Writers
 struct FieldRecords {
     private let blobs: TaskBlobs
     private let rules: AreaRules?
+    private let hasValues: Bool
     /// The preferred size of one read from a task's result, in bytes.
     private let readSize: Int
     private var tasks: [TaskRecords]
@@ -37,6 +38,7 @@ struct FieldRecords {
         let plan = part.job.plan
         blobs = part.blobs
         rules = plan.rules.areas
+        hasValues = !RowFormat(plan.rules.statistics).quantiles.isEmpty
         readSize = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * readerCount)))
         tasks = plan.tasks.map { task in
             let numbers = fields[TaskWindowKey(task)] ?? plan.fieldNumbers(of: task).reversed()
@@ -86,21 +88,24 @@ struct FieldRecords {
     ///
     /// - Throws: `EngineError` when a blob is damaged.
     mutating func forEachSum(of field: Int, _ body: (_ key: Double?, FieldSum) throws -> Void) throws {
-        var unclassified = FieldSum()
+        var unclassified = FieldSum(hasValues: hasValues)
         var sumOfClass = [Double: FieldSum]()
         while let task = takeTask(of: field) {
             let keys = rules?.by == nil ? [] : try numbers(of: task)
             if keys.isEmpty { try add(task, to: &unclassified) }
             for key in keys {
                 if key.isFinite {
-                    try add(task, to: &sumOfClass[key, default: FieldSum()])
+                    let empty = FieldSum(hasValues: hasValues)
+                    try add(task, to: &sumOfClass[key, default: empty])
                 } else {
                     try add(task, to: &unclassified)
                 }
             }
             finish(task)
         }
-        for (key, sum) in sumOfClass.sorted(by: { $0.key < $1.key }) { try body(key, sum) }
+        if !sumOfClass.isEmpty {
+            for (key, sum) in sumOfClass.sorted(by: { $0.key < $1.key }) { try body(key, sum) }
+        }
         try body(nil, unclassified)
     }
 

@@ -35,12 +35,6 @@ final class FieldTables: Sendable {
         let index: Int
     }
 
-    /// The standard columns, which precede the attributes copied from the vector file.
-    static let columns = [
-        "field", "from", "to", "scenes", "valid", "mean", "std", "min", "max", "p10", "p25", "p50", "p75",
-        "p90", "masked", "no_data", "no_scene",
-    ]
-
     /// Creates the tables as temporary files in `folder`.
     init(of plan: MosaicPlan, _ tables: PlannedTables, in folder: OutputFolder) throws {
         self.plan = plan
@@ -89,7 +83,8 @@ final class FieldTables: Sendable {
         let fields = tables.fields
         let outlines = tables.fieldsByZone
         var areaCells = AreaCells(plan)
-        let titles = Self.columns + areaCells.titles
+        let format = RowFormat(plan.rules.statistics)
+        let titles = format.titles + areaCells.titles
         table.text += TableCell.line(titles + TableCell.titles(of: fields.kept, beside: titles))
         let names = fields.names.map(TableCell.text)
         let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
@@ -136,7 +131,7 @@ final class FieldTables: Sendable {
                     let row = FieldRow(sum, area: pixels)
                     table.text += names[field]
                     table.text += last?.cells ?? []
-                    row.appendStatistics(to: &table.text)
+                    row.appendStatistics(format, to: &table.text)
                     table.text += try areaCells.cells(of: sum, key)
                     table.text += kept[field]
                     table.text.append(UInt8(ascii: "\n"))

@@ -379,6 +379,9 @@ public struct JobPlanner {
         rules.ownBands = customBands.isEmpty ? nil : customBands
         rules.models = inputs.resolver.models
         rules.areas = AreaRules(of: request)
+        rules.statistics = request.statistics.map { names in
+            FieldStatistic.allCases.filter { names.contains($0.rawValue) }
+        }
         let masks = inputs.bands.filter { name in
             inputs.scenes.contains { $0.bands[name]?.isRawQualityBand == true }
         }

@@ -38,6 +38,8 @@ public struct RenderRules: Codable, Hashable, Sendable {
     public var season: SeasonStart?
     /// The optional columns and grouping of a zonal statistics table.
     public var areas: AreaRules?
+    /// The statistics of a table in the order of its columns, or nil for all.
+    public var statistics: [FieldStatistic]?
     /// Is nil unless a formula has an area statistic.
     public var areaValues: AreaValues?
     /// The month of each period, if a layer has a raster for each month. A job without periods has the period
@@ -47,7 +49,8 @@ public struct RenderRules: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey, CaseIterable {
         case select, mask, maskBuffer, clamp, resampling, averaging, clip, provenance, guide, condition, time
         case auxiliaryLayers = "layers"
-        case ownBands, keepsOrder, loneBands, maskBands, models, season, areas, areaValues, layerMonths
+        case ownBands, keepsOrder, loneBands, maskBands, models, season, areas, statistics, areaValues
+        case layerMonths
     }
 
     public init(

@@ -140,6 +140,7 @@ extension MosaicPlan {
             let index = layers.firstIndex { $0.name == areas.by } ?? -1
             bytes.append("areas by \(areas.by ?? "") \(index), mode \(areas.columns.contains(.mode))")
         }
+        if let statistics = rules.statistics { bytes.append("only \(statistics.map(\.rawValue))") }
         if let condition = rules.condition { bytes.append("where \(condition.text)") }
         if let time = rules.time, hasTimeFormulas {
             bytes.append("\(time.sentence), each \(time.each?.rawValue ?? "")")

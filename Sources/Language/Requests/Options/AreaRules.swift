@@ -3,6 +3,14 @@ import Basics
 /// An optional column of a zonal statistics table (ZonalStatistics.md, Areas).
 public enum AreaColumn: String, Codable, CaseIterable, Sendable { case area, total, sum, pixels, mode }
 
+/// A statistic of the pixels of a field. The cases are in the order of a table's columns.
+public enum FieldStatistic: String, Codable, CaseIterable, Sendable {
+    case mean, std, min, max, p10, p25, p50, p75, p90
+
+    /// The fraction of a percentile, or nil for the other statistics.
+    public var quantile: Double? { Double(rawValue.dropFirst()).map { $0 / 100 } }
+}
+
 /// The optional columns of a zonal statistics table, and its grouping by class.
 public struct AreaRules: Codable, Hashable, Sendable {
     /// The maximum number of rows per field (polygon) and period.

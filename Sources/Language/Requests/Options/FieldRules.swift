@@ -7,6 +7,12 @@ extension MosaicRequest {
 
     /// - Throws: `RequestError` if the field options are invalid, or are combined with raster options.
     func checkFields() throws {
+        guard statistics == nil || makesTables && pixels != true else {
+            throw RequestError(
+                "`statistics` applies only to zonal statistics; "
+                    + (pixels == true
+                        ? "leave out `pixels`" : "add `fields=FILE`, or composite dates with `select`"))
+        }
         guard let fields else {
             guard fieldID == nil else {
                 throw RequestError(

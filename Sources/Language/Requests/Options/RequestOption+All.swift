@@ -218,6 +218,24 @@ extension RequestOption {
             }, Flag(.table, "columns"),
             help: "Copy these columns of the fields into the tables, separated by commas."),
         Self(
+            "statistics", \.statistics,
+            .names().absent { $0.isEmpty }.with { type in
+                type.check = { words, option in
+                    guard let word = words.first(where: { FieldStatistic(rawValue: $0) == nil }) else {
+                        return
+                    }
+                    guard word != "median" else {
+                        throw RequestError("\(option) calls the median p50; use that name")
+                    }
+                    throw RequestError(
+                        invalid: word, for: option, among: FieldStatistic.allCases.map(\.rawValue))
+                }
+            }, Flag(.table, "names"),
+            help: """
+                Compute only these of the columns mean, std, min, max, p10, p25, p50, p75 and p90 (default: \
+                all). Tables without percentiles are faster.
+                """),
+        Self(
             "columns", \.columns,
             .names().absent { $0.isEmpty }.validating { words in
                 let known = AreaColumn.allCases.map(\.rawValue)

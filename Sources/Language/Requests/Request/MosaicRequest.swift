@@ -56,6 +56,8 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var keep: [String]?
     /// The names of `AreaColumn`s.
     public var columns: [String]?
+    /// The names of the `FieldStatistic` columns of a table, or nil for all.
+    public var statistics: [String]?
     /// The output or layer to group by. Each integer value gets a row.
     public var by: String?
     public var select: SelectionRule = .first

@@ -153,7 +153,7 @@ export class JobTables {
     fill(this.#class, keys.map((value) => h('option', { value }, classes.get(value))));
     const [chosen, columns] = [this.#column.value, numericColumns(this.groups, this.by)];
     fill(this.#column, columns.map((value) => h('option', { value }, value)));
-    this.#column.value = columns.includes(chosen) ? chosen : 'mean';
+    this.#column.value = columns.includes(chosen) ? chosen : columns[columns.indexOf('valid') + 1];
     this.#showClass();
   }
 

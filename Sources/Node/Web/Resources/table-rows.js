@@ -53,7 +53,7 @@ export function valuesOf(text, by) {
       time: middle(row),
       cells: row,
       valid: Number(row.valid),
-      reason: row.mean === '' ? reason(row) : 'valid',
+      reason: (row.mean ?? cells[names.indexOf('valid') + 1]) === '' ? reason(row) : 'valid',
     };
   });
   // Fields may share a name. The classes of one field ascend, and its unclassified row comes last.
