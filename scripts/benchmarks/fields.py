@@ -61,7 +61,7 @@ def fields(options):
     try:
         tile = scenes(options, scratch)
         parcels = scratch / "parcels.gpkg"
-        subprocess.run([python, PEER, "make", parcels, "-", *tile], check=True)
+        subprocess.run([python, PEER, "make", parcels, "10000", *tile], check=True)
 
         def ours(*more):
             def make(folder):

@@ -19,6 +19,8 @@ PACKAGES = [
     "obstore==0.12.1",
     "xarray==2026.9.0",
     "pillow==13.0.0",
+    "extractrs==0.1.3",
+    "geopandas",
     "scipy",
     "geomad==1.0.0",
     "numba",

@@ -1,6 +1,7 @@
 """Numbers of fields with Python's usual tools: zonal.py make|measure FIELDS OUT.csv SCENE…
 
-make draws FIELDS (ten thousand parcels over the first scene). measure reads each scene's bands with rasterio, computes
+make draws FIELDS over the first scene, and takes their number in place of OUT.csv.
+measure reads each scene's bands with rasterio, computes
 NDVI in numpy and hands it to exactextract; OUT.csv gets a row for each field and date.
 """
 import json
@@ -10,7 +11,7 @@ import random
 import sys
 
 
-def make(path, scene, count=10_000):
+def make(path, scene, count):
     import geopandas
     import rasterio
     from shapely.geometry import Polygon
@@ -65,4 +66,4 @@ def measure(path, out, scenes):
 if __name__ == "__main__":
     word, fields, out, *scenes = sys.argv[1:]
     scenes = [pathlib.Path(scene) for scene in scenes]
-    make(fields, scenes[0]) if word == "make" else measure(fields, out, scenes)
+    make(fields, scenes[0], int(out)) if word == "make" else measure(fields, out, scenes)
