@@ -40,6 +40,7 @@ class Options(TypedDict, total=False):
     radius: float
     pixels: bool
     keep: Names
+    statistics: Iterable[str]
     columns: Names
     by: str
     select: Names
@@ -69,6 +70,7 @@ class Options(TypedDict, total=False):
     function_file: Mapping[str, Path]
     function_memory: float
     function_timeout: float
+    type: str
     colormap: str
     range: Iterable[float]
     png: bool
