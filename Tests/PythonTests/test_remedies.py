@@ -68,6 +68,19 @@ scenes --step month --select max «--expression 'x = nir / red'» | different da
 scenes «--expression 'x = qualityMosaic(ndvi)'» | write | --select max:ndvi | ndvi 0.8
 scenes radar --expression 'x = min(vv where ndvi < 0.3)' | has no band | --step 10-days | x 0.1
 radar scenes --expression 'x = min(vv where ndvi < 0.3)' | has no band | --step 10-days | x 0.1
+scenes «--expression 'x = resample(ndvi)'» | write | --each month | ndvi_2024-04 0.2
+scenes --each month «--expression 'x = fillna(ndvi)'» | write | --fill linear:60 | ndvi_2024-04 0.2
+years.tif --expression 'x = «polyfit(ndvi)»' --step year | write | slope(ndvi) | x 0.1
+years.tif --expression 'x = «theilsen(ndvi)»' --step year | write | sen(ndvi) | x 0.1
+years.tif --expression 'x = «filterDate(ndvi)»' | write | median(ndvi[2020-06/2020-08]) | x 0.07
+maps --expression 'x = «percentile(ndvi)»' | write | p90(ndvi) | x 0.8
+maps --expression 'x = max(«diff(ndvi)»)' | write | ndvi - lag(ndvi, 1) | x 0.5
+maps --expression 'x = max(«shift(ndvi)»)' | write | lag(ndvi, 1) | x 0.4
+maps --expression 'x = max(«rolling(ndvi)»)' | write | moving(ndvi, 3) | x 0.5
+maps --expression 'x = sum(«between(ndvi)»)' | write | ndvi >= 0.2 and ndvi <= 0.5 | x 2
+maps --expression 'x = «ndvi.mean()»' | no methods | mean(ndvi) | x 0.5
+unclear.tif | which satellite | --bands green=1,red=2,nir=3 | ndvi 0.5
+landsat8.tif | collection is unknown | --offset -7272.7 | ndvi 0.5
 radar | choose a band | --index vv | vv 0.1
 item.json «--max-cloud 0.2» | is a percentage | --max-cloud 20 | ndvi 0.2
 bare | is unknown | --offset -1000 | ndvi 0.2
@@ -170,6 +183,8 @@ def write_rasters():
         with rasterio.open(path, "r+") as file:
             file.scales = [0.1]
     write("mixed.tif", [pattern(n, kind="uint16") for n in (1000, 2000)], names=["red", "extra"])
+    for path, numbers in ("unclear.tif", (800, 1000, 3000)), ("landsat8.tif", (10000, 10909, 18182)):
+        write(path, [pattern(n, kind="uint16") for n in numbers], 30, names=["B3", "B4", "B5"])
     write("depth.tif", pattern(4, 5, 6, -999))
     write("snow.tif", pattern(0, 80, 237, 250, kind="uint8"), nodata=255)
     write("gamma0.tif", pattern(0, 0.2))
