@@ -93,9 +93,12 @@ import Wire
             time.advance(by: BulkClient.maxIdleTime * 0.6)
         }
         #expect(reader.dials == 1)
-        while reader.dials == 1 {
+        try await eventually("the idle link is closed") {
+            let copied = try await copy(to: reader, from: [provider])
+            #expect(copied.bytes == bytes)
+            // The timer fires on its own thread, and finds the link idle only between two polls.
             time.advance(by: BulkClient.maxIdleTime)
-            #expect(try await copy(to: reader, from: [provider]).bytes == bytes)
+            return reader.dials > 1
         }
         await BulkEndpoint.shutDown([provider, reader])
     }
