@@ -1,5 +1,6 @@
 """Compares the resampling methods sum and mode with GDAL's warper, and with exact areas."""
 
+import itertools
 import json
 from pathlib import Path
 
@@ -9,7 +10,7 @@ import pandas as pd
 import pytest
 import rasterio
 from numpy.testing import assert_allclose, assert_array_equal
-from rasterio.warp import Resampling, reproject
+from rasterio.warp import Resampling, reproject, transform
 from small_jobs import LEFT, TOP, read, refusal, run, write
 
 pytestmark = pytest.mark.short
@@ -79,6 +80,20 @@ def test_the_mode_is_the_class_with_the_largest_area(chance):
     cells = classes.repeat(2, 0).repeat(2, 1).reshape(40, 5, 40, 5)
     largest = np.max([(cells == code).sum((1, 3)) for code in range(-1, 4)], 0)
     assert_array_equal((cells == read("class")[:, None, :, None]).sum((1, 3)), largest)
+
+
+def test_a_reprojected_mode_uses_the_rectangle_of_gdalwarp(chance):
+    classes = chance.integers(1, 5, (60, 60)).astype("uint8")
+    write("class.tif", classes)
+    run("class.tif --index class --resampling mode --crs 3035 --resolution 45")
+    found, edges = read("class"), np.arange(61)
+    with rasterio.open("out/class.tif") as file:
+        for row, column in itertools.product(range(2, 12), repeat=2):
+            corners = file.xy([row, row + 1], [column, column + 1], offset="ul")
+            x, y = np.array(transform(file.crs, "EPSG:32633", *corners))
+            weights = np.outer(np.diff(edges.clip(*(TOP - y) / 10)), np.diff(edges.clip(*(x - LEFT) / 10)))
+            votes = np.bincount(classes.ravel(), weights.ravel())
+            assert votes[int(found[row, column])] > votes.max() - 0.01
 
 
 def test_each_layer_has_its_method_and_a_stated_count_needs_none(chance):

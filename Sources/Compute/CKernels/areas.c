@@ -6,6 +6,7 @@
 
 // Smaller areas, in samples, are rounding errors.
 #define MIN_AREA 1e-9
+#define MIN_SIDE 1e-4
 
 // The outline of an output pixel in source coordinates.
 struct quad {
@@ -149,6 +150,15 @@ static bool unwrap(struct quad *quad, double period) {
     return true;
 }
 
+// gdalwarp takes a mode in the rectangle between two opposite corners, which has no area at a rotation of 45 degrees.
+static void straighten(struct quad *quad) {
+    double left = least(quad->x[0], quad->x[2]);
+    double top = least(quad->y[0], quad->y[2]);
+    double right = most(most(quad->x[0], quad->x[2]), left + MIN_SIDE);
+    double bottom = most(most(quad->y[0], quad->y[2]), top + MIN_SIDE);
+    *quad = (struct quad){{left, right, right, left}, {top, top, bottom, bottom}};
+}
+
 static bool resample(const struct arb_area_source *source, const struct arb_area_target *target, bool is_mode) {
     struct tally tally = {.slots = 64};
     for (size_t row = 0; row < target->height; row++) {
@@ -159,6 +169,7 @@ static bool resample(const struct arb_area_source *source, const struct arb_area
             tally.result = NAN;
             if (outline(target, column, row, &quad)) {
                 bool crosses_seam = unwrap(&quad, source->period);
+                if (is_mode) straighten(&quad);
                 if (is_mode && !reserve(&tally, source, &quad)) return false;
                 add_quad(source, &quad, &tally);
                 if (crosses_seam) {
