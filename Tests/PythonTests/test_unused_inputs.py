@@ -124,3 +124,9 @@ def test_the_file_overrides_a_colour_in_its_name(metadata):
     write("red_sea.tif", flat(-900).astype("int16"), **metadata)
     assert not run("red_sea.tif --expression 'x = red'")
     assert (read("x") == -900).all()
+
+
+def test_a_skipped_file_that_cannot_be_opened_is_called_unreadable(tmp_path):
+    write("maps/rain_20240701.tif", flat(1))
+    (tmp_path / "maps/wind_20240701.tif").write_text("<html>Not found</html>")
+    assert "not a readable raster" in run("maps --index rain")

@@ -39,12 +39,15 @@ struct SkippedEntries {
             var entry = NotAScene(SourceAddress.join(address, name), "cannot use \(name.onOneLine)")
             let isNewDate = Self.day(name).map { !dates.contains($0) && !dates.isEmpty } ?? false
             if BandFileName.isRaster(name) || isPlain && BandFolder.isContainer(name) {
-                let isNew =
-                    isNewDate
-                    || isPlain && isLocal && BandFileName.isRaster(name) && index % interval == 0
-                        && lies(name, outside: paths)
-                entry.reason = NotAScene.otherBand + (isNew ? ", but another date or area" : "")
-                entry.deservesWarning = isNew
+                let isOpened = isPlain && isLocal && BandFileName.isRaster(name) && index % interval == 0
+                do {
+                    entry.deservesWarning = try isNewDate || isOpened && lies(name, outside: paths)
+                    entry.reason =
+                        NotAScene.otherBand + (entry.deservesWarning ? ", but another date or area" : "")
+                } catch {
+                    entry.reason = "not a readable raster"
+                    entry.deservesWarning = true
+                }
             } else if NotAScene.hasSceneExtension(name) || isLocal && holdsRasters(name) {
                 entry.reason = "unlike the scenes beside it; to read it, name it as a scene"
                 entry.deservesWarning =
@@ -62,9 +65,9 @@ struct SkippedEntries {
         (NamedDate.ofLandsat(name) ?? NamedDate.of([name])?.start).map(Timestamp.day)
     }
 
-    /// Returns whether no file of the job covers a raster's centre, or the raster cannot be read.
-    private func lies(_ name: String, outside paths: Set<String>) -> Bool {
-        guard let grid = try? files.info(path(name)).grid else { return true }
+    /// Returns whether no file of the job covers a raster's centre.
+    private func lies(_ name: String, outside paths: Set<String>) throws -> Bool {
+        let grid = try files.info(path(name)).grid
         let centre = grid.bounds(of: PixelWindow(x: grid.columns / 2, y: grid.rows / 2, width: 1, height: 1))
         return !paths.contains { path in
             (try? files.info(path).grid).map {

@@ -63,8 +63,9 @@ extension PixelCheck {
                 + "to compare the stored values, set `resampling=\(name)=nearest`"
         }
         // A mask or a fraction only weights the other factors.
-        guard isPopulation || numbers(of: band).compactMap(band.reflectance).contains(where: { $0 > 1 })
-        else { return nil }
+        if !isPopulation, let highest = numbers(of: band).compactMap(band.reflectance).max(), highest <= 1 {
+            return nil
+        }
         return "\(name) is resampled to pixels of another size, which multiplies its sums by about "
             + "\(((100 / size.columns / size.rows).rounded(.up) / 100).brief); "
             + "if its values are counts per cell, set `resampling=\(name)=sum`, "
@@ -76,7 +77,10 @@ extension PixelCheck {
             band.accumulation != nil || ["tp", "total_precipitation"].contains(name) || name.contains("cumul")
                 || NameWords(name).words.contains("acc")
         else { return nil }
-        let (rises, resets) = changes(of: name, on: band.grid)
+        guard let (rises, resets) = try? changes(of: name, on: band.grid) else {
+            return "cannot read a sample of \(name), which may be a running total; its sum over time would "
+                + "then count the same amounts several times"
+        }
         func isMidnight(_ time: Double) -> Bool { time.remainder(dividingBy: 86_400) == 0 }
         let times = plan.scenes.compactMap(\.acquired)
         let isSubdaily = times.contains(where: isMidnight) && !times.allSatisfy(isMidnight)
@@ -105,7 +109,7 @@ extension PixelCheck {
 
     /// Returns how often the magnitude of a sample rises without falling anywhere, and the times after which
     /// it falls.
-    private func changes(of name: String, on grid: Grid) -> (rises: Int, resets: [Double]) {
+    private func changes(of name: String, on grid: Grid) throws -> (rises: Int, resets: [Double]) {
         let series = plan.scenes.filter { $0.bands[name]?.grid == grid }.sorted {
             $0.acquired ?? 0 < $1.acquired ?? 0
         }
@@ -113,11 +117,10 @@ extension PixelCheck {
         var previous: (time: Double, values: [Double])?
         // A dry beginning shows nothing, so the search continues for some weeks.
         for (index, scene) in series.prefix(20 * Self.sampledDates).enumerated() {
-            // The tasks report a file that cannot be read.
-            guard index < Self.sampledDates || rises + resets.count < 12, let band = scene.bands[name],
-                let sample = try? sources.sampled(band.file).sparseSample(
-                    band: band.number, side: 32, rest: .nan)
-            else { break }
+            guard index < Self.sampledDates || rises + resets.count < 12, let band = scene.bands[name] else {
+                break
+            }
+            let sample = try sources.sampled(band.file).sparseSample(band: band.number, side: 32, rest: .nan)
             let values = sample.values.map { abs(band.reflectance(of: $0) ?? .nan) }
             defer { previous = (scene.acquired ?? 0, values) }
             guard let previous else { continue }
