@@ -6,6 +6,7 @@ import re
 import shutil
 from pathlib import Path
 
+import arbutus_eo as ab
 import geopandas
 import numpy as np
 import pandas as pd
@@ -13,12 +14,15 @@ import pytest
 import rasterio
 import shapely
 import xarray as xr
+from harness import ROOT
+from sklearn.tree import DecisionTreeClassifier
 from small_jobs import LEFT, TOP, attempt, granule, read, refusal, run, write
+from tile_catalogue import TileCatalogue
 
 pytestmark = pytest.mark.short
 
 # Each row has a request, a part of its message, the remedy in that message, and an output with its mean.
-# The remedy replaces the text in «», or else is appended to the request.
+# The remedy replaces the text in «», or else is appended. An arrow shows how its placeholders are filled.
 REMEDIES = """
 maps --expression 'x = «ndvi - mean(ndvi)»' | one value per date | latest(ndvi) - mean(ndvi) | x 0.4
 maps --each date --expression 'x = «ndvi - mean(ndvi)»' | one value per date
@@ -120,13 +124,59 @@ daily.nc --each date --expression 'x = «sum(tp)»' | running total
   | sum(lag(tp, -1) where lag(doy, -1) != doy) | x_2023-06-11 24
 forecast.nc --each date --expression 'x = «sum(tp)»' | running total
   | sum(where(abs(lag(tp, -1)) < 0.99 * abs(tp), lag(tp, -1), lag(tp, -1) - tp)) | x_2023-06-11 24
+height.tif --index height --range 0,900 «--type int16» | needs a scale | --type int16:0.1 | height 700
+maps «--type int16:0» | positive scale | --type int16:0.01 | ndvi 0.2
+maps --select max «--type uint8:0.001» | larger scale | --type float32 | ndvi 0.9
+maps --model crop=crop.onnx | no formula calls | --expression 'class = crop()' | class 1
+maps --model crop=crop.onnx --expression 'x = «probability(crop())»' | takes a model | probability(crop(), 3)
+  | x 0
+maps --expression 'x = 0 * ndvi + «area_percentile(ndvi)»' | from 0 to 100 | area_percentile(ndvi, 90) | x 0.2
+ndvi_varied.tif --expression 'x = «ndvi' --where 'ndvi > area_mean(ndvi)»' | cannot contain
+  | ndvi where ndvi > area_mean(ndvi) | x 0.6
+years.tif --expression 'x = «ndvi' --where 'count(ndvi) > 5»' | cannot contain
+  | mean(ndvi) where count(ndvi) > 5 | x 0.165
+scenes --select geomedian --index red,nir --expression 'x = «doy + 0 * red»' | has no date
+  | median(doy) | x 98
+maps «--expression 'x = max(ndvi - area_mean(ndvi))'» | two jobs | --each date | ndvi_2024-07-15 0.4
+maps --fill linear:60 | consecutive periods | --each 10-days | ndvi_2024-07-11* 0.4
+long.nc --expression 'x = sen(v)' | all pairs | --step year | x 1
+long.nc --expression 'x = sen(v)' | all pairs | --step month | x 1
+maps --layer n=normals --expression 'x = ndvi - n' years.tif | not all in one month | --each month
+  | x_2020-03 -0.1
+drone.tif | are named like | --product sentinel-2 | ndvi 0.5
+drone.tif | are named like | --product plain --index BAND → --product plain --index b04 | b04 1000
+drone.tif --product plain | assign them | --bands red=N,nir=N → --bands red=1,nir=2 | ndvi 0.5
+drone.tif --product plain | as stored | --index b04,b08 | b08 3000
+hls «--index red» | do not occur | --product plain --index BAND → --product plain --index b04 | b04 1e6
+twins/a twins/b --index rain «twins/wind_20240705.tif --expression 'x = rain * wind'» | cannot join
+  | --each day | rain_2024-07-05 1
+landsat8.tif | collection is unknown | --offset 0 | ndvi 0.25
+long.nc --step year --expression 'x = «kendalltau(ndvi)»' | write | kendall(ndvi) | x 0.00853
+burn/scenes --expression 'x = «dnbr»' | write
+  | median(nbr[2023]) - median(nbr[2024]) | x 0.5
+maps --expression 'x = «median(ndvi, 0)»' | only one argument | median(ndvi) | x 0.4
+maps --expression 'x = ndvi «=» ndvi' | write | == | x 1
+maps --expression 'x = ndvi > 0 «&» ndvi > 0.5' | write | and | x 0
+maps --expression 'x = «!» (ndvi > 0.5)' | write | not | x 1
+scenes --expression 'x = «scl in (4, 5)»' | write | scl == 4 or scl == 5 | x 1
+maps --expression 'x = ndvi * «pi»' | write | 3.14159 | x 0.62832
+--config lab.yaml --stac lab --collection weather --bbox 15,46.95,15.01,46.96 --index rain --select max
+  | but has some | --datetime 2020 | rain 2
+wide.tif --index wide --range 0,1 --memory 400MB | skip the PNG | --no-png | wide 1
 """
+
+# `png=true` is a default in a help text. The others need nodes or a clock, and are applied in
+# test_searched_sheets.py, test_scheduled_searches.py and test_module.py.
+WITHOUT_ROW = {"crs=", "datetime=P30D/now", "stac=nodes", "png=true"}
 
 # The functions and names of other tools, with the values that their advised formulas give on `scenes`.
 FOREIGN = """
 avg() 0.5 med() 0.5 amax() 0.8 amin() 0.2 total() 1 sd() 0.4243 var() 0.18 ptp() 0.6 iqr() 0.3 len() 2
 countif() 1 any() 1 all() 0 argmax() 103 argmin() 93 first() 0.2 last() 0.8 clip() 0.2 isin() 1 nd() 0.2
 updatemask() 0.8 isnan() 0 mndwi 0 ndbi -0.5 gndvi 0.5 evi2 0.12315 swir1 0.08
+swir2 0.08 nbr2 0 ndre 0.5 ln() -1.83258 log2() -2.64386 square() 0.0256 fabs() 0.16 add() 0.4 subtract() 0.08
+multiply() 0.0384 divide() 1.5 gt() 1 gte() 1 lt() 0 lte() 0 eq() 0 neq() 1 logical_and() 1 logical_or() 1
+logical_not() 0 iif() 0.24
 """
 
 
@@ -144,7 +194,7 @@ def write_series():
         [pattern(y / 10 + m / 100) for y, m in months],
         names=[f"ndvi_202{y}{m:02}15" for y, m in months],
     )
-    others = dict.fromkeys(["B02", "B03", "B11"], pattern(1800))
+    others = dict.fromkeys(["B02", "B03", "B05", "B11", "B12"], pattern(1800))
     for day, red, power in (20240402, 2600, 0.1), (20240412, 1400, 0.05):
         granule(day, B04=pattern(red), B08=pattern(6000 - red), **others)
         write(f"radar/S1A_IW_{day + 5}T170512_DVP_RTC10_G_gpuned_A1B2_VV.tif", pattern(power))
@@ -194,12 +244,42 @@ def write_rasters():
         geopandas.GeoDataFrame({"name": list(names)}, geometry=[box, box], crs=32633).to_file(path)
 
 
+def write_others():
+    days = pd.date_range("2019", "2024-12-31")
+    values = np.arange(len(days))[:, None, None] / np.full((2, 2), 365.25)
+    cube = xr.DataArray(values, {"time": days, "lat": [47.0, 46], "lon": [10.0, 11]})
+    xr.Dataset({"v": cube, "ndvi": cube / 10}).to_netcdf("long.nc")
+    Path("burn").mkdir()
+    with contextlib.chdir("burn"):
+        for day, nir in (20230701, 4000), (20240701, 2000):
+            granule(day, B08=pattern(nir), B12=pattern(2000))
+    write("ndvi_varied.tif", pattern(0.2, 0.6))
+    write("hls/HLS.L30.T33TWN.2024187T100031.v2.0.B04.tif", pattern(1e6))
+    for name in "a/rain", "b/rain", "wind":
+        write(f"twins/{name}_20240705.tif", pattern(1))
+    write("drone.tif", [pattern(n, kind="uint16") for n in (1000, 3000)], names=["B04", "B08"])
+    write("wide.tif", np.ones((1, 600_000), "uint8"), 0.1, tiled=True, blockysize=16)
+    tree = DecisionTreeClassifier().fit(pd.DataFrame({"ndvi": [0.1, 0.9]}), [1, 3])
+    ab.save_model(tree, "crop.onnx")
+    run("years.tif --each month-of-year --select mean", "normals")
+
+
 @pytest.fixture(scope="module", autouse=True)
 def inputs(tmp_path_factory):
-    with contextlib.chdir(tmp_path_factory.mktemp("remedies")):
+    with contextlib.chdir(tmp_path_factory.mktemp("remedies")), TileCatalogue(Path.cwd()) as server:
         write_series()
         write_rasters()
+        write_others()
+        for month in 1, 2:
+            server.add(f"m{month}", (0, 0), f"2020-0{month}-01", pattern(month))
+        Path("lab.yaml").write_text(json.dumps({"sources": {"lab": {"url": server.url}}}))
         yield
+        server.shutdown()
+
+
+def physical(path):
+    with rasterio.open(path) as file:
+        return file.read(1, masked=True).compressed() * file.scales[0] + file.offsets[0]
 
 
 def messages(line):
@@ -213,19 +293,34 @@ def test_the_remedy_ends_the_message_and_gives_the_right_value(row):
     request, message, remedy, result = row.split(" | ")
     _, said = messages(re.sub("[«»]", "", request))
     assert message in said
-    assert remedy in said
+    assert remedy.split(" → ")[0] in said
+    remedy = remedy.split(" → ")[-1]
     code, said = messages(re.sub("«.*»", remedy, request) if "«" in request else f"{request} {remedy}")
     assert code == 0, said
     assert message not in said
     name, wanted = result.split()
     rasters = list(Path("out").glob(f"{name}.tif"))
-    values = read(rasters[0].stem) if rasters else pd.read_csv(f"out/{name}.csv")["mean"]
+    values = physical(rasters[0]) if rasters else pd.read_csv(f"out/{name}.csv")["mean"]
     assert np.nanmean(values) == pytest.approx(float(wanted), rel=1e-3)
+
+
+def test_each_option_value_in_a_message_has_a_row():
+    flags = {"indices": "index", "expressions": "expression", "max_cloud": "max-cloud"}
+    rows = REMEDIES.replace("--no-png", "--png false")
+    missing = set()
+    for path in (ROOT / "Sources").rglob("*.swift"):
+        # The value ends where the message interpolates a part. Capitals are placeholders, such as FILE.
+        for key, value in re.findall(
+            r"`(\w+)=(?![A-Z][A-Z,:])([^`\\]*)", re.sub(r"// .*", "", path.read_text())
+        ):
+            if f"--{flags.get(key, key)} {value}" not in rows:
+                missing.add(f"{key}={value}")
+    assert missing == WITHOUT_ROW
 
 
 def test_the_formulas_for_words_of_other_tools():
     words = FOREIGN.split()
-    line = "scenes"
+    line = "scenes --let a=nir --let b=red --let x=red --let 'condition=nir > red'"
     for number, word in enumerate(words[::2]):
         said = refusal(f"scenes --expression 'x = {word.replace('()', '(ndvi)')}'")
         formula = re.search(r"write (.*?)(, or | for the |;|$)", said, re.MULTILINE)[1]

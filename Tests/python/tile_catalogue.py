@@ -61,6 +61,7 @@ class TileCatalogue(http.server.ThreadingHTTPServer):
     def __init__(self, folder):
         super().__init__(("127.0.0.1", 0), Handler)
         self.folder, self.url = folder, f"http://127.0.0.1:{self.server_port}"
+        self.items, self.searches, self.before_read, self.counts = {}, [], lambda path: None, True
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def fill(self, seed):

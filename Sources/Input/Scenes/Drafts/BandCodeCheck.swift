@@ -24,8 +24,8 @@ enum BandCodeCheck {
         throw SceneError(
             "cannot read scene \(draft.address.onOneLine): its bands are named like those of "
                 + "\(product.title), but \(reason); name the product with `product`, such as "
-                + "`product=\(product.name)` or `product=plain`, or assign the bands of a raster with "
-                + "`bands`", isAboutBands: true)
+                + "`product=\(product.name)`, or assign the bands of a raster with `bands`. To use the "
+                + "values as stored, set `product=plain` `indices=BAND`", isAboutBands: true)
     }
 
     /// Returns the first word in the names that denotes another sensor.

@@ -317,7 +317,7 @@ struct BandDescriber {
                 throw SceneError(
                     "cannot use scene \(draft.address.onOneLine): \(name) has values of about "
                         + "\(Float(typical)), which do not occur in \(draft.about.profile.title); read it "
-                        + "with `product=plain`"
+                        + "as stored with `product=plain` `indices=BAND`"
                 )
             }
         }
