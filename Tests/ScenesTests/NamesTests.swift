@@ -1,4 +1,5 @@
 import Basics
+import Files
 import Requests
 import Testing
 
@@ -69,6 +70,16 @@ import Testing
     ])
     func addressesBecomeVirtualPaths(_ address: String, _ path: String) throws {
         #expect(try SourceAddress.virtualPath(address) == path)
+    }
+
+    @Test func anAzureURLMayNameTheConfiguredAccount() throws {
+        let url = "abfs://scenes@team.dfs.core.windows.net/a.tif"
+        func path(_ key: String, _ value: String) throws -> String {
+            try GDALRuntime.with("AZURE_STORAGE_" + key, value) { try SourceAddress.virtualPath(url) }
+        }
+        #expect(try path("ACCOUNT", "team") == "/vsiadls/scenes/a.tif")
+        #expect(try path("CONNECTION_STRING", "AccountName=team;AccountKey=a=") == "/vsiadls/scenes/a.tif")
+        #expect(throws: SceneError.self) { try path("ACCOUNT", "other") }
     }
 
     @Test func partsOfAddresses() throws {

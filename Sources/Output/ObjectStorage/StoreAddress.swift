@@ -37,9 +37,9 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         var bucket = isFolder ? "" : names.removeFirst()
         var account = String?.none
         if [.azure, .dataLake].contains(store),
-            let match = bucket.wholeMatch(of: /([^@]+)@([a-z0-9]+)\.(?:dfs|blob)\.core\.windows\.net/)
+            let named = AzureAccount.named(in: bucket[...])
         {
-            (bucket, account) = (String(match.1), String(match.2))
+            (bucket, account) = (named.container, named.account)
         }
         guard isFolder || bucket.wholeMatch(of: /[A-Za-z0-9$][A-Za-z0-9._\-]{1,62}/) != nil,
             names.allSatisfy(Self.isName)

@@ -139,21 +139,7 @@ public struct StoreFolder: Sendable {
 
     /// The Azure account and its Base64 key for signing links, or nil for other kinds of credentials.
     public var azureKey: (account: String, key: String)? {
-        func option(_ name: String) -> String? {
-            VSIGetPathSpecificOption(Location(.bucket(.azure), address.bucket).path, name, nil).map {
-                String(cString: $0)
-            }
-        }
-        let connectionSettings = (option("AZURE_STORAGE_CONNECTION_STRING") ?? "").split(separator: ";").map {
-            part in
-            part.split(separator: "=", maxSplits: 1).map(String.init)
-        }
-        func part(_ name: String) -> String? {
-            connectionSettings.first { $0.count == 2 && $0[0] == name }?[1]
-        }
-        guard let account = part("AccountName") ?? option("AZURE_STORAGE_ACCOUNT"),
-            let key = part("AccountKey") ?? option("AZURE_STORAGE_ACCESS_KEY")
-        else { return nil }
+        guard case (let account?, let key?) = AzureAccount.configured(for: address.bucket) else { return nil }
         return (account, key)
     }
 }

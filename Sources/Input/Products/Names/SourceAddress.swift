@@ -1,4 +1,5 @@
 import Basics
+import Files
 import Foundation
 
 /// Converts the paths and URLs in requests and STAC items to GDAL paths, and splits and joins them.
@@ -26,14 +27,20 @@ package enum SourceAddress {
             throw SceneError(
                 "cannot read \(address.quoted): a file URL starts with file:///; correct the URL")
         }
-        if [.azure, .dataLake].contains(location.store),
-            location.name.prefix(while: { $0 != "/" }).contains("@")
-        {
-            throw SceneError(
-                "cannot read a scene whose URL names an Azure account; set AZURE_STORAGE_ACCOUNT, and write "
-                    + "\(scheme)://CONTAINER/PATH")
+        let authority = location.name.prefix { $0 != "/" }
+        guard [.azure, .dataLake].contains(location.store), authority.contains("@") else {
+            return location.path
         }
-        return location.path
+        guard let (container, account) = AzureAccount.named(in: authority) else {
+            throw SceneError("invalid Azure URL of a scene; write \(scheme)://CONTAINER/PATH")
+        }
+        // GDAL's paths have no account, so the container of another account would be read instead.
+        guard AzureAccount.configured(for: container).name == account else {
+            throw SceneError(
+                "cannot read a scene of the Azure account \(account), which is not the configured one; "
+                    + "set its AZURE_STORAGE_CONNECTION_STRING, or else AZURE_STORAGE_ACCOUNT=\(account)")
+        }
+        return Location(location.fileSystem, container + location.name.dropFirst(authority.count)).path
     }
 
     /// Returns whether a path is on a disk of this machine or another node, even inside a zip file. Both
