@@ -197,6 +197,16 @@ import Testing
         #expect(sentence.hasPrefix("cannot reach earth-search: nothing listens"), "\(sentence)")
     }
 
+    @Test func theTargetOfSeeOtherIsFetchedWithGet() async throws {
+        let other = try MockServer { _ in page([item("a", "2024-07-03T10:00:00Z")]) }
+        let server = try MockServer { [address = other.address] _ in
+            .init(status: 303, fields: ["Location": address + "/result"])
+        }
+        let search = SceneSearch("mine", at: server.address) { $0.collections = ["sentinel-2-l2a"] }
+        #expect(try await find(search, request("mine", "2024-07")).request.found?.count == 1)
+        #expect(other.requests.map(\.method) == ["GET"])
+    }
+
     /// A token must be sent only to its own service.
     @Test func credentialsDoNotFollowARedirectElsewhere() async throws {
         let other = try MockServer { _ in page([item("a", "2024-07-03T10:00:00Z")]) }
