@@ -190,6 +190,7 @@ function rareFields({ colormaps }) {
     h('summary', {}, 'Output files and input bands'),
     ruleField('colormap', 'Colour map', 'The PNG and the map use these colours.', select(maps)),
     ruleField('range', 'Value range', 'These values get the first and the last colour.', text('−1 to 1')),
+    ruleField('type', 'Data type', 'Integers make smaller files: int16, or int16:0.01 with a scale.', text('float32')),
     ruleField('png', 'PNG image', 'Write a PNG in addition to the GeoTIFF.', tick(true)),
     ruleField('overlay', 'Web map overlay', 'Also write an image in Web Mercator.', tick()),
     ruleField('provenance', 'Provenance raster', 'Also write the source scene and date of each pixel.', tick()),
