@@ -61,8 +61,10 @@ final class BandFile {
         try checked(destination) {
             guard let input = GDALOpen(source, GA_ReadOnly) else { return }
             defer { GDALClose(input) }
-            let output = StringList.with(options) {
-                GDALCreateCopy(GDALGetDriverByName(driver), destination, input, 0, $0, nil, nil)
+            let output = GDALRuntime.with("COG_TMP_COMPRESSION", "NONE") {
+                StringList.with(options) {
+                    GDALCreateCopy(GDALGetDriverByName(driver), destination, input, 0, $0, nil, nil)
+                }
             }
             GDALClose(output)
             // The JPEG 2000 driver writes a sidecar file, which real products do not have.

@@ -101,7 +101,7 @@ struct GranuleWriter {
                 try BandFile.store(
                     source, as: targets[index], driver: "COG",
                     options: [
-                        "COMPRESS=DEFLATE", "PREDICTOR=2", "BLOCKSIZE=512",
+                        "COMPRESS=DEFLATE", "LEVEL=1", "PREDICTOR=2", "BLOCKSIZE=512",
                         "OVERVIEW_RESAMPLING=\(overviews)",
                         "BIGTIFF=IF_SAFER",
                     ])

@@ -41,10 +41,10 @@ public struct SampleWriter: Sendable {
         return granules.map { "\(options.outputFolder)/\($0)" }
     }
 
-    /// A granule takes about 7 bytes per pixel, and 10 more while it is being written.
+    /// A granule takes about 7 bytes per pixel, and 13 more while it is being written.
     private func checkSpace(at path: String) throws {
         let pixels = options.size * options.size
-        let needed = pixels * (7 * options.granules + 10)
+        let needed = pixels * (7 * options.granules + 13)
         let free = BandFile.freeBytes(at: path)
         guard free > needed else {
             throw SampleError(
