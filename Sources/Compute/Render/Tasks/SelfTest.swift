@@ -26,9 +26,10 @@ public enum SelfTest {
         let cases: [(Resampling, pixel: Double)] = [
             (.bilinear, 10), (.cubic, 10), (.nearest, 10), (.bilinear, 20),
         ]
+        let cache = BlockCache(limit: 1 << 22)
         return try cases.flatMap { resampling, pixel in
             let plan = try plan(name, resampling, pixel: pixel)
-            let renderer = try TaskRenderer(plan: plan, cache: BlockCache(limit: 1 << 22))
+            let renderer = try TaskRenderer(plan: plan, cache: cache)
             guard let result = renderer.render(plan.tasks[0]), result.failures.isEmpty else {
                 throw RasterError("the engine's self-test failed; reinstall GDAL with JPEG 2000 (libgdal32)")
             }
