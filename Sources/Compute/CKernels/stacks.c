@@ -34,8 +34,40 @@ struct series {
   size_t count;
 };
 
-// So many rows are sorted, in count^2 / 2 steps. Among more, a value is found in 32 steps a row.
-enum { FEW = 14 };
+// So many rows are sorted. Among more, a value is found in 32 steps a row.
+enum { FEW = 32, FEW_BITS = 5 };
+
+typedef int32_t half_keys __attribute__((ext_vector_type(LANES / 2), aligned(4), may_alias));
+#define UNROLLED _Pragma("clang loop unroll(full)")
+
+// Sorts up to `size` rows by Batcher's odd-even merges. The size is a constant, so the rows stay in registers.
+ARB_BODY void sort_network(keys *rows, size_t count, const size_t size) {
+#pragma clang loop unroll(disable)
+    for (half_keys *half = (half_keys *)rows; half < (half_keys *)rows + 2; half++) {
+        half_keys v[FEW];
+        UNROLLED for (size_t i = 0; i < FEW; i++) v[i] = i < size && i < count ? half[2 * i] : INT32_MAX;
+        UNROLLED for (int merge = 0; merge < FEW_BITS; merge++)
+            UNROLLED for (int step = 0; step < FEW_BITS; step++)
+                UNROLLED for (size_t a = 0; a < FEW; a++) {
+                    const size_t gap = (size_t)1 << merge >> step, b = a + gap;
+                    if (!gap || b >= size || (size_t)1 << merge >= size || !(a & gap) != !step || (a ^ b) >> merge > 1)
+                        continue;
+                    const half_keys low = __builtin_elementwise_min(v[a], v[b]);
+                    v[b] = __builtin_elementwise_max(v[a], v[b]);
+                    v[a] = low;
+                }
+        UNROLLED for (size_t i = 0; i < FEW; i++)
+            if (i < size && i < count) half[2 * i] = v[i];
+    }
+}
+
+ARB_BODY void sort_few(keys *rows, size_t count) {
+    if (count <= 4) sort_network(rows, count, 4);
+    else if (count <= 8) sort_network(rows, count, 8);
+    else if (count <= 16) sort_network(rows, count, 16);
+    else if (count <= 24) sort_network(rows, count, 24);
+    else sort_network(rows, count, FEW);
+}
 
 ARB_BODY void gather(struct series *s, const float *const *planes, size_t count, size_t base, size_t n, void *scratch) {
   keys valid = 0, *rows = (keys *)scratch;
@@ -46,18 +78,12 @@ ARB_BODY void gather(struct series *s, const float *const *planes, size_t count,
     keys has = values == values;
     rows[kept] = has ? ORDERED((keys)values) : INT32_MAX;
     valid -= has;
-    kept += (size_t)(__builtin_reduce_min(has) < 0);
+    int any = 0;
+        for (int lane = 0; lane < LANES; lane++) any |= values[lane] == values[lane];
+        kept += (size_t)any;
   }
   *s = (struct series){.valid = valid, .rows = rows, .work = (digits *)(rows + count), .count = kept};
-  for (size_t p = 1; p < kept && kept <= FEW; p++) {
-    keys carried = rows[p];
-    for (size_t q = 0; q < p; q++) {
-      keys row = rows[q];
-      rows[q] = __builtin_elementwise_min(row, carried);
-      carried = __builtin_elementwise_max(row, carried);
-    }
-    rows[p] = carried;
-  }
+  if (kept > 1 && kept <= FEW) sort_few(rows, kept);
 }
 
 // Of each lane the highest number that has at most `rank` digits below it, bit by bit.
@@ -96,7 +122,11 @@ ARB_BODY void select_key(const struct series *s, const keys *rank, keys *key) {
 
 // The key one place after `key`, which is the one at `rank`.
 ARB_BODY void next_key(const struct series *s, const keys *rank, const keys *key, keys *next) {
-  keys higher = 0, least = INT32_MAX;
+  if (s->count <= FEW) {
+        const keys following = *rank + 1;
+        return select_key(s, &following, next);
+    }
+    keys higher = 0, least = INT32_MAX;
   for (size_t p = 0; p < s->count; p++) {
     keys is_higher = s->rows[p] > *key;
     higher -= is_higher;

@@ -42,6 +42,14 @@ struct BandInflaterTests {
         inflated(script.stream, count: script.plain.count)
     }
 
+    @Test(arguments: [1, 31, 32, 5535, 5536, 5537, 100_001])
+    func theChecksumIsThatOfZlib(count: Int) throws {
+        for data in [band(count, noise: 900), [UInt8](repeating: 255, count: count)] {
+            let wanted: UInt32 = try deflated(data).suffix(4).reduce(0) { $0 << 8 | UInt32($1) }
+            #expect(arb_inflate_checksum(1, data, count) == wanted)
+        }
+    }
+
     @Test(arguments: [1, 17, 2735, 2737, 40_000, 1 << 19], [UInt64(3), 40, 900])
     func blocksOfGDALRoundTrip(count: Int, noise: UInt64) throws {
         let data = band(count, noise: noise)

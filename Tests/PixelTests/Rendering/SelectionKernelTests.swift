@@ -39,7 +39,7 @@ import Testing
         return out.map(\.bitPattern)
     }
 
-    @Test(arguments: [1, 2, 3, 6, 14, 15, 16, 17, 73, 256, 700], Values.allCases)
+    @Test(arguments: Array(1...34) + [73, 256, 700], Values.allCases)
     func resultsMatchSorting(dates: Int, kind: Values) {
         var numbers = TestRandom(state: UInt64(dates))
         for count in [1, 16, 53] {

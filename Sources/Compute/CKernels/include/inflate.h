@@ -18,6 +18,9 @@ size_t arb_inflate_space(void);
 /// or is of a kind that takes long here, or the processor has no AVX2.
 size_t arb_inflate(void *space, const uint8_t *bytes, size_t size, uint8_t *out, size_t count);
 
+/// Continues the Adler-32 of a zlib stream, which begins as 1.
+uint32_t arb_inflate_checksum(uint32_t checksum, const uint8_t *bytes, size_t count);
+
 #ifdef __cplusplus
 }
 #endif

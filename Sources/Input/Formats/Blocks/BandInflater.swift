@@ -1,4 +1,3 @@
-import CISAL
 import CKernels
 
 /// Inflates the blocks of noisy bands with our own kernel, in two thirds of ISA-L's time (Reading.md,
@@ -39,7 +38,7 @@ final class BandInflater {
         var sum: UInt32 = 1
         for start in stride(from: 0, to: output.count, by: pieceBytes) {
             let piece = UnsafeMutableRawBufferPointer(rebasing: output[start...].prefix(pieceBytes))
-            sum = isal_adler32(sum, target! + start, UInt64(piece.count))
+            sum = arb_inflate_checksum(sum, target! + start, piece.count)
             checked(piece)
         }
         return sum == checksum
