@@ -142,8 +142,8 @@ extension RequestOption {
             }.with { $0.remark = "In a JSON or YAML request, the value must be a number." },
             Flag(.area, "size"),
             help:
-                "Pixel size in CRS units, or in metres with a suffix, such as 10m (default: the resolution "
-                + "of the finest band)."
+                "Pixel size in CRS units. A projected CRS also takes metres, such as 10m (default: the "
+                + "resolution of the finest band)."
         ),
         Self(
             "like", \.like, .text(), Flag(.area, "file", completion: .files([])),
