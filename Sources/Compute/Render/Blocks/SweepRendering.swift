@@ -23,7 +23,7 @@ final class SweepRendering: Sendable {
     /// The state of a block while scenes are composited into it.
     private struct Block: Sendable {
         let reasons: [PooledPlane<UInt8>]
-        let folds: [FoldPlanes]
+        var folds: [FoldPlanes]
         /// The time series of each graph node whose values must be kept.
         var series: [Int: [Batch.Row?]]
         var failures: [(scene: Int, error: RasterError)] = []
@@ -57,7 +57,9 @@ final class SweepRendering: Sendable {
                         PooledPlane(count: block.count, of: Reason.outside.rawValue, from: batch.pool)
                     },
                     folds: sweep.folds.map {
-                        FoldPlanes($0, count: block.count, sparse: sparse, from: batch.pool)
+                        FoldPlanes(
+                            $0, count: block.count, hasOneScene: batch.task.scenes.count == 1, sparse: sparse,
+                            from: batch.pool)
                     },
                     series: sweep.storedSeriesRows.mapValues { Array(repeating: nil, count: $0) }))
         }
@@ -239,7 +241,7 @@ final class SweepRendering: Sendable {
         guard !sweep.folds.isEmpty else { return }
         _ = blocks[block].wait { state -> Bool? in
             guard state.nextRun == run ?? state.nextRun else { return nil }
-            for fold in state.folds { fold.add(planes, row: row) }
+            for index in state.folds.indices { state.folds[index].add(planes, row: row) }
             return true
         }
     }

@@ -231,7 +231,7 @@ final class SceneObserver {
             from: reader, clamp: plan.rules.clamp, hidden: mask?.plane, only: view.target.sparse,
             into: values, reasons)
         finishReasons(reasons, view, mask, window)
-        if view.target.taken != nil || view.target.settled != nil {
+        if view.target.taken != nil || view.target.settled != nil && !view.hidden.isEmpty {
             view.target.blank(values, reasons, into: values, count: window.count)
         }
         return SceneValues(planes: [values], reasons: reasons)

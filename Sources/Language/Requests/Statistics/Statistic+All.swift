@@ -200,7 +200,7 @@ extension Statistic.Running {
             add: { values, rank, memory in
                 let bestRanks = memory.state.assumingMemoryBound(to: Float.self)
                 arb_keep_best(values, rank, sign, memory.result, bestRanks, memory.pixels)
-            })
+            }, picksValue: true)
     }
 
     /// Accumulates a sum. The result plane holds the count until `finish`.

@@ -82,6 +82,8 @@ public struct Statistic: Sendable {
         public let isOrdered: Bool
         public let add: @Sendable (_ values: UnsafePointer<Float>, _ rank: Float, Memory) -> Void
         public var finish: @Sendable (Memory) -> Void = { _ in }
+        /// Whether the result of a single date is its value.
+        public var picksValue = false
     }
 
     /// The name in requests and task keys.
