@@ -19,7 +19,9 @@ def inputs(tmp_path, monkeypatch):
     for day in "20240701", "20240706":
         red, nir = chance.integers(1100, 6000, (2, 600, 700))
         red[chance.random(red.shape) < 0.1] = 0
-        granule(day, chance.choice([4, 4, 9], (300, 350)), B04=red, B08=nir)
+        classes = chance.choice([4, 4, 9], (300, 350))
+        classes[100:200, 100:300] = 9
+        granule(day, classes, B04=red, B08=nir)
     centres = shapely.points(LEFT + chance.uniform(-99, 7099, 99), TOP - chance.uniform(-99, 6099, 99))
     for name, radius in ("fields", 10 ** chance.uniform(0, 3, 99)), ("overlapping", 2000):
         shapes = shapely.buffer(centres, radius, quad_segs=2)

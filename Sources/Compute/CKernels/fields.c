@@ -80,12 +80,16 @@ int arb_field_shares(const double *x, const double *y, const uint32_t *ends, siz
     int any = 0;
     for (size_t row = 0; row < rows; row++) {
         double *line = shares + row * (columns + 1);
-        double sum = 0;
+        double sum = 0, rounded = 0;
         for (size_t column = 0; column < columns; column++) {
-            sum += line[column];
-            double share = fabs(sum);
-            line[column] = share < least_share ? 0 : share > 1 - least_share ? 1 : share;
-            any |= share >= least_share;
+            // Only an edge changes the share.
+            if (line[column] != 0) {
+                sum += line[column];
+                double share = fabs(sum);
+                rounded = share < least_share ? 0 : share > 1 - least_share ? 1 : share;
+                any |= share >= least_share;
+            }
+            line[column] = rounded;
         }
         line[columns] = 0;
     }

@@ -13,6 +13,7 @@ typedef double totals __attribute__((ext_vector_type(4)));
 typedef int32_t lanes __attribute__((ext_vector_type(8)));
 typedef uint8_t bytes __attribute__((ext_vector_type(8)));
 
+#define ALL_MASKED (0x0101010101010101ULL * MASKED)
 #define WIDE(vector) __builtin_convertvector(vector, doubles)
 #define WHERE(condition, vector) WIDE((floats)((lanes)(vector) & (condition)))
 #define FOLDED(vector) ((vector).lo + (vector).hi)
@@ -20,9 +21,13 @@ typedef uint8_t bytes __attribute__((ext_vector_type(8)));
 
 ARB_BODY float first_valid(struct arb_field_weights field, const float *values, const uint8_t *reasons, size_t stride) {
     for (size_t row = 0; row < field.rows; row++) {
-        for (size_t column = 0; column < field.columns; column++) {
-            size_t pixel = row * stride + column;
-            if (reasons[pixel] == VALID && field.weights[row * field.columns + column] > 0) return values[pixel];
+        for (size_t group = 0; group < field.columns; group += 8) {
+            uint64_t codes;
+            memcpy(&codes, reasons + row * stride + group, sizeof codes);
+            for (size_t column = group; codes != ALL_MASKED && column < group + 8; column++) {
+                size_t pixel = row * stride + column;
+                if (reasons[pixel] == VALID && field.weights[row * field.columns + column] > 0) return values[pixel];
+            }
         }
     }
     return 0;
@@ -44,9 +49,14 @@ ARB_BODY struct arb_field_totals arb_field_moments_body(struct arb_field_weights
             floats share;
             floats value;
             uint64_t codes;
+            __builtin_prefetch(field.weights + row * field.columns + column + 512);
             memcpy(&share, field.weights + row * field.columns + column, sizeof share);
-            memcpy(&value, values + row * stride + column, sizeof value);
             memcpy(&codes, reasons + row * stride + column, sizeof codes);
+            if (codes == ALL_MASKED) {
+                masked += FOLDED(WIDE(share));
+                continue;
+            }
+            memcpy(&value, values + row * stride + column, sizeof value);
             lanes reason = __builtin_convertvector(__builtin_bit_cast(bytes, codes), lanes);
             lanes is_valid = (reason == VALID) & (share > 0);
             value = is_valid ? value : (floats)first;

@@ -57,22 +57,19 @@ public struct FieldRecord: Hashable, Sendable {
         isFormatted = word(0) & Self.formattedBit != 0
     }
 
-    /// Passes the encoded record to `body`.
-    package func withBytes(_ body: (UnsafeRawBufferPointer) -> Void) {
-        withUnsafeTemporaryAllocation(byteCount: Self.byteCount, alignment: 4) { bytes in
-            func store<Bits: FixedWidthInteger & BitwiseCopyable>(_ bits: Bits, at offset: Int) {
-                bytes.storeBytes(of: bits.littleEndian, toByteOffset: offset, as: Bits.self)
-            }
-            store(UInt32(length) | (isFormatted ? Self.formattedBit : 0), at: 0)
-            store(weight.bitPattern, at: 4)
-            store(mean.bitPattern, at: 12)
-            store(deviations.bitPattern, at: 20)
-            store(masked.bitPattern, at: 28)
-            store(noData.bitPattern, at: 36)
-            store(minimum.bitPattern, at: 44)
-            store(maximum.bitPattern, at: 48)
-            body(UnsafeRawBufferPointer(bytes))
+    /// Writes `byteCount` bytes.
+    package func write(to bytes: UnsafeMutableRawPointer) {
+        func store<Bits: FixedWidthInteger & BitwiseCopyable>(_ bits: Bits, at offset: Int) {
+            bytes.storeBytes(of: bits.littleEndian, toByteOffset: offset, as: Bits.self)
         }
+        store(UInt32(length) | (isFormatted ? Self.formattedBit : 0), at: 0)
+        store(weight.bitPattern, at: 4)
+        store(mean.bitPattern, at: 12)
+        store(deviations.bitPattern, at: 20)
+        store(masked.bitPattern, at: 28)
+        store(noData.bitPattern, at: 36)
+        store(minimum.bitPattern, at: 44)
+        store(maximum.bitPattern, at: 48)
     }
 
     /// Adds the pixels of another task, as `PixelStatistics` does.

@@ -7,7 +7,7 @@ public struct FieldSum {
     /// The ground area, which is empty unless the job has `AreaRules`.
     public var ground = AreaSum()
     /// The field's statistics as CSV text, if one task covered the whole field and formatted them.
-    private(set) var formattedCells: [UInt8]?
+    package private(set) var formattedCells: [UInt8]?
     /// A sorted histogram. Each entry has a value, its pixel count, and the sum of their coverage fractions.
     private var entries: [Entry] = []
 
@@ -67,6 +67,14 @@ public struct FieldSum {
             merged.append(entry)
         }
         return merged + b[index...]
+    }
+
+    /// Returns the percentiles of a table's row, or none if no pixel is valid.
+    package func quantiles(for format: RowFormat) -> [Double] {
+        guard record.weight > 0, !format.quantiles.isEmpty else { return [] }
+        // If all values are equal, as for a point, the quantiles repeat the minimum.
+        return record.minimum == record.maximum
+            ? format.quantiles.map { _ in Double(record.minimum) } : quantiles(format.quantiles)
     }
 
     /// Returns the weighted quantiles for fractions given in ascending order.

@@ -40,41 +40,53 @@ package enum TableCell {
         }
     }
 
+    /// The most bytes of a comma and a number.
+    package static let maxBytes = 24
+
     /// Appends a comma and a number: seven decimals, and more where a value is small.
     package static func put(_ number: Double, _ text: inout [UInt8]) {
-        text.append(UInt8(ascii: ","))
-        guard !number.isNaN else { return }
-        guard number != 0 else { return text.append(UInt8(ascii: "0")) }
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: maxBytes) { cell in
+            text += UnsafeBufferPointer(rebasing: cell[..<write(number, to: cell.baseAddress!)])
+        }
+    }
+
+    /// Writes the text of `put`, and returns its length.
+    static func write(_ number: Double, to cell: UnsafeMutablePointer<UInt8>) -> Int {
+        cell[0] = UInt8(ascii: ",")
+        guard !number.isNaN else { return 1 }
+        cell[1] = UInt8(ascii: number == 1 ? "1" : "0")
+        guard number != 0, number != 1 else { return 2 }
+        guard abs(number) < 1e11 else {
+            let text = Array("\(Float(number))".utf8)
+            (cell + 1).update(from: text, count: text.count)
+            return 1 + text.count
+        }
         var scale = 1e7
         var decimals = 7
         while abs(number) * scale < 1e5, decimals < 15 {
             scale *= 10
             decimals += 1
         }
-        guard abs(number) < 1e11 else {
-            text += "\(Float(number))".utf8
-            return
-        }
-        var digits = Int((abs(number) * scale).rounded())
-        guard digits != 0 else { return text.append(UInt8(ascii: "0")) }
+        var digits = UInt((abs(number) * scale).rounded())
+        guard digits != 0 else { return 2 }
         while decimals > 0, digits % 10 == 0 {
             digits /= 10
             decimals -= 1
         }
-        if number < 0 { text.append(UInt8(ascii: "-")) }
-        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 32) { cell in
-            var start = cell.count
-            // Digits are written from the right, with at least one before the decimal point.
-            while digits > 0 || decimals >= 0 {
-                start -= 1
-                cell[start] = UInt8(ascii: "0") + UInt8(digits % 10)
-                digits /= 10
-                decimals -= 1
-                guard decimals == 0 else { continue }
-                start -= 1
-                cell[start] = UInt8(ascii: ".")
-            }
-            text.append(contentsOf: UnsafeBufferPointer(rebasing: cell[start...]))
+        var start = maxBytes
+        func prepend(_ byte: UInt8) {
+            start -= 1
+            cell[start] = byte
         }
+        // Digits are written from the right, with at least one before the decimal point.
+        while digits > 0 || decimals >= 0 {
+            prepend(UInt8(ascii: "0") + UInt8(digits % 10))
+            digits /= 10
+            decimals -= 1
+            if decimals == 0 { prepend(UInt8(ascii: ".")) }
+        }
+        if number < 0 { prepend(UInt8(ascii: "-")) }
+        (cell + 1).update(from: cell + start, count: maxBytes - start)
+        return 1 + maxBytes - start
     }
 }

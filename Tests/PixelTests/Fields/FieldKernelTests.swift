@@ -72,7 +72,10 @@ import Testing
             length: length, weight: sums.weight, mean: sums.mean, deviations: sums.deviations, masked: 0,
             noData: 0, minimum: sums.minimum, maximum: sums.maximum)
         var again = FieldRecord()
-        record.withBytes { again = FieldRecord($0) }
+        withUnsafeTemporaryAllocation(byteCount: FieldRecord.byteCount, alignment: 4) {
+            record.write(to: $0.baseAddress!)
+            again = FieldRecord(UnsafeRawBufferPointer($0))
+        }
         var sum = FieldSum()
         return again == record && packed[..<length].withUnsafeBytes { sum.add(again, $0) } ? sum : nil
     }

@@ -58,6 +58,7 @@ public final class RenderContext: Sendable {
     let shortcuts: Shortcuts
     /// The cache of time steps, or nil if periods share none.
     let steps: StepCache?
+    let coverages: CoverageCache
     /// Whether bands are read even where all needed pixels of a scene are masked.
     private let readsMaskedPixels: Bool
     /// The context of the whole plan, if this one is for a zone.
@@ -76,6 +77,7 @@ public final class RenderContext: Sendable {
         readsMaskedPixels: Bool = false
     ) {
         jobPlan = plan
+        coverages = CoverageCache(for: plan)
         input = FunctionInput(of: plan)
         let plan = input?.plan ?? plan
         self.plan = plan
@@ -101,6 +103,7 @@ public final class RenderContext: Sendable {
         graph = parent.graph
         shortcuts = parent.shortcuts
         steps = parent.steps
+        coverages = parent.coverages
     }
 
     /// Returns the context for the tasks of a zone, or this context for nil.

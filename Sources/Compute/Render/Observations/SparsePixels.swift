@@ -15,12 +15,16 @@ struct SparsePixels: Sendable {
     /// Returns nil if passing over the whole block is about as cheap.
     init?(_ block: PixelWindow, under fields: FieldOutlines) {
         guard block.count > 64 * Self.pixelsPerCall else { return nil }
-        windows = fields.fields(in: block).map { fields.window(of: $0).intersection(block) }.filter {
-            !$0.isEmpty
-        }.map { $0.offset(x: -block.x, y: -block.y) }
-        guard 2 * windows.reduce(0, { $0 + $1.count + $1.height * Self.pixelsPerCall }) < block.count else {
-            return nil
+        var windows: [PixelWindow] = []
+        var cost = 0
+        for field in fields.fields(in: block) {
+            let window = fields.window(of: field).intersection(block)
+            guard !window.isEmpty else { continue }
+            cost += window.count + window.height * Self.pixelsPerCall
+            guard 2 * cost < block.count else { return nil }
+            windows.append(window.offset(x: -block.x, y: -block.y))
         }
+        self.windows = windows
         var positions = RangeSet<Int>()
         for window in windows {
             for row in window.y..<window.endY {

@@ -62,7 +62,7 @@ public final class TaskRenderer {
         blocks = try BlockRenderer(context.zone(zone), ahead: ahead)
         aggregator =
             context.jobPlan.makesTables && !context.jobPlan.isStage
-            ? ZonalAggregator(layerCount: context.jobPlan.layers.count) : nil
+            ? ZonalAggregator(layerCount: context.jobPlan.layers.count, coverages: context.coverages) : nil
     }
 
     /// A renderer that works alone, on the calling thread.

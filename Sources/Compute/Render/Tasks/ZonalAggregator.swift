@@ -23,14 +23,17 @@ final class ZonalAggregator {
     private let groundAreas = GrowingBuffer<Double>()
     /// The pixel areas of the previous task, which usually has the same window as the next.
     private var areas: PixelAreas?
-    private var coverage: FieldCoverage?
+    private let coverages: CoverageCache
 
     /// The approximate number of pixels in a strip.
     private static let stripPixels = 1 << 18
     /// The maximum size of an element that `arb_field_pack` writes.
     private static let elementBytes = 14
 
-    init(layerCount: Int) { planes = (0..<layerCount).map { _ in FieldPlane() } }
+    init(layerCount: Int, coverages: CoverageCache) {
+        planes = (0..<layerCount).map { _ in FieldPlane() }
+        self.coverages = coverages
+    }
 
     /// - Parameter render: renders a block that contains fields, or returns nil to cancel the task.
     func measure(
@@ -81,15 +84,11 @@ final class ZonalAggregator {
         _ fields: FieldOutlines, in task: MosaicTask, of plan: MosaicPlan, _ planes: [FieldPlane]
     ) {
         let listsPixels = plan.listsPixels
-        if !listsPixels, plan.rules.areas == nil, RowFormat(plan.rules.statistics).quantiles.isEmpty {
-            if coverage?.fits(task) != true {
-                coverage = nil
-                coverage = FieldCoverage(of: fields, in: task)
-            }
-            if let coverage {
-                for plane in planes { plane.measure(coverage) }
-                return
-            }
+        if !listsPixels, plan.rules.areas == nil, RowFormat(plan.rules.statistics).quantiles.isEmpty,
+            let coverage = coverages.coverage(of: fields, in: task)
+        {
+            for plane in planes { plane.measure(coverage) }
+            return
         }
         for field in fields.fields(in: task.window) {
             guard listsPixels else {
@@ -221,7 +220,7 @@ final class ZonalAggregator {
 
 /// Holds one output's pixels for the blocks of a task that contain fields, and writes the fields' records.
 private final class FieldPlane {
-    private(set) var records = ByteSink(capacity: 1 << 16)
+    let records = ByteSink(capacity: 1 << 16)
     /// The number of valid pixels in the current field.
     private(set) var count = 0
     private var window = PixelWindow(x: 0, y: 0, width: 0, height: 0)
@@ -235,7 +234,6 @@ private final class FieldPlane {
     private var rules: AreaRules?
     private var format = RowFormat(nil)
     private(set) var sum = AreaSum()
-    private var cells: [UInt8] = []
 
     /// Resets the plane for a new task's window.
     func begin(_ window: PixelWindow, _ rules: RenderRules) {
@@ -348,20 +346,27 @@ private final class FieldPlane {
         if rules != nil { append(sum.numbers) }
     }
 
+    private func quantiles(of record: FieldRecord, _ values: UnsafeRawBufferPointer) -> [Double]? {
+        var whole = FieldSum()
+        return whole.add(record, values) ? whole.quantiles(for: format) : nil
+    }
+
     private func write(_ moments: arb_field_totals, _ values: UnsafeRawBufferPointer, wholeArea: Double?) {
         let sums = moments.valid
         var record = FieldRecord(
             length: values.count, weight: sums.weight, mean: sums.mean, deviations: sums.deviations,
             masked: moments.masked, noData: moments.nodata, minimum: sums.minimum, maximum: sums.maximum)
-        var whole = FieldSum(hasValues: !format.quantiles.isEmpty)
-        if let wholeArea, whole.add(record, values) {
-            cells.removeAll(keepingCapacity: true)
-            FieldRow(whole, area: wholeArea).appendStatistics(format, to: &cells)
-            record.length = cells.count
+        let start = records.reserve(FieldRecord.byteCount + max(values.count, FieldRow.maxBytes))
+        let rest = start + FieldRecord.byteCount
+        if let wholeArea, let quantiles = values.isEmpty ? [] : quantiles(of: record, values) {
+            record.length = FieldRow(record, area: wholeArea).writeStatistics(
+                format, quantiles: quantiles, to: rest.assumingMemoryBound(to: UInt8.self))
             record.isFormatted = true
+        } else if let packed = values.baseAddress {
+            rest.copyMemory(from: packed, byteCount: values.count)
         }
-        record.withBytes { records.append($0) }
-        if record.isFormatted { records.append(cells) } else if !values.isEmpty { records.append(values) }
+        record.write(to: start)
+        records.advance(by: FieldRecord.byteCount + record.length)
     }
 }
 
@@ -393,18 +398,5 @@ private final class GrowingBuffer<Element: BitwiseCopyable> {
         base = larger
         capacity = count
         return base
-    }
-}
-
-extension FieldOutlines {
-    /// Computes the fraction of each pixel that a field covers. Each row of `shares` has one extra column.
-    ///
-    /// - Returns: whether any pixel is covered.
-    func cover(_ field: Int, _ window: PixelWindow, shares: UnsafeMutablePointer<Double>) -> Bool {
-        withVertices(of: field) { x, y, ends in
-            arb_field_shares(
-                x, y, ends.baseAddress, ends.count, Double(window.x), Double(window.y), window.width,
-                window.height, Self.minCoverage(ofArea: areas[field]), shares) != 0
-        }
     }
 }

@@ -9,7 +9,8 @@ import Writers
 /// task has one record for each field that it touches.
 struct FieldRecords {
     private let blobs: TaskBlobs
-    private let rules: AreaRules?
+    private let hasAreas: Bool
+    private let hasClasses: Bool
     private let hasValues: Bool
     /// The preferred size of one read from a task's result, in bytes.
     private let readSize: Int
@@ -37,7 +38,8 @@ struct FieldRecords {
     init(_ part: RenderedPart, index: Int, readerCount: Int = 1, fields: inout [TaskWindowKey: [Int]]) {
         let plan = part.job.plan
         blobs = part.blobs
-        rules = plan.rules.areas
+        hasAreas = plan.rules.areas != nil
+        hasClasses = plan.rules.areas?.by != nil
         hasValues = !RowFormat(plan.rules.statistics).quantiles.isEmpty
         readSize = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * readerCount)))
         tasks = plan.tasks.map { task in
@@ -91,7 +93,7 @@ struct FieldRecords {
         var unclassified = FieldSum(hasValues: hasValues)
         var sumOfClass = [Double: FieldSum]()
         while let task = takeTask(of: field) {
-            let keys = rules?.by == nil ? [] : try numbers(of: task)
+            let keys = hasClasses ? try numbers(of: task) : []
             if keys.isEmpty { try add(task, to: &unclassified) }
             for key in keys {
                 if key.isFinite {
@@ -109,10 +111,27 @@ struct FieldRecords {
         try body(nil, unclassified)
     }
 
+    /// Passes a field's CSV cells to `body` and returns its record, if one task has formatted its only row.
+    /// Otherwise it returns nil, and leaves the field to `forEachSum`.
+    mutating func takeFormatted(_ field: Int, _ body: (UnsafeRawBufferPointer) -> Void) throws -> FieldRecord?
+    {
+        guard !hasAreas, let (next, task) = queue.last, next == field else { return nil }
+        let record = try take(FieldRecord.byteCount, of: task) { FieldRecord($0) }
+        guard record.isFormatted else {
+            tasks[task].position -= FieldRecord.byteCount
+            return nil
+        }
+        queue.removeLast()
+        guard queue.last?.field != field else { throw blobs.damaged(task) }
+        try take(record.length, of: task, body)
+        finish(task)
+        return record
+    }
+
     private mutating func add(_ task: Int, to sum: inout FieldSum) throws {
         let record = try take(FieldRecord.byteCount, of: task) { FieldRecord($0) }
         let isValid = try take(record.length, of: task) { sum.add(record, $0) }
-        guard isValid, try rules == nil || sum.ground.add(numbers(of: task)) else {
+        guard isValid, try !hasAreas || sum.ground.add(numbers(of: task)) else {
             throw blobs.damaged(task)
         }
     }

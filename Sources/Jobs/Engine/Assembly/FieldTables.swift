@@ -86,35 +86,34 @@ final class FieldTables: Sendable {
         let format = RowFormat(plan.rules.statistics)
         let titles = format.titles + areaCells.titles
         table.text += TableCell.line(titles + TableCell.titles(of: fields.kept, beside: titles))
-        let names = fields.names.map(TableCell.text)
-        let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
+        let labels = FieldLabels(fields)
+        let areas = outlines.map(\.areas)
+        let hasClasses = plan.rules.areas?.by != nil
         var counts = [Double](repeating: 0, count: Reason.allCases.count)
         var fieldsByWindow: [TaskWindowKey: [Int]] = [:]
         for period in results.withLock({ $0[layer.name, default: []] }) {
             let plan = period.part.job.plan.during(periodOf: period.part.job.plan.layers[period.index])
-            let (days, scenes) = (plan.days(ofMosaic: 0), plan.periodScenes(ofMosaic: 0))
             let zones = plan.zonePlans
-            // Taking a plan out of an array copies it, which costs more than a row does.
-            let sceneFinders = zip(zones, outlines).map { zone, outlines in
-                { (field: Int) in zone.scenes(among: scenes, in: outlines.window(of: field)) }
-            }
+            let dateCells = zip(zones, outlines).map { DateCells(of: $1, in: $0, of: plan) }
+            let withoutScenes = DateCells.text(plan.days(ofMosaic: 0), scenes: 0)
             var records = FieldRecords(period.part, index: period.index, fields: &fieldsByWindow)
-            var last: (scenes: [Int], cells: [UInt8])?
             for (field, zoneAndIndex) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
-                let touching = zoneAndIndex.map { zone, number in sceneFinders[zone](number) } ?? []
-                if touching != last?.scenes {
-                    // Without periods, a row's dates come only from the scenes that touch its field.
-                    let dates = plan.isSeries || touching.isEmpty ? days : plan.days(ofScenes: touching)
-                    last = (touching, Array(",\(dates.from),\(dates.to),\(touching.count)".utf8))
+                try table.flush()
+                let dates = zoneAndIndex.map { dateCells[$0].cells(of: $1) } ?? withoutScenes
+                let area = zoneAndIndex.map { areas[$0][$1] } ?? fields.areas[field]
+                if let record = try records.takeFormatted(
+                    field, { labels.addRow(of: field, dates, $0, to: &table.text) })
+                {
+                    FieldRow(record, area: area).addPixels(to: &counts)
+                    continue
                 }
-                let area = zoneAndIndex.map { outlines[$0].areas[$1] } ?? fields.areas[field]
                 var classified = 0.0
                 try records.forEachSum(of: field) { key, measured in
                     var sum = measured
                     var pixels = key == nil ? area - classified : measured.ground.pixels
                     if key != nil {
                         classified += pixels
-                    } else if plan.rules.areas?.by != nil {
+                    } else if hasClasses {
                         // This is the row of the pixels without a class. It is omitted if it would be empty.
                         let measuredPixels = sum.record.weight + sum.record.masked + sum.record.noData
                         let unmeasuredPixels = pixels - sum.ground.pixels
@@ -128,18 +127,23 @@ final class FieldTables: Sendable {
                                     } ?? plan.grid.pixelArea(amid: fields.window(of: field))))
                         }
                     }
-                    let row = FieldRow(sum, area: pixels)
-                    table.text += names[field]
-                    table.text += last?.cells ?? []
-                    row.appendStatistics(format, to: &table.text)
-                    table.text += try areaCells.cells(of: sum, key)
-                    table.text += kept[field]
-                    table.text.append(UInt8(ascii: "\n"))
+                    let row = FieldRow(sum.record, area: pixels)
+                    var cells =
+                        sum.formattedCells
+                        ?? Array(unsafeUninitializedCapacity: FieldRow.maxBytes) {
+                            $1 = row.writeStatistics(
+                                format, quantiles: sum.quantiles(for: format), to: $0.baseAddress!)
+                        }
+                    cells += try areaCells.cells(of: sum, key)
+                    cells.withUnsafeBytes { labels.addRow(of: field, dates, $0, to: &table.text) }
                     row.addPixels(to: &counts)
                 }
-                try table.flush()
             }
         }
+        return Self.rounded(counts)
+    }
+
+    private static func rounded(_ counts: [Double]) -> ReasonCounts {
         var total = ReasonCounts()
         for reason in Reason.allCases {
             // A field that covers a fraction of one pixel still counts as having a value.

@@ -34,7 +34,7 @@ public struct FieldOutlines: Hashable, Sendable {
     /// The area of each field in pixels, including any part outside the grid.
     public private(set) var areas: [Double] = []
     /// The part of the grid that a field's polygons touch.
-    private var windows: [PixelWindow] = []
+    package private(set) var windows: [PixelWindow] = []
     /// Fields that touch a block of the grid, ascending, by row × 2³² + column.
     private var blocks: [Int: [Int32]] = [:]
 
@@ -135,10 +135,12 @@ public struct FieldOutlines: Hashable, Sendable {
 
     /// Returns the fields that may overlap a block-aligned window, in ascending order.
     public func fields(in window: PixelWindow) -> [Int] {
-        let found = Self.blocks(of: window).reduce(into: Set<Int32>()) { found, block in
-            found.formUnion(blocks[block, default: []])
+        var found: [Int] = []
+        for field in Self.blocks(of: window).flatMap({ blocks[$0] ?? [] }).sorted()
+        where Int(field) != found.last {
+            found.append(Int(field))
         }
-        return found.sorted().map(Int.init)
+        return found
     }
 
     /// Returns the grid cells of `edge` pixels that a field may overlap.

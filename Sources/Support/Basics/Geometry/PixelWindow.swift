@@ -36,8 +36,12 @@ public struct PixelWindow: Codable, Hashable, Sendable {
 
     /// Returns the bounding box of some windows, which is empty if there are none.
     package static func around(_ windows: [PixelWindow]) -> PixelWindow {
-        let (x, y) = (windows.map(\.x).min() ?? 0, windows.map(\.y).min() ?? 0)
-        let (endX, endY) = (windows.map(\.endX).max() ?? 0, windows.map(\.endY).max() ?? 0)
+        guard let first = windows.first else { return PixelWindow(x: 0, y: 0, width: 0, height: 0) }
+        var (x, y, endX, endY) = (first.x, first.y, first.endX, first.endY)
+        for window in windows {
+            (x, y) = (min(x, window.x), min(y, window.y))
+            (endX, endY) = (max(endX, window.endX), max(endY, window.endY))
+        }
         return PixelWindow(x: x, y: y, width: endX - x, height: endY - y)
     }
 

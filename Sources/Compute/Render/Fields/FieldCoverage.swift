@@ -2,8 +2,7 @@ import Basics
 import CKernels
 import Plans
 
-/// Holds the fraction of each pixel that each field in a task's window covers. The tasks of a series share
-/// their windows, so a worker computes this once for many dates.
+/// Holds the fraction of each pixel that each field in a task's window covers.
 struct FieldCoverage {
     /// One field within the window.
     struct Part {
@@ -21,12 +20,11 @@ struct FieldCoverage {
     private(set) var parts: [Part] = []
     private var weights: [Float] = []
     private let window: PixelWindow
-    private let zone: Int?
 
     /// Returns nil if overlapping fields would take too much memory. That depends on the plan alone, so all
     /// nodes round alike.
     init?(of fields: FieldOutlines, in task: MosaicTask) {
-        (window, zone) = (task.window, task.zone)
+        window = task.window
         let numbers = fields.fields(in: window)
         var count = 0
         for field in numbers {
@@ -47,8 +45,13 @@ struct FieldCoverage {
                 guard fields.cover(field, strip, shares: &shares) else { continue }
                 for row in 0..<strip.height {
                     let start = part.start + (top - box.y + row) * Self.paddedWidth(box)
-                    for column in 0..<box.width {
-                        weights[start + column] = Float(shares[row * (box.width + 1) + column])
+                    weights.withUnsafeMutableBufferPointer { weights in
+                        shares.withUnsafeBufferPointer { shares in
+                            let first = row * (box.width + 1)
+                            for column in 0..<box.width {
+                                weights[start &+ column] = Float(shares[first &+ column])
+                            }
+                        }
                     }
                 }
             }
@@ -58,7 +61,7 @@ struct FieldCoverage {
 
     private static func paddedWidth(_ box: PixelWindow) -> Int { (box.width + lanes - 1) / lanes * lanes }
 
-    func fits(_ task: MosaicTask) -> Bool { window == task.window && zone == task.zone }
+    var byteCount: Int { 4 * weights.count + MemoryLayout<Part>.stride * parts.capacity }
 
     /// Measures a field on the window's planes, which must have `lanes` spare pixels at their end.
     func moments(of part: Part, _ values: UnsafePointer<Float>, _ reasons: UnsafePointer<UInt8>)
@@ -70,6 +73,19 @@ struct FieldCoverage {
                 weights: weights.baseAddress?.advanced(by: part.start), columns: Self.paddedWidth(part.box),
                 rows: part.box.height)
             return arb_field_moments(field, values + first, reasons + first, window.width)
+        }
+    }
+}
+
+extension FieldOutlines {
+    /// Computes the fraction of each pixel that a field covers. Each row of `shares` has one extra column.
+    ///
+    /// - Returns: whether any pixel is covered.
+    func cover(_ field: Int, _ window: PixelWindow, shares: UnsafeMutablePointer<Double>) -> Bool {
+        withVertices(of: field) { x, y, ends in
+            arb_field_shares(
+                x, y, ends.baseAddress, ends.count, Double(window.x), Double(window.y), window.width,
+                window.height, Self.minCoverage(ofArea: areas[field]), shares) != 0
         }
     }
 }
