@@ -1,6 +1,6 @@
 import Foundation
 
-/// The one thing that limited a run most, and whether more nodes would help (SlowJobs.md).
+/// The one thing that limited a run most, and whether more nodes would help (Monitoring.md).
 public struct Bottleneck: Codable, Equatable, Sendable {
     /// What a run can be limited by.
     public enum Kind: String, Codable, Sendable { case cpu, server, peer, disk, planning, assembly, waiting }
