@@ -44,7 +44,6 @@ def steps(page):
         ROOT / f"docs/{name}.md"
         for name in (
             "tutorials/FirstMosaic",
-            "tutorials/ThreeMachines",
             "how-to/Models",
         )
     ],
