@@ -14,15 +14,18 @@ import Testing
 @testable import Vectors
 @testable import Web
 
-/// Tests every limit in Limits.md: exceeding it by one must give an error message that states the limit.
+/// Tests every limit in Limits.md and Guards.md: exceeding it by one must give an error that states it.
 @Suite(.tags(.sockets)) struct LimitsTests {
     private static let manual = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../../docs/reference/Limits.md")
+        .appending(path: "../../docs")
 
     /// Parses the manual into each limit's value and its digits as printed, keyed by the limit's name.
     private static func listed() throws -> [String: (most: Int, number: String)] {
         var limits: [String: (Int, String)] = [:]
-        for line in try String(contentsOf: manual, encoding: .utf8).split(separator: "\n") {
+        let pages = try ["reference/Limits.md", "design/Guards.md"].map {
+            try String(contentsOf: manual.appending(path: $0), encoding: .utf8)
+        }
+        for line in pages.joined(separator: "\n").split(separator: "\n") {
             let cells = line.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
             guard cells.count == 3, let match = cells[1].wholeMatch(of: /([0-9,]+)( KiB| MiB)?/) else {
                 continue
