@@ -265,6 +265,11 @@ def read_help(page, address, shots):
     page.get_by_role("link", name="Contents of the manual").click()
     page.locator(".manual a[href='#/manual/reference/Options.md']").first.click()
     expect(page.locator(".manual table").first).to_be_visible()
+    page.get_by_label("Search the manual").fill("stolen machine")
+    expect(page.locator("article.manual")).to_be_hidden()
+    shoot(page, shots, "search")
+    page.locator(".manual-search a").first.click()
+    expect(page.locator(".manual .target")).to_have_text("A lost or stolen machine")
 
 
 def ask_for_all(page, program, address, scenes):

@@ -2,8 +2,13 @@
 // Shows a page of the manual. The node serves the Markdown files of docs/ below manual/, and marked renders them.
 import { reply } from './api.js';
 import { fill, h, styles } from './dom.js';
+import { anchorOf, pagesIn, search, sectionsOf } from './manual-search.js';
 
 const root = new URL('manual/', location.href);
+const MAX_RESULTS = 30;
+
+/** @type {Promise<import('./manual-search.js').Section[]> | undefined} */
+let allSections;
 
 /**
  * Loads marked, which is not a module.
@@ -18,12 +23,58 @@ async function loadMarked() {
   return Reflect.get(window, 'marked');
 }
 
+/** @param {string} path */
+async function markdownOf(path) {
+  const response = await reply(`/manual/${path}`);
+  if (!response.ok) throw new Error(`the node did not return ${path}`);
+  return response.text();
+}
+
+async function loadSections() {
+  const paths = pagesIn(await markdownOf('README.md'));
+  return (await Promise.all(paths.map(async (path) => sectionsOf(path, await markdownOf(path))))).flat();
+}
+
+/** @param {ReturnType<typeof search>[number]} result */
+function resultItem({ path, page, heading, anchor, excerpt }) {
+  const title = page === heading ? page : `${page} › ${heading}`;
+  return h('li', {}, h('a', { href: `#/manual/${path}/${anchor}` }, title), h('p', { class: 'soft' }, excerpt));
+}
+
 /**
- * Returns the anchor of a heading by GitHub's rule, which the links in the manual follow.
- * @param {Element} heading
+ * Returns a search field. Its results replace the article while it holds a query.
+ * @param {HTMLElement} article
  */
-const anchorOf = (heading) =>
-  (heading.textContent ?? '').toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
+function searchBox(article) {
+  const label = 'Search the manual';
+  const field = h('input', { type: 'search', 'aria-label': label, placeholder: label, oninput: update });
+  const status = h('p', { class: 'soft', role: 'status' });
+  const results = h('ol', { onclick: leave });
+
+  /** @param {MouseEvent} event */
+  function leave({ target }) {
+    // A link to the section that is already open loads no page.
+    if (!(target instanceof HTMLAnchorElement) || target.href !== location.href) return;
+    field.value = '';
+    update();
+  }
+
+  async function update() {
+    allSections ??= loadSections();
+    try {
+      const found = search(await allSections, field.value);
+      article.hidden = field.value.trim() !== '';
+      const count = found.length > MAX_RESULTS ? `These are the best ${MAX_RESULTS} of ${found.length} sections.` : '';
+      status.textContent = article.hidden && !found.length ? 'No section contains all these words.' : count;
+      fill(results, ...found.slice(0, MAX_RESULTS).map(resultItem));
+    } catch (error) {
+      allSections = undefined;
+      status.textContent = `Cannot search the manual: ${error instanceof Error ? error.message : error}`;
+    }
+  }
+
+  return h('div', { class: 'manual manual-search', role: 'search' }, field, status, results);
+}
 
 /**
  * Makes a link of the Markdown file work in the web UI.
@@ -75,11 +126,11 @@ export async function show(main, words) {
     ? articleOf(marked.parse(text), new URL(path, root))
     : h('article', { class: 'manual' }, h('p', { class: 'soft' }, remedy), h('pre', {}, text));
   if (path !== 'README.md') article.prepend(h('p', { class: 'small' }, contents));
-  fill(main, article);
+  fill(main, searchBox(article), article);
   /** @type {Element[]} */
   const headings = [...article.querySelectorAll('h1, h2, h3, h4')];
   if (main.isConnected && headings.length) document.title = `${headings[0].textContent} · Arbutus`;
-  const wanted = headings.find((heading) => anchorOf(heading) === anchor);
+  const wanted = headings.find((heading) => anchorOf(heading.textContent ?? '') === anchor);
   if (!wanted) return;
   // Images above the heading move it when they load.
   await Promise.allSettled([...main.querySelectorAll('img')].map((image) => image.decode()));
