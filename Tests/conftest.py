@@ -36,11 +36,14 @@ def pytest_configure(config):
 
 def install_module():
     """Unpacks the module's wheel for this process and its children, so the tests notice a missing file."""
-    backend = runpy.run_path(str(ROOT / "Sources/Python/wheels.py"))
-    with mock.patch.dict(os.environ, ARBUTUS_MODULE_ONLY="1"):
-        name = backend["build_wheel"](str(TEMPORARY))
-    with zipfile.ZipFile(TEMPORARY / name) as wheel:
-        wheel.extractall(SITE)
+    if installed := os.environ.get("ARBUTUS_TEST_SITE"):
+        shutil.copytree(installed, SITE, ignore=shutil.ignore_patterns("bin", "lib", "share"))
+    else:
+        backend = runpy.run_path(str(ROOT / "Sources/Python/wheels.py"))
+        with mock.patch.dict(os.environ, ARBUTUS_MODULE_ONLY="1"):
+            name = backend["build_wheel"](str(TEMPORARY))
+        with zipfile.ZipFile(TEMPORARY / name) as wheel:
+            wheel.extractall(SITE)
     os.environ["PYTHONPATH"] = str(SITE)
     sys.path.insert(0, str(SITE))
 

@@ -11,12 +11,19 @@ permissions:
 
 jobs:
   package:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    container: swift:6.3-bookworm
+    runs-on: ${{ matrix.arch == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
+    # ARM is untested, so it neither blocks a release nor is attached to it.
+    continue-on-error: ${{ matrix.arch == 'arm64' }}
+    timeout-minutes: 150
+    container:
+      image: swift:6.3-bookworm
+      # Tests mount small disks and make network namespaces, and they need an init that reaps killed nodes.
+      options: --privileged --init --shm-size 2g
     strategy:
+      fail-fast: false
       matrix:
         kind: [debian, wheel]
+        arch: [amd64, arm64]
     defaults:
       run:
         shell: bash
@@ -33,17 +40,19 @@ jobs:
         if: matrix.kind == 'wheel'
       - uses: ./.github/actions/cache-packages
         with:
-          name: ${{ matrix.kind }}
+          name: ${{ matrix.kind }}-${{ matrix.arch }}
           folder: .build-package
       - run: scripts/package ${{ matrix.kind }}
       - uses: actions/upload-artifact@v7
         with:
-          name: ${{ matrix.kind }}
+          name: ${{ matrix.kind }}-${{ matrix.arch }}
           path: |
             dist/*.deb
             dist/*.tar.gz
             dist/*.whl
           if-no-files-found: error
+      - name: Run the Python and browser tests against the package
+        run: scripts/check-package dist/${{ matrix.kind == 'wheel' && '*manylinux*.whl' || '*.deb' }}
 
   # Each package makes a mosaic on a system without Swift.
   try:
@@ -63,7 +72,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v8
         with:
-          name: ${{ matrix.kind }}
+          name: ${{ matrix.kind }}-amd64
       - run: ${{ matrix.install }}
       - run: arbutus sample --size 256 --out scenes && arbutus run scenes/S2* --index ndvi --out mosaic
 
@@ -77,6 +86,7 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           path: dist
+          pattern: "*-amd64"
           merge-multiple: true
       - name: Draft the release
         working-directory: dist
