@@ -97,6 +97,9 @@ def test_the_preview_follows_edits_and_outlasts_a_mistake(page, form, shots):
     )
     assert twice == pytest.approx(2 * ndvi, abs=1e-5)
     expect(page.locator(".dock section tbody tr")).to_have_count(2)
+    formula.fill("twice = 3 * ndvi")
+    expect(page.locator(".popup")).to_have_count(0)
+    expect(page.locator(".dock")).to_be_hidden()
 
 
 def test_a_change_and_its_table_take_at_most_twelve_actions(new_page, scene_node, shots):

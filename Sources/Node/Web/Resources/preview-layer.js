@@ -35,6 +35,9 @@ const quick = 800;
  */
 const placeOf = (inputs) => JSON.stringify([inputs?.bbox, inputs?.scenes]);
 
+/** @param {{ inputs: object, preview: import('./preview-loader.js').Preview }} image */
+const valuesOf = ({ inputs, preview }) => JSON.stringify([inputs, preview.output, preview.period]);
+
 /** @param {string[]} dates */
 function creditOf(dates) {
   const days = dates.filter((date) => /^[\d-]+$/.test(date)).sort();
@@ -202,6 +205,8 @@ export class PreviewLayer {
       // An image without an area fills the view, and its hatching would hide the whole base map.
       overlay.getElement().classList.toggle('hatched', Boolean(inputs.bbox ?? inputs.scenes));
     });
+    // An open pixel has the values of the image that it was read from.
+    if (this.#shown && valuesOf(this.#shown) !== valuesOf({ inputs, preview })) this.map.closePopup();
     this.#shown = { preview, inputs, overlay: overlay.addTo(this.map) };
     this.panel.show(preview);
     if (this.#asked) this.#asked.content = this.#content;
