@@ -58,6 +58,9 @@ def write_deflate(folder):
         values = np.diff(land(height, width, 14, noise), prepend=np.uint16(0)).tobytes()
         packer = zlib.compressobj(level, wbits=-15, memLevel=1 + number % 9, strategy=strategy)
         (folder / f"{number}.deflate").write_bytes(packer.compress(values) + packer.flush())
+    # Literals alternate with short matches, which the decoder joins into one token.
+    runs = np.random.default_rng(0).integers(0, 256, 4000, "uint8").repeat(np.arange(4000) % 5 + 4)
+    (folder / "leads.deflate").write_bytes(zlib.compress(runs.tobytes(), wbits=-15))
 
 
 if __name__ == "__main__":

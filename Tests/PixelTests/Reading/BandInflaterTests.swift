@@ -60,6 +60,21 @@ struct BandInflaterTests {
         #expect(inflated(stream, count: count - 1) == nil)
     }
 
+    /// The decoder joins each literal with the match after it, which may repeat that literal.
+    @Test(arguments: [UInt64(3), 20, 30_000])
+    func literalsBeforeShortMatchesRoundTrip(reach: UInt64) throws {
+        var numbers = TestRandom(state: reach)
+        var data: [UInt8] = []
+        while data.count < 100_000 {
+            data.append(UInt8(truncatingIfNeeded: numbers.next()))
+            let distance = min(data.count, 1 + Int(numbers.next() % reach))
+            for _ in 0..<3 + numbers.next() % 5 { data.append(data[data.count - distance]) }
+        }
+        let stream = try deflated(data)
+        #expect(inflated(stream, count: data.count) == data)
+        #expect(inflated(stream, count: data.count - 1) == nil)
+    }
+
     /// The stream includes self-overlapping matches, which follow stored blocks.
     @Test func allLengthsAndDistancesRoundTrip() {
         var script = DeflateStreamBuilder()

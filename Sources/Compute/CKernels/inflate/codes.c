@@ -1,7 +1,7 @@
 // From the header of a deflate block to its tables (RFC 1951, 3.2.5 to 3.2.7).
 #include "codes.h"
 
-enum { END_OF_BLOCK = 256, LITERAL_SYMBOLS = 286, DISTANCE_SYMBOLS = 30, LENGTH_SYMBOLS = 19 };
+enum { END_OF_BLOCK = 256, LITERAL_SYMBOLS = 286, DISTANCE_SYMBOLS = 30, LENGTH_SYMBOLS = 19, SHORT_LENGTHS = 4 };
 
 /// Returns 0 when the lengths ask for more codes than there are. Fewer are allowed: a block may have one
 /// distance or none.
@@ -79,11 +79,13 @@ ARB_BODY uint32_t entry(enum table kind, uint32_t symbol, uint32_t length) {
 /// Fills a table for the next `bits` of a stream, in which a code's first bit is the lowest. The table of one
 /// length, twice behind itself, is that of the next without its own codes.
 ARB_BODY void fill(enum table kind, uint32_t *table, uint32_t bits, const struct code *code,
-                   uint32_t others) {
+                   uint32_t others, int has_leads) {
     struct {
         uint32_t symbol, length, place;
     } matches[MOST_SYMBOLS - END_OF_BLOCK];
     int match_count = 0;
+    // The literals in the order of their codes, and how many have at most each length.
+    uint32_t literals[END_OF_BLOCK], literal_count = 0, ends[FIRST_BITS + 1] = {0};
     const uint16_t *symbol = code->symbols;
     table[0] = others;
     for (uint32_t length = 1, number = 0; length <= bits; length++, number *= 2) {
@@ -92,25 +94,42 @@ ARB_BODY void fill(enum table kind, uint32_t *table, uint32_t bits, const struct
             uint32_t place = __builtin_bitreverse32(number) >> (32 - length),
                      found = entry(kind, *symbol, length);
             if (found) table[place] = found;
+            if (found && has_leads) literals[literal_count++] = (uint32_t)*symbol << 16 | place;
             if (kind != TABLE_FIRST || *symbol <= END_OF_BLOCK || *symbol >= LITERAL_SYMBOLS) continue;
             matches[match_count++] = (typeof(matches[0])){*symbol, length, place};
         }
+        ends[length] = literal_count;
         // A length with its extra bits counts as one code.
         for (int i = 0; i < match_count; i++) {
             uint32_t extra = length_extra(matches[i].symbol), own = matches[i].length;
             for (uint32_t more = 0; own + extra == length && more < 1u << extra; more++)
                 table[matches[i].place | more << own] = length_entry(matches[i].symbol, own, more);
+            // So does a literal with a short length after it.
+            const uint32_t excess = matches[i].symbol - (END_OF_BLOCK + 1), lead = length - own;
+            if (!has_leads || excess >= SHORT_LENGTHS || lead == 0) continue;
+            for (uint32_t k = ends[lead - 1]; k < ends[lead]; k++)
+                table[(literals[k] & 0xFFFF) | matches[i].place << lead] =
+                    excess << 30 | (literals[k] & 0xFF0000) | TOKEN_PAIR | length;
         }
     }
+}
+
+/// The fraction of all symbols that these codes stand for.
+static double frequency(const uint8_t *lengths, int count) {
+    int sum = 0;
+    for (int i = 0; i < count; i++) sum += lengths[i] ? 1 << (LONGEST_CODE - lengths[i]) : 0;
+    return (double)sum / (1 << LONGEST_CODE);
 }
 
 static int make_tables(struct codes *codes, const uint8_t *lengths, int literals, int distances) {
     if (!arrange(&codes->literals, lengths, literals)) return 0;
     if (!arrange(&codes->distances, lengths + literals, distances)) return 0;
+    // Leading literals make every token cost more, so they pay only where literals and short matches often meet.
+    codes->has_leads = frequency(lengths, END_OF_BLOCK) * frequency(lengths + END_OF_BLOCK + 1, SHORT_LENGTHS) > 0.15;
     // A rare entry passes for a literal, so that no second one is added to it.
-    fill(TABLE_FIRST, codes->first, FIRST_BITS, &codes->literals, TOKEN_RARE | TOKEN_LITERAL);
-    fill(TABLE_DISTANCES, codes->second, SECOND_BITS, &codes->distances, TOKEN_RARE);
-    fill(TABLE_SECOND_LITERALS, codes->second + TOKEN_LITERAL, SECOND_BITS, &codes->literals, 0);
+    fill(TABLE_FIRST, codes->first, FIRST_BITS, &codes->literals, TOKEN_RARE | TOKEN_LITERAL, codes->has_leads);
+    fill(TABLE_DISTANCES, codes->second, SECOND_BITS, &codes->distances, TOKEN_RARE, 0);
+    fill(TABLE_SECOND_LITERALS, codes->second + TOKEN_LITERAL, SECOND_BITS, &codes->literals, 0, 0);
     return 1;
 }
 
@@ -138,7 +157,7 @@ int arb_inflate_read_codes(struct codes *codes, const uint8_t *bytes, size_t *pl
     struct code code;
     uint32_t table[1 << 7];
     if (!arrange(&code, lengths, LENGTH_SYMBOLS)) return 0;
-    fill(TABLE_LENGTHS, table, 7, &code, 0);
+    fill(TABLE_LENGTHS, table, 7, &code, 0, 0);
     for (uint32_t i = 0; i < literals + distances;) {
         uint32_t found = table[bits_at(bytes, at) & 127], symbol = found >> 16;
         if (found == 0 || (symbol == 16 && i == 0)) return 0;

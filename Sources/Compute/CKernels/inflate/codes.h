@@ -1,14 +1,15 @@
 // The Huffman codes of a deflate block, as tables that give a token in two looks.
 //
-// A token is a match, or one or two literals. It is the sum of an entry of `first`, which has a length or a
-// literal, and one of `second`, which has the distance, or another literal, or nothing:
+// A token is a match or a literal, which may follow a leading literal. It is the sum of an entry of `first`, which has
+// a length, a literal or both, and one of `second`, which has the distance, or another literal, or nothing:
 //
 //     bits 0-5     how many bits of the stream it takes
 //     bits 7-10    flags; so is bit 15
 //     bits 11-14   of a match: the length of its distance's code
-//     bits 16-23   the first literal; of a match: its length less 3
+//     bits 16-23   the first literal; of a match without one: its length less 3
 //     bits 24-31   the second literal; of a match: the number of its distance's extra bits x 4, and the two
 //                  bits above these in the distance less 1
+//     bits 30-31   of a match after a literal: its length less 3
 #pragma once
 #include <string.h>
 
@@ -20,7 +21,7 @@ enum {
     TOKEN_SIZE = 63,
     TOKEN_RARE = 1 << 7,  // the tables do not have it: `arb_inflate_rare_token` does
     TOKEN_STOP = 1 << 8,  // the block's end; in no table
-    TOKEN_PAIR = 1 << 9,
+    TOKEN_PAIR = 1 << 9,  // it has a leading literal
     TOKEN_LITERAL = 1 << SECOND_BITS,  // selects the half of `second`
     TOKEN_BROKEN = 1 << 15,            // with TOKEN_STOP: bits that mean nothing
 };
@@ -38,6 +39,7 @@ struct codes {
     uint32_t first[1 << FIRST_BITS];
     uint32_t second[2 << SECOND_BITS];
     struct code literals, distances;
+    int has_leads;  // whether matches have leading literals
 };
 
 /// At least 57 bits of a stream from bit `place` on.

@@ -28,6 +28,7 @@ struct space {
     uint32_t tokens[CURSORS][ROOM + LANES];
     uint32_t distances[CURSORS][ROOM + LANES];             // the bits of each token from its distance on
     int32_t from[ROOM + 2 * LANES], to[ROOM + 2 * LANES];  // where in the output each token is copied
+    int32_t starts[ROOM + 2 * LANES];                      // the same with its leading literal
     uint8_t is_slow[ROOM / LANES + 16];  // a bit for each token that one copy does not write
     uint8_t tail[2 * REACH];             // the stream's end, with zeros behind it
 };
@@ -123,24 +124,27 @@ ARB_BODY lanes running_sums(lanes x) {
 /// Finds where `count` tokens are copied from and to, and where the last one ends. The literals of token i
 /// are expected at `pool` + 4 x i + 2.
 ARB_BODY void place_tokens(struct space *space, const uint32_t *tokens, const uint32_t *distances,
-                           size_t count, int32_t written, int32_t pool, int32_t copy) {
+                           size_t count, int32_t written, int32_t pool, int32_t copy, int has_leads) {
     lanes end = written, own = pool + (lanes){2, 6, 10, 14, 18, 22, 26, 30};
     for (size_t i = 0; i <= count; i += LANES, own += 4 * LANES) {
-        const words token = *(const words *)(tokens + i), extra = token >> 26;
+        const words token = *(const words *)(tokens + i), extra = token >> 26 & (has_leads ? 15 : 63);
         const lanes is_literal = (lanes)(token << (31 - SECOND_BITS)) >> 31;
-        const lanes length = (lanes)(is_literal ? (token / TOKEN_PAIR & 1) + 1 : (token >> 16 & 255) + 3);
+        const lanes is_pair = has_leads ? (lanes)(token * (0x80000000 / TOKEN_PAIR)) >> 31 : 0;
+        const words literals = has_leads ? 1 : (token / TOKEN_PAIR & 1) + 1;
+        const lanes length = (lanes)(is_literal ? literals : (is_pair ? token >> 30 : token >> 16 & 255) + 3);
         // A literal has any number there, and the processor shifts by any.
         const words upper = (words)_mm256_sllv_epi32((__m256i)(token >> 24 & 3), (__m256i)extra);
         const words above = (words)_mm256_sllv_epi32((__m256i)(lanes)-1, (__m256i)extra);
         const lanes distance =
             (lanes)(upper + (*(const words *)(distances + i) >> (token >> 11 & 15) & ~above)) + 1;
-        const lanes sums = running_sums(length), to = end + sums - length, from = to - distance;
+        const lanes sums = running_sums(length - is_pair), to = end + sums - length, from = to - distance;
         end += sums.s77777777;
         // Negative for a match that is long, overlaps itself or reaches before the output, and for a stop.
         const lanes is_slow =
             (copy - length) | (distance - length) | from | (lanes)(token * (0x80000000 / TOKEN_STOP));
+        if (has_leads) *(lanes *)(space->starts + i) = to + is_pair;
         *(lanes *)(space->to + i) = to;
-        *(lanes *)(space->from + i) = is_literal ? own : from;
+        *(lanes *)(space->from + i) = is_literal ? own - is_pair : from;
         space->is_slow[i / LANES] = (uint8_t)_mm256_movemask_ps((__m256)(is_slow & ~is_literal));
     }
 }
@@ -154,6 +158,13 @@ ARB_BODY size_t next_slow(const struct space *space, size_t i, size_t count) {
     return count;
 }
 
+/// Writes token `i`. If it has no leading literal, the copy overwrites the first byte.
+ARB_BODY void copy_quickly(uint8_t *out, const struct space *space, const uint32_t *tokens, size_t i, size_t bytes,
+                           int has_leads) {
+    if (has_leads) out[space->starts[i]] = (uint8_t)(tokens[i] >> 16);
+    memmove(out + space->to[i], out + space->from[i], bytes);
+}
+
 /// Writes a token of any kind. Returns 0 when it reaches outside the output.
 ARB_BODY int copy_slowly(const struct stream *s, uint32_t token, int32_t from, int32_t to, int32_t end) {
     if (end > s->count) return 0;
@@ -163,6 +174,7 @@ ARB_BODY int copy_slowly(const struct stream *s, uint32_t token, int32_t from, i
         return 1;
     }
     if (from < 0) return 0;
+    if (token & TOKEN_PAIR) s->out[to++] = (uint8_t)(token >> 16);
     if (to - from == 1 && end - to > COPY) {
         memset(s->out + to, s->out[from], (size_t)(end - to));
         return 1;
@@ -181,28 +193,28 @@ ARB_BODY int copy_slowly(const struct stream *s, uint32_t token, int32_t from, i
 /// Writes the bytes of `count` tokens, or of those before the block's end; then `place`, which is where they
 /// begin, is moved behind that.
 ARB_BODY enum outcome write_tokens(struct stream *s, struct space *space, const uint32_t *tokens,
-                                   const uint32_t *distances, size_t count) {
-    const int32_t pool = s->count - POOL, *from = space->from, *to = space->to;
+                                   const uint32_t *distances, size_t count, int has_leads) {
+    const int32_t pool = s->count - POOL, *from = space->from, *starts = has_leads ? space->starts : space->to;
     uint8_t *const out = s->out;
-    place_tokens(space, tokens, distances, count, s->written, pool, s->is_dense ? COPY / 2 : COPY);
+    place_tokens(space, tokens, distances, count, s->written, pool, s->is_dense ? COPY / 2 : COPY, has_leads);
     size_t quick = count;
-    while (quick > 0 && to[quick] + COPY > pool) quick--;
+    while (quick > 0 && starts[quick] + COPY > pool) quick--;
     if (quick > 0) memcpy(out + pool, tokens, 4 * quick);
     for (size_t i = 0;; i++) {
         const size_t slow = i < quick ? next_slow(space, i, quick) : i;
         if (s->is_dense) {
 #pragma clang loop unroll_count(8)
-            for (; i < slow; i++) memmove(out + to[i], out + from[i], COPY / 2);
+            for (; i < slow; i++) copy_quickly(out, space, tokens, i, COPY / 2, has_leads);
         }
 #pragma clang loop unroll_count(8)
-        for (; i < slow; i++) memmove(out + to[i], out + from[i], COPY);
-        s->written = to[i];
+        for (; i < slow; i++) copy_quickly(out, space, tokens, i, COPY, has_leads);
+        s->written = starts[i];
         if (i == count) return GOES_ON;
         if (tokens[i] & TOKEN_STOP) {
             for (size_t k = 0; k <= i; k++) s->place += tokens[k] & TOKEN_SIZE;
             return tokens[i] & TOKEN_BROKEN ? GIVEN_UP : ENDED;
         }
-        if (!copy_slowly(s, tokens[i], from[i], to[i], to[i + 1])) return GIVEN_UP;
+        if (!copy_slowly(s, tokens[i], from[i], starts[i], starts[i + 1])) return GIVEN_UP;
     }
 }
 
@@ -226,8 +238,10 @@ ARB_BODY enum outcome decode_round(struct stream *s, struct space *space) {
             }
             if (other != place) next = STEPS;
         }
-        enum outcome outcome = write_tokens(s, space, space->tokens[cursor] + first,
-                                            space->distances[cursor] + first, count - first);
+        const uint32_t *tokens = space->tokens[cursor] + first, *distances = space->distances[cursor] + first;
+        // Each call is compiled for its constant.
+        enum outcome outcome = space->codes.has_leads ? write_tokens(s, space, tokens, distances, count - first, 1)
+                                                      : write_tokens(s, space, tokens, distances, count - first, 0);
         if (outcome != GOES_ON) return outcome;
         s->place = place, decoded += count - first, first = next;
     }
