@@ -41,10 +41,10 @@ def scenes(options, folder):
     return made
 
 
-def difference(ours, theirs, slivers=0):
+def difference(ours, theirs, sliver=None):
     """The largest difference of two means of the same field and date, and how many pairs there are.
 
-    In up to `slivers` rows, only the peer may have a mean: we ignore less than a millionth of a pixel.
+    For the field `sliver`, only the peer may have a mean: we ignore less than a millionth of a pixel.
     """
     means = {(row["field"], row["from"]): row["mean"] for row in csv.DictReader(open(ours))}
     largest, pairs = 0, 0
@@ -52,9 +52,7 @@ def difference(ours, theirs, slivers=0):
         one, other = means.pop((row["name"], row["date"])), row["mean"]
         if one and other:
             largest, pairs = max(largest, abs(float(one) - float(other))), pairs + 1
-        elif other and not math.isnan(float(other)) and slivers > 0:
-            slivers -= 1
-        elif one or (other and not math.isnan(float(other))):
+        elif one or (other and not math.isnan(float(other)) and row["name"] != sliver):
             largest = math.inf
     return (math.inf if means else largest), pairs
 

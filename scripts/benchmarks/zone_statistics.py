@@ -27,8 +27,8 @@ def compare(bench: SeriesBench, stack: Path, parcels: Path, names: str) -> None:
     bench.verdicts.most(
         f"{names}: CPU {ours.cpu:.1f} s / {theirs:.1f} s of extractrs", ours.cpu / theirs, 0.6
     )
-    # On six dates, the only clear part of one small zone is 6e-7 of a pixel.
-    largest, pairs = difference(bench.scratch / "arbutus/out/ndvi.csv", table, slivers=6)
+    # On six dates, the only clear part of this zone is 6e-7 of a pixel.
+    largest, pairs = difference(bench.scratch / "arbutus/out/ndvi.csv", table, sliver="parcel-90814")
     print(f"  {pairs} means differ by {largest:.1e} at most: {bench.verdicts.note(largest <= 1e-6)}")
 
 
