@@ -122,6 +122,26 @@ def test_a_schedule_waits_for_an_input_that_is_due_too(nodes):
     assert value(nodes, "downstream") == 2
 
 
+@pytest.mark.parametrize("outlasts_check", [False, pytest.param(True, marks=pytest.mark.nightly)])
+def test_a_schedule_waits_for_an_input_that_is_running(tmp_path, outlasts_check):
+    scenes, hold = add_scene(tmp_path / "scenes", "01-01"), tmp_path / "hold"
+    with Nodes(tmp_path, 1, scenes, {0: {"ARBUTUS_HOLD": str(hold)}}) as nodes:
+        schedule(nodes, "upstream", scenes, *SUM)
+        first = schedule(nodes, "downstream", "job:upstream", *RAIN)
+        add_scene(scenes, "01-02")
+        hold.write_text("0")
+        nodes.call("schedule", "run", "upstream")
+        urllib.request.urlopen(nodes.address(0) + "/names/downstream/run", b"").close()
+        until("the check waits", lambda: "the update of downstream waits for upstream" in nodes.log(0))
+        if outlasts_check:
+            until("a job is made", lambda: len(report(nodes, "downstream")["versions"]) == 2, timeout=600)
+            nodes.wait_for_cause(report(nodes, "downstream")["versions"][0]["jobID"], "waitingForJob")
+        hold.unlink()
+        until("the update is complete", lambda: report(nodes, "downstream")["jobID"] != first)
+        assert value(nodes, "downstream") == 2 and "cannot update" not in nodes.log(0)
+        assert outlasts_check or report(nodes, "downstream")["jobID"] == update(nodes, "downstream")
+
+
 def test_a_failure_is_shown_and_keeps_the_last_result(nodes):
     scenes = add_scene(WORK / "moving", "01-01", 7)
     good = schedule(nodes, "fragile", scenes, *SUM)

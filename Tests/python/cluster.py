@@ -48,9 +48,9 @@ def free_ports():
             return str(start)
 
 
-def until(what, condition):
+def until(what, condition, timeout=PATIENCE):
     """Waits for a condition and returns its value. A node that does not answer yet is asked again."""
-    end = time.monotonic() + PATIENCE
+    end = time.monotonic() + timeout
     failure = None
     while (start := time.monotonic()) < end:
         try:
@@ -60,18 +60,21 @@ def until(what, condition):
             failure = error
         # A condition that starts a process is asked less often, so that it leaves the cores to the nodes.
         time.sleep(min(max(0.1, 2 * (time.monotonic() - start)), 1))
-    raise AssertionError(f"not within {PATIENCE} s: {what}") from failure
+    raise AssertionError(f"not within {timeout} s: {what}") from failure
 
 
 class Cluster:
     """Nodes that know each other when the block begins, and end with it."""
 
-    def __init__(self, folder, nodes, scenes, variables=None, options=(), scheme="http", prefix=()):
+    def __init__(
+        self, folder, nodes, scenes, variables=None, options=(), scheme="http", prefix=(), program=PROGRAM
+    ):
         self.web = [free_port() for _ in range(nodes)]
         ports = [free_port() for _ in range(nodes)]
         self.processes = []
         self.folder = folder
         self._launches = []
+        self._prefix = prefix
         self.scheme = scheme
         for number, port in enumerate(ports):
             own = folder / f"vm{number}"
@@ -95,7 +98,7 @@ class Cluster:
             ]
             words += options.get(number, []) if isinstance(options, dict) else options
             home = {**os.environ, "HOME": str(own), **(variables or {}).get(number, {})}
-            self._launches.append(([*prefix, PROGRAM, "node", *words], home))
+            self._launches.append(([*prefix, program, "node", *words], home))
             self.processes.append(self._launch(number))
 
     def _launch(self, number):
@@ -103,9 +106,12 @@ class Cluster:
         with open(self.folder / f"vm{number}/log", "ab") as log:
             return subprocess.Popen(command, stdout=log, stderr=log, env=environment)
 
-    def restart(self, number):
-        """Kills a node if it runs, and starts it again."""
+    def restart(self, number, program=None):
+        """Kills a node if it runs, and starts it again. Another program replaces its present one."""
         self.kill(number)
+        if program:
+            command, _ = self._launches[number]
+            command[len(self._prefix)] = program
         self.processes[number] = self._launch(number)
         until(f"node {number} is ready", lambda: self._is_ready(number))
 

@@ -14,7 +14,7 @@ import Transfers
 final class ScheduleRunner: Sendable {
     private static let clockInterval = Duration.seconds(10)
 
-    /// An update waits this long for the check of a named input that is due at the same time.
+    /// A check waits this long for the update of a named input. After that, the update's job waits instead.
     private static let inputTimeout = Duration.seconds(300)
 
     let store: NameStore
@@ -53,7 +53,11 @@ final class ScheduleRunner: Sendable {
         case .persist(let record): store.persist(record)
         case .answered(let number, let answer): waiters.answered(number, answer)
         case .check(let update):
-            run(update) { [self] request, submitter in
+            run(update, waiting: Self.inputTimeout) { [self] request, submitter in
+                // A running input cannot be listed yet. Unknown inputs always lead to a job.
+                if try readsRunningJob(request, submitter.results) {
+                    return .checked(update, inputs: 0, isStale: false)
+                }
                 let inputs = try hashOfInputs(
                     of: request, template: update.schedule.request, submitter.results)
                 return .checked(
@@ -61,7 +65,7 @@ final class ScheduleRunner: Sendable {
                     isStale: try lacksScenes(update.name, of: request, inputs, submitter))
             }
         case .submit(let update):
-            run(update) { request, submitter in
+            run(update, waiting: .zero) { request, submitter in
                 let title = Self.title(of: request, name: update.name, due: update.due)
                 do {
                     try BlockingFuture.run {
@@ -126,6 +130,12 @@ final class ScheduleRunner: Sendable {
         }
     }
 
+    private func readsRunningJob(_ request: MosaicRequest, _ results: JobResults) throws -> Bool {
+        try request.resultInputs.compactMap { JobID($0.job) }.contains { id in
+            try BlockingFuture.run { await results.directory.jobIncludingDeleted(id)?.state == .running }
+        }
+    }
+
     /// Returns the state of a name, and whether its schedule is about to be checked. Blocks.
     private func status(_ name: String) throws -> (name: NameStatus?, isChecking: Bool) {
         let now = resources.clock.protocolTime
@@ -141,7 +151,7 @@ final class ScheduleRunner: Sendable {
     /// Runs a step of an update. A named input that is being updated stands for its new version, because a
     /// chain of schedules would otherwise lag by one interval for each link.
     private func run(
-        _ update: ScheduledUpdate, waited: Duration = .zero,
+        _ update: ScheduledUpdate, waiting timeLeft: Duration,
         _ step: @escaping @Sendable (MosaicRequest, JobSubmitter) throws -> NameEvent
     ) {
         threads.add { [self] in
@@ -150,9 +160,12 @@ final class ScheduleRunner: Sendable {
                 var request = try store.request(of: update.schedule).resolvingDates(at: Double(update.due))
                 for name in Set(request.resultInputs.map(\.job)) where ResultName.isValid(name) {
                     let (input, isChecking) = try status(name)
-                    if isChecking, waited < Self.inputTimeout {
+                    if isChecking || input?.running != nil, name != update.name, timeLeft > .zero {
+                        if timeLeft == Self.inputTimeout {
+                            resources.logger.info("the update of \(update.name) waits for \(name)")
+                        }
                         return resources.clock.after(.seconds(2)) {
-                            self.run(update, waited: waited + .seconds(2), step)
+                            self.run(update, waiting: timeLeft - .seconds(2), step)
                         }
                     }
                     if let job = input?.running?.id ?? input?.target {
