@@ -317,6 +317,15 @@ import Testing
         #expect(worker.nextDeadline == at(6))
     }
 
+    @Test func aHeartbeatIsNotDelayedWhileACopyRuns() {
+        var worker = Worker(of: node(1), slots: 1, memory: .max)
+        var copy = grant(set(0..<1))
+        copy.areCopies = true
+        _ = worker.granted(copy, of: job(1), run: .first, plan: plan, held: nil, now: at(0))
+        _ = worker.heartbeat(of: job(1), start: 1, holdSequence: 0, slack: .seconds(4), now: at(0))
+        #expect(worker.advance(now: at(1)) == [.beat(job(1))])
+    }
+
     /// Costs 5 and 4 count as equal, as do 2 and 1.5. Such tasks run in plan order, to reuse their
     /// neighbours' blocks.
     @Test func tasksOfSimilarCostRunInPlanOrder() {

@@ -261,7 +261,9 @@ public struct Worker: Sendable {
     mutating func heartbeat(
         of job: JobID, start: UInt64, holdSequence: UInt64, slack: Span = .zero, now: Instant
     ) -> Heartbeat? {
-        nextHeartbeats[job]?.slack = slack
+        // The coordinator stops a copy that exceeds its budget only in the reply to a heartbeat (S13).
+        let runsCopy = claimedWork[job]?.running.values.contains(where: \.isCopy) == true
+        nextHeartbeats[job]?.slack = runsCopy ? .zero : slack
         sequence += 1
         var beat = claimedWork[job]?.heartbeat(
             start: start, sequence: sequence, holdSequence: holdSequence, now: now)
