@@ -9,6 +9,11 @@ extension Checks {
     private static let claimSpan: Int64 = 4_000_000_000
     private static let recomputeSpan: Int64 = 5_000_000_000
 
+    /// Returns the nanoseconds by which claims last longer in a cluster of more than 16 nodes (Numbers.md).
+    private static func claimSlack(in world: World) -> Int64 {
+        min(4_000_000_000, 100_000_000 * Int64(max(0, world.machines.count - 16)))
+    }
+
     /// Finds and checks the leader of each job. Nodes that are locked out of the cluster are ignored: they
     /// may take a job over, but no other node hears them.
     func sweepLeaders(_ world: World) {
@@ -30,8 +35,9 @@ extension Checks {
                 checkSpeculativeCopies(coordinator, machine, world)
             }
         }
+        let retention = 2 * Checks.claimSpan + Checks.claimSlack(in: world)
         for machine in observed.observedClaims.keys {
-            observed.observedClaims[machine]?.removeAll { world.time - $0.time > 2 * Checks.claimSpan }
+            observed.observedClaims[machine]?.removeAll { world.time - $0.time > retention }
         }
     }
 
@@ -80,8 +86,8 @@ extension Checks {
             time)
     }
 
-    /// S4: every unfinished task is claimed, or returns to the coordinator within three seconds and a
-    /// heartbeat of the last claim. A new coordinator stops waiting for reports within the same time.
+    /// S4: every unfinished task is claimed, or returns to the coordinator within a claim's lifetime and a
+    /// heartbeat of the last claim. A new coordinator stops waiting for reports within `claimSpan`.
     private func checkClaims(
         _ leader: JobObserver.Leader, _ coordinator: Coordinator, _ machine: Machine, _ world: World
     ) {
@@ -102,7 +108,7 @@ extension Checks {
         let granted = claims.open.subtracting(claims.free)
         guard !granted.isEmpty else { return }
         let recentlyClaimed = (observed.observedClaims[machine.index] ?? []).filter {
-            $0.job == coordinator.job && world.time - $0.time <= limit
+            $0.job == coordinator.job && world.time - $0.time <= limit + Checks.claimSlack(in: world)
         }.reduce(TaskSet()) { $0.union($1.tasks) }
         if let lost = granted.subtracting(recentlyClaimed).first {
             fail("S4", "\(who()): \(lost) is claimed by nobody and not the coordinator's", world.time)
