@@ -2,6 +2,7 @@ import API
 import Cluster
 import Testing
 import Threads
+import Transport
 
 @testable import NodeRuntime
 @testable import NodeState
@@ -68,6 +69,14 @@ import Threads
         let network = NetworkHealth([node(1)] + (2...13).map { node($0, cannotDial: [1: .noAnswer]) })
         #expect(network.links.count == 12 && network.notes.count == 11)
         #expect(network.notes.last?.hasPrefix("12 links are one-way in all.") == true)
+    }
+
+    @Test(arguments: [("", 0), ("vm2:7480", 1)])
+    func onlyAnAnnouncedAddressIsReportedAsUnresolved(address: String, warnings: Int) {
+        let captured = CapturedNodeLog()
+        let log = NodeLog(captured.logger("a"), clock: .system)
+        log.dialFailed(.member(NodeID(short: 2), Address(address)), .unresolved(address))
+        #expect(captured.count("a", "no connection to a node") == warnings)
     }
 
     @Test func eachChangeIsLoggedOnce() {

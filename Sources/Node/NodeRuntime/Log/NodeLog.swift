@@ -215,6 +215,9 @@ final class NodeLog: Sendable {
             }
             metadata["remedy"] = "start a node there, or correct cluster.seeds; retrying"
             logger.warning("a seed does not answer, and this node knows no other node", metadata: metadata)
+        case .unresolved where address.text.isEmpty:
+            // A node that has just started announces no address until a peer has told it one.
+            logger.debug("no connection", metadata: metadata)
         case .handshake, .unresolved, .otherNode, .rejected, .stalled:
             warnThrottled("no connection to a node", [address.text, failure.description], metadata)
         }
