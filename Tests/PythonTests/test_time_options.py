@@ -9,6 +9,7 @@ import numpy as np
 import pandas as pd
 import pytest
 import xarray as xr
+from harness import SWEEP_SEEDS
 from numpy.testing import assert_allclose
 from small_jobs import attempt, granule, read, run, write
 from time_reference import Term, results
@@ -77,7 +78,7 @@ def combinations(seed):
 
 
 @pytest.mark.parametrize(
-    "seed", [n if n in QUICK_SEEDS else pytest.param(n, marks=pytest.mark.nightly) for n in range(40)]
+    "seed", [*QUICK_SEEDS, *(pytest.param(n, marks=pytest.mark.nightly) for n in range(2, 40)[:SWEEP_SEEDS])]
 )
 def test_drawn_combinations(rain, seed):
     for terms, options in combinations(seed):

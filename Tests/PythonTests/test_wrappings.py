@@ -18,7 +18,7 @@ import rasterio
 import rasterio.shutil
 import xarray
 from cluster import Cluster
-from harness import PROGRAM, WORK
+from harness import PROGRAM, SWEEP_SEEDS, WORK
 from rasterio.transform import from_origin
 from rasterio.warp import transform, transform_bounds
 from series import Answers, read
@@ -305,7 +305,7 @@ def node():
 
 def cases():
     """Four wrappings run with one seed for each change. The whole sweep is nightly."""
-    for seed, wrapping in itertools.product(range(1, 10), WRAPPINGS):
+    for seed, wrapping in itertools.product(range(1, 10)[:SWEEP_SEEDS], WRAPPINGS):
         is_quick = seed == 1 and wrapping in (profile, catalogue, results, zarr)
         yield pytest.param(seed, wrapping, marks=[] if is_quick else pytest.mark.nightly)
 

@@ -1,4 +1,4 @@
-"""The paths that all Python tests use. Tests/conftest.py prepares them."""
+"""The paths and options that all Python tests use. Tests/conftest.py prepares the paths."""
 
 import os
 import tempfile
@@ -11,3 +11,5 @@ TEMPORARY = Path(tempfile.mkdtemp(prefix="arbutus-python.")).resolve()
 SITE = TEMPORARY / "site"
 # Each test file finds this folder empty, and runs in it.
 WORK = TEMPORARY / "work"
+# ARBUTUS_TEST_SEEDS shortens the nightly sweeps to this many seeds. None means all seeds.
+SWEEP_SEEDS = int(os.environ.get("ARBUTUS_TEST_SEEDS", 0)) or None
