@@ -129,7 +129,10 @@ struct NodeSettings: Equatable {
     ) throws {
         var table = table
         table.home = home
-        texts = table.values.filter { $0.key != "work.python" }.flatMap(\.value.texts) + table.services.texts
+        // The order of a dictionary varies, and equal settings must compare as equal.
+        texts =
+            table.values.sorted { $0.key < $1.key }.filter { $0.key != "work.python" }.flatMap(\.value.texts)
+            + table.services.texts
         name = try table.text("node.name") ?? Self.plainName(hostName)
         guard Self.isName(name) else { throw table.invalidValue("node.name", name) }
         data = try table.path("node.data") ?? home + "/.local/share/arbutus"
