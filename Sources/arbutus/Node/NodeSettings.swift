@@ -129,10 +129,7 @@ struct NodeSettings: Equatable {
     ) throws {
         var table = table
         table.home = home
-        // The order of a dictionary varies, and equal settings must compare as equal.
-        texts =
-            table.values.sorted { $0.key < $1.key }.filter { $0.key != "work.python" }.flatMap(\.value.texts)
-            + table.services.texts
+        texts = Self.texts(table)
         name = try table.text("node.name") ?? Self.plainName(hostName)
         guard Self.isName(name) else { throw table.invalidValue("node.name", name) }
         data = try table.path("node.data") ?? home + "/.local/share/arbutus"
@@ -195,6 +192,12 @@ struct NodeSettings: Equatable {
             throw table.invalidValue("log.level", level)
         }
         logLevel = known
+    }
+
+    /// Returns the texts in the order of their keys, so that equal settings compare as equal.
+    private static func texts(_ table: SettingsTable) -> [String] {
+        let values = table.values.filter { $0.key != "work.python" }.sorted { $0.key < $1.key }
+        return values.flatMap(\.value.texts) + table.services.texts
     }
 
     private static func address(
