@@ -88,6 +88,8 @@ def compare_pixel(page, node, job, work):
     # The ticked scene has the left part of the area, and the lists lie over the right part of the map.
     for across, down in ((0.25, 0.5), (0.2, 0.45), (0.3, 0.55), (0.2, 0.4), (0.3, 0.6)):
         page.mouse.click(area["x"] + area["width"] * across, area["y"] + area["height"] * down)
+        # The previous popup fades out, and may still receive its value meanwhile.
+        expect(page.locator(".popup")).to_have_count(1)
         value = page.locator(".popup .value").first
         value.wait_for()
         if value.inner_text() != "–":
