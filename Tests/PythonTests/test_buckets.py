@@ -12,6 +12,7 @@ import shapely
 from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
+from harness import IS_WHEEL
 from server_case import KEYS, Case, Server
 
 pytestmark = pytest.mark.short
@@ -161,6 +162,9 @@ class Buckets(Case):
         for name in "plots.gpkg", "plots.shp", "plots.fgb":
             plots.to_file(self.home / name)
             done = self.attempt(*self.at(self.home), "--fields", f"{server.url}/{name}?sig=a.b")
+            if IS_WHEEL and name == "plots.fgb":
+                assert done.returncode == 1 and "cannot read FlatGeobuf" in done.stderr
+                continue
             assert done.returncode == 0, done.stderr
             row = pandas.read_csv(self.out / "m.csv").iloc[0]
             assert (row["field"], row["mean"]) == ("a", self.values[:, 0, 0].mean() + self.term)

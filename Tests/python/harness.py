@@ -6,6 +6,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PROGRAM = str(Path(os.environ.get("ARBUTUS_TEST_PROGRAM", ROOT / ".build/debug/arbutus")).resolve())
+# scripts/check-package is testing the wheel, whose program has its own libraries.
+IS_WHEEL = os.environ.get("ARBUTUS_TEST_PACKAGE", "").endswith(".whl")
 TEMPORARY = Path(tempfile.mkdtemp(prefix="arbutus-python.")).resolve()
 # The module arbutus_eo is installed here.
 SITE = TEMPORARY / "site"

@@ -69,8 +69,12 @@ package final class VectorFile {
         }
         guard let handle = opened.handle else {
             let reason = opened.errors.last.map { " (\($0.asReason(about: path)))" } ?? ""
+            // The wheel's GDAL lacks this driver.
+            let limit =
+                GDALGetDriverByName("FlatGeobuf") == nil
+                ? ". This installation cannot read FlatGeobuf; export such a file as a GeoPackage" : ""
             throw RasterError(
-                "GDAL cannot open it\(reason); export it again, or check `\(option)`"
+                "GDAL cannot open it\(reason); export it again, or check `\(option)`\(limit)"
             )
         }
         self.handle = handle
