@@ -21,7 +21,7 @@ import pystac
 import pystac_client
 import rasterio
 from cluster import Cluster, until
-from harness import PROGRAM, ROOT, WORK
+from harness import IS_WHEEL, PROGRAM, ROOT, WORK
 from shapely.geometry import Polygon, box
 
 SCENES = f"{WORK}/scenes/*33TWM*"  # 10, 20 and 30 July 2024
@@ -289,11 +289,14 @@ class ThisMachine(unittest.TestCase):
         self.assertEqual("arbutus " + found.stdout, version.stdout)
 
     def test_the_program_finds_its_files_wherever_it_lies(self):
-        share = WORK / "moved/share/arbutus"
-        for name in ("gdal", "proj"):
-            shutil.copytree(f"/usr/share/{name}", share / name, ignore=shutil.ignore_patterns("*.tif"))
-        (WORK / "moved/bin").mkdir()
-        moved = shutil.copy2(PROGRAM, WORK / "moved/bin/arbutus")
+        share, moved = WORK / "moved/share/arbutus", WORK / "moved/bin/arbutus"
+        if IS_WHEEL:
+            shutil.copytree(PROGRAM.removesuffix("/bin/arbutus"), WORK / "moved")
+        else:
+            for name in ("gdal", "proj"):
+                shutil.copytree(f"/usr/share/{name}", share / name, ignore=shutil.ignore_patterns("*.tif"))
+            moved.parent.mkdir()
+            shutil.copy2(PROGRAM, moved)
         scene = next((WORK / "scenes").iterdir())
         command = [
             moved,
