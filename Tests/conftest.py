@@ -32,14 +32,6 @@ def pytest_configure(config):
     install_module()
     if path := config.getoption("events"):
         config.pluginmanager.register(EventLog(path))
-    if os.environ.get("ARBUTUS_TEST_PACKAGE"):
-        sys.addaudithook(skip_paused_jobs)
-
-
-def skip_paused_jobs(event, arguments):
-    """Skips a test as soon as it starts a process with ARBUTUS_HOLD, which release builds ignore."""
-    if event == "subprocess.Popen" and "ARBUTUS_HOLD" in (arguments[3] or os.environ):
-        pytest.skip("only a debug build can pause a job")
 
 
 def install_module():

@@ -2,13 +2,10 @@ import Foundation
 import Synchronization
 
 /// Lets tests pause a job at a known point. `ARBUTUS_HOLD` names a file that contains a number. While the
-/// file exists, the process renders at most that many tasks. Release builds ignore the variable.
+/// file exists, the process renders at most that many tasks. Release builds pause too, so that the same
+/// tests can run against the packages.
 package enum TaskHold {
-    #if DEBUG
-        private static let path = ProcessInfo.processInfo.environment["ARBUTUS_HOLD"]
-    #else
-        private static let path: String? = nil
-    #endif
+    private static let path = ProcessInfo.processInfo.environment["ARBUTUS_HOLD"]
     private static let begun = Atomic(0)
 
     /// Waits while the file `$ARBUTUS_HOLD.PHASE` exists, and shows that by creating
