@@ -68,13 +68,15 @@ package final class VectorFile {
             return (opened.handle, opened.errors + Self.collecting { OGR_L_GetSpatialRef(layer) }.1)
         }
         guard let handle = opened.handle else {
-            let reason = opened.errors.last.map { " (\($0.asReason(about: path)))" } ?? ""
+            let reason = opened.errors.last.map {
+                $0.saysUnknownFormat ? " (unknown vector format)" : " (\($0.asReason(about: path)))"
+            }
             // The wheel's GDAL lacks this driver.
             let limit =
                 GDALGetDriverByName("FlatGeobuf") == nil
                 ? ". This installation cannot read FlatGeobuf; export such a file as a GeoPackage" : ""
             throw RasterError(
-                "GDAL cannot open it\(reason); export it again, or check `\(option)`\(limit)"
+                "GDAL cannot open it\(reason ?? ""); export it again, or check `\(option)`\(limit)"
             )
         }
         self.handle = handle
