@@ -26,7 +26,7 @@ class Shim:
 
     def __init__(self, folder: Path) -> None:
         self._library, self._file = folder / "shim.so", folder / "control"
-        sh("cc", "-O", "-shared", "-fPIC", "-o", self._library, Path(__file__).with_suffix(".c"), "-ldl")
+        sh("clang", "-O", "-shared", "-fPIC", "-o", self._library, Path(__file__).with_suffix(".c"), "-ldl")
         with open(self._file, "w+b") as file:
             file.truncate(ctypes.sizeof(_Control))
             self._control = _Control.from_buffer(mmap.mmap(file.fileno(), 0))

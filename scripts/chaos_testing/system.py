@@ -58,7 +58,7 @@ def enter_namespaces() -> None:
         return
     # Debian keeps nft in a folder that only root has in its path.
     os.environ.update(PATH=f"{os.environ['PATH']}:/usr/sbin", CHAOS_IS_ISOLATED="1")
-    tools = ["unshare", "nsenter", "mount", "ip", "tc", "nft", "cc", "bwrap"]
+    tools = ["unshare", "nsenter", "mount", "ip", "tc", "nft", "clang", "bwrap"]
     if missing := [tool for tool in tools if not shutil.which(tool)]:
         _give_up(f"{', '.join(missing)} not found; run scripts/setup --test")
     unshare = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]

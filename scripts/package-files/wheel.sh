@@ -23,7 +23,7 @@ done
 own=$work/libraries/link
 sed -i "s|^libdir=.*|libdir=$own|; s|-L/usr/lib[^ ]*|-L$own|g" "$work"/pkg-config/*.pc
 export PKG_CONFIG_PATH=$work/pkg-config
-cc -O2 -c -o "$work/older-systems.o" scripts/package-files/older-systems.c
+clang -O2 -c -o "$work/older-systems.o" scripts/package-files/older-systems.c
 link=("-rpath=\$ORIGIN/../lib" --disable-new-dtags --allow-shlib-undefined "$work/older-systems.o")
 flags=()
 for word in "${link[@]}"; do flags+=(-Xlinker "$word"); done
