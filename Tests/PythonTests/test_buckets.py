@@ -168,6 +168,7 @@ class Buckets(Case):
             assert done.returncode == 0, done.stderr
             row = pandas.read_csv(self.out / "m.csv").iloc[0]
             assert (row["field"], row["mean"]) == ("a", self.values[:, 0, 0].mean() + self.term)
-        (self.home / "damaged.fgb").write_bytes(b"fgb" + bytes(100))
-        done = self.attempt(*self.at(self.home), "--fields", f"{server.url}/damaged.fgb?sig=a.b")
+        # This header passes our own check of the format, but no driver of GDAL takes it.
+        (self.home / "other.db").write_bytes(b"SQLite format 3" + bytes(100))
+        done = self.attempt(*self.at(self.home), "--fields", f"{server.url}/other.db?sig=a.b")
         assert done.returncode == 1 and "(unknown vector format)" in done.stderr, done.stderr
