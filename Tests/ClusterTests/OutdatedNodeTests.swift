@@ -10,7 +10,7 @@ import Testing
 
     private func state(isOld: Bool = false, fingerprint: Digest = engine) -> EngineState {
         var state = EngineState(fingerprint: fingerprint, slots: 1)
-        state.supportsPartitions = !isOld
+        state.disks = isOld ? nil : DiskStates(folderID: 1)
         return state
     }
 
@@ -146,7 +146,7 @@ import Testing
         #expect(node.membership.outdatedNodes == [])
     }
 
-    /// The processes of `run --together` announce no partitions.
+    /// The processes of `run --together` announce no disks.
     @Test func nodesThatLackTheCapabilityAdmitEachOther() {
         var node = running(isOld: true)
         _ = node.step(hello(record(old, state(isOld: true))), at: .zero)

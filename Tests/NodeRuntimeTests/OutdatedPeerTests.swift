@@ -11,7 +11,7 @@ import Testing
 
 /// Tests what a real node tells its users about a peer whose release is too old.
 @Suite(.tags(.sockets)) struct OutdatedPeerTests {
-    /// A node with a delegate announces no partitions, so its record is that of release 0.5.0.
+    /// A node with a delegate announces no disks, as a node of release 0.6.0 does.
     private struct NoJob: SingleJobDelegate {
         func plan(fingerprint: String, isWanted: @escaping @Sendable () -> Bool) throws -> JobContent {
             throw RuntimeError("this node runs no jobs")
@@ -38,7 +38,7 @@ import Testing
         let node = try await group.start("new", secret: secret)
         let warning =
             "Node vm5 (\(old.id)) at 127.0.0.1:\(port) may not join, because it runs a release older than "
-            + "0.6.0. Upgrade Arbutus on that machine, or stop the node."
+            + "0.7.0. Upgrade Arbutus on that machine, or stop the node."
         try await eventually("the refusal is logged") { group.log.count("new", warning) > 0 }
         let view = await node.cluster.view()
         #expect(view.members.map(\.id) == [node.id])

@@ -37,9 +37,7 @@ def deal(options: argparse.Namespace) -> list[Round]:
 
     kinds = shuffled(options.kinds or KINDS + PARTITIONED)
     phases = shuffled(options.phases or PHASES)
-    # Nodes of 0.6.0 lose a result that is fetched while its holders are away, and need a flat network.
-    usual = FAULTS + DISK_FAULTS if options.old else ALL_FAULTS + DISK_FAULTS
-    faults = shuffled(options.faults or usual)
+    faults = shuffled(options.faults or ALL_FAULTS + DISK_FAULTS)
     folders = iter(shuffled(options.folders or FOLDERS))
     rounds = []
     for number, kind, phase, fault in zip(range(1, options.rounds + 1), kinds, phases, faults):

@@ -48,8 +48,8 @@ final class Machine {
     var workSnapshot: WorkDisk?
     /// The version of the rendering engine.
     var engine = 1
-    /// This is false while the machine simulates release 0.5.0, which the other machines refuse.
-    var supportsPartitions = true
+    /// Whether the machine simulates release 0.6.0, which the other machines refuse.
+    var isOutdated = false
     /// The free space that it reports.
     var freeBytes = Int.max
     var memory = Int.max

@@ -99,10 +99,9 @@ extension World {
         for folder in DiskFolder.allCases {
             disks[folder] = machine.noticedDiskFaults[folder]?.state ?? (machine.disk.isFull ? .full : .ok)
         }
-        engine.disks = disks
+        engine.disks = machine.isOutdated ? nil : disks
         engine.isGuest = machine.isGuest
         engine.python = checks.options.pythons[index]
-        engine.supportsPartitions = machine.supportsPartitions
         engine.freeBytes = machine.freeBytes
         if testsConnections { engine.reachability = Reachability() }
         return engine
