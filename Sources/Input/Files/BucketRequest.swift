@@ -114,7 +114,8 @@ struct BucketRequest {
 
     private func url(of path: String, isUnsigned: Bool = true) -> String? {
         askGDAL(isUnsigned ? [unsignedOption: "YES"] : [:]) {
-            VSIGetActualURL(path).map { String(cString: $0) }
+            // Without credentials, GDAL returns its argument, which has to outlive the copy.
+            path.withCString { VSIGetActualURL($0).map { String(cString: $0) } }
         }
     }
 
