@@ -38,6 +38,17 @@ import Testing
         return path
     }
 
+    /// GDAL frees its list of these items when it loads the sidecar file.
+    @Test func aSidecarFileMayAddToTheStructure() throws {
+        let path = try write("sidecar", options: ["COMPRESS=DEFLATE"])
+        let text =
+            #"<PAMDataset><Metadata domain="IMAGE_STRUCTURE"><MDI key="A">1</MDI></Metadata></PAMDataset>"#
+        let tree = CPLParseXMLString(text)
+        defer { CPLDestroyXMLNode(tree) }
+        CPLSerializeXMLTreeToFile(tree, path + ".aux.xml")
+        #expect(try Dataset(opening: path).describe().structure["COMPRESSION"] == "DEFLATE")
+    }
+
     @Test func aRasterIsDescribed() throws {
         let path = try write(
             "a", options: ["TILED=YES", "BLOCKXSIZE=16", "BLOCKYSIZE=32", "COMPRESS=DEFLATE", "PREDICTOR=2"])

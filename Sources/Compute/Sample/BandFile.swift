@@ -52,8 +52,8 @@ final class BandFile {
 
     /// Closes the plain file, so that another thread may read it.
     func close() throws {
+        defer { handle = nil }
         try Self.checked(path) { GDALClose(handle) }
-        handle = nil
     }
 
     /// Stores the raster at `source` as `destination`. Options are the GDAL driver's.

@@ -23,16 +23,24 @@ final class HDF5Store: ArrayStore, @unchecked Sendable {
         self.library = library
         // The offset is written as 00, because GDAL takes a single 0 for the first file of an HDF5 family.
         let prefix = "/vsisubfile/00_\(size),"
+        // A read error also fails a file that has opened.
+        var closeOnFailure = {}
+        defer { HDF5Library.locked(closeOnFailure) }
         (dataset, root, file) = try Self.withLibrary(access, at: "its header") {
             let opened =
                 GDALOpenEx("HDF5:" + prefix + access.path, UInt32(GDAL_OF_MULTIDIM_RASTER), nil, nil, nil)
             guard let opened else { return nil }
             if let file = library.file(beginning: prefix), let root = GDALDatasetGetRootGroup(opened) {
+                closeOnFailure = {
+                    GDALGroupRelease(root)
+                    GDALClose(opened)
+                }
                 return (opened, root, file)
             }
             GDALClose(opened)
             return nil
         }
+        closeOnFailure = {}
     }
 
     deinit {

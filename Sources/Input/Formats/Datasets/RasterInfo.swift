@@ -113,7 +113,8 @@ extension Dataset {
         // For a GeoTIFF without a unit, GDAL would ask PROJ for the vertical unit.
         let hasUnits =
             directory.map { directory in GDALRuntime.capturing { directory.declaresUnit }.value } ?? true
-        let structure = GDALMetadataList(handle, "IMAGE_STRUCTURE")
+        // GDAL replaces this list when it loads a sidecar file, so it is copied at once.
+        let structure = StringList.dictionary(GDALMetadataList(handle, "IMAGE_STRUCTURE"))
         let grib = driver == "GRIB" ? try GribFile(access) : nil
         var file = try sourceFile()
         let (grid, isSouthUp) = try grid(in: system(directory), grib)
@@ -124,7 +125,7 @@ extension Dataset {
         }
         var info = RasterInfo(
             file: file, driver: driver, grid: grid, bands: RasterInfo.Bands(bands), alpha: alpha,
-            structure: StringList.dictionary(structure))
+            structure: structure)
         guard bandCount > 1 else { return info }
         info.tags = Self.tags(of: handle, ["dates", "daysofyear", "time#units", "time#calendar"])
         if driver == "GTiff", !isBandInterleaved, let band = info.bands.first, !band.hasMask {

@@ -20,7 +20,7 @@ package enum GeoKeys {
         let text = try wkt(of: crs)
         if crs.hasRotatedPole, text.utf8.count < 2300 { return citing(text) }
         let path = Location(.memory, "arbutus-geokeys-\(UUID().uuidString).tif").path
-        defer { VSIUnlink(path) }
+        defer { for name in [path, path + ".aux.xml"] { VSIUnlink(name) } }
         let outcome = GDALRuntime.capturing { () -> [TiffTag]? in
             guard let driver = GDALGetDriverByName("GTiff"),
                 let dataset = GDALCreate(driver, path, 1, 1, 1, GDALByte, nil)

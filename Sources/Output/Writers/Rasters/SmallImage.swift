@@ -52,7 +52,7 @@ public enum SmallImage {
     /// The bytes of a dataset's copy in another format.
     package static func write(_ format: String, _ dataset: GDALDatasetH) throws -> [UInt8] {
         let path = "/vsimem/arbutus-picture-\(UUID().uuidString)"
-        defer { VSIUnlink(path) }
+        defer { for name in [path, path + ".aux.xml"] { VSIUnlink(name) } }
         let outcome = GDALRuntime.capturing { () -> [UInt8]? in
             guard let copy = GDALCreateCopy(GDALGetDriverByName(format), path, dataset, 0, nil, nil, nil)
             else {
