@@ -22,6 +22,17 @@ import Testing
         #expect(ReadFailure(number: CPLErrorNum(CPLE_OpenFailed), message: words) == .damaged)
     }
 
+    @Test func lineBreaksInAMessageOfGDALAreNotShown() {
+        #expect("Unsupported version 0.\n".asReason == "Unsupported version 0")
+        #expect("No header.\r\nGiving up".asReason == "No header. Giving up")
+    }
+
+    @Test func aVRTWithAnUnknownDataTypeIsNotBlamedOnItsPath() {
+        let remedy = ReadRemedy(
+            path: "a.vrt", remedy: nil, failure: .damaged, message: "Invalid dataType = Int8")
+        #expect(remedy.text?.hasSuffix("give the GeoTIFF that the VRT refers to") == true)
+    }
+
     /// Messages and mosaic metadata must not leak passwords or URL signatures.
     @Test(arguments: [
         ("https://a.b/x.tif?X-Amz-Signature=S&b=1", "https://a.b/x.tif"),

@@ -47,6 +47,9 @@ package struct ReadRemedy {
                 ? "add the server's CA certificate to the file named by CURL_CA_BUNDLE"
                 : "give the server's CA certificate with CURL_CA_BUNDLE=FILE, or install ca-certificates"
         }
+        if mentions("Invalid dataType") {
+            return "this GDAL lacks the data type of the VRT, so give the GeoTIFF that the VRT refers to"
+        }
         let isBucket = Location(path).uncached.store == .s3
         if Self.indicatesMissingTLS(message) {
             return isBucket

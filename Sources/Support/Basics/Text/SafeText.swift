@@ -26,7 +26,7 @@ extension String {
     package var asReason: String {
         if saysUnknownFormat { return "not a raster that GDAL can read" }
         if contains("does not exist in the file system") { return "no such file" }
-        let line = onOneLine
+        let line = split(whereSeparator: \.isNewline).joined(separator: " ").trimmed.onOneLine
         return line.hasSuffix(".") ? String(line.dropLast()) : line
     }
 
