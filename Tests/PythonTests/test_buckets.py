@@ -106,6 +106,11 @@ class Buckets(Case):
             self.right(*self.at(base), AZURE_STORAGE_CONNECTION_STRING=login)
         assert server.seen("User-Agent") == {"arbutus"}
         self.right(*self.at("abfs:/"), AZURE_STORAGE_CONNECTION_STRING=login)
+        # A connection string with a signature has the account only in its endpoint.
+        login = "BlobEndpoint=http://team.blob.core.windows.net;SharedAccessSignature=sv=1&sig=a"
+        proxy = Server(self.home, lambda ask: ask.file() if "sig=a" in ask.path else ask.say(403))
+        urls = [f"az://files@team.blob.core.windows.net/{name[6:]}" for name in self.names]
+        self.right(*urls, AZURE_STORAGE_CONNECTION_STRING=login, http_proxy=proxy.url, no_proxy="")
 
     def test_a_role_is_assumed_once_and_its_failures_are_named(self):
         logins, failures = [], []

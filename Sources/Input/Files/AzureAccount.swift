@@ -21,8 +21,10 @@ package enum AzureAccount {
             $0.split(separator: "=", maxSplits: 1).map(String.init)
         }
         func setting(_ name: String) -> String? { settings.first { $0.count == 2 && $0[0] == name }?[1] }
+        // A connection string with a shared access signature names the account only in its endpoint.
+        let endpoint = setting("BlobEndpoint")?.firstMatch(of: /:\/\/([a-z0-9]+)\.(?:dfs|blob)\./)
         return (
-            setting("AccountName") ?? option("AZURE_STORAGE_ACCOUNT"),
+            setting("AccountName") ?? endpoint.map { String($0.1) } ?? option("AZURE_STORAGE_ACCOUNT"),
             setting("AccountKey") ?? option("AZURE_STORAGE_ACCESS_KEY")
         )
     }
