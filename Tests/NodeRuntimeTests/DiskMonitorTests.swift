@@ -77,6 +77,16 @@ import Threads
         #expect(log.count("node", "disk failing") == 1 && log.count("node", "full") == 0)
     }
 
+    /// The free space of the disk does not show a user's quota.
+    @Test func anExceededQuotaKeepsTheDiskFullForAWhile() {
+        let monitor = monitor([.cache: .cache(store)])
+        monitor.noteFailure(error(EDQUOT), in: .cache)
+        pass(FolderHealth.quotaHold - 1, monitor)
+        #expect(monitor.disks.cache == .full)
+        pass(FolderHealth.probeInterval + 2, monitor)
+        #expect(reports.withLock { $0.map(\.cache) } == [.full, .ok])
+    }
+
     @Test func anErrorAboutAnotherFileDoesNotCount() {
         let monitor = monitor([.cache: .cache(store)])
         #expect(

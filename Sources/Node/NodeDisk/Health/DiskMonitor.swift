@@ -101,7 +101,8 @@ package final class DiskMonitor: Sendable {
             if change(folder, because: "", { $0.beginProbe() }) { begin(probe, of: folder) }
             return false
         }
-        change(folder, because: "\(error)") { $0.failed(found) }
+        let isOverQuota = "\(error)".contains(String(cString: strerror(EDQUOT)))
+        change(folder, because: "\(error)") { $0.failed(found, isOverQuota: isOverQuota) }
         return true
     }
 

@@ -9,6 +9,8 @@ struct FolderHealth: Equatable {
     static let hangTimeout = 20
     /// A disk that has failed a real operation counts as failing for this long, even if the probes succeed.
     static let failureHold = 30
+    /// A disk counts as full for this long after a quota was exceeded. Its free space does not show a quota.
+    static let quotaHold = 120
 
     private(set) var state = DiskState.ok
     /// The number of failed operations since the folder was last ok.
@@ -48,10 +50,11 @@ struct FolderHealth: Equatable {
     }
 
     /// Records a failed operation. It does not hide a worse state that a probe has found.
-    mutating func failed(_ found: DiskState) {
+    mutating func failed(_ found: DiskState, isOverQuota: Bool = false) {
         failures += 1
         guard state.keepsData || state == found else { return }
         state = found
-        ticksOnHold = max(ticksOnHold, found == .failing ? Self.failureHold : Self.probeInterval)
+        let hold = isOverQuota ? Self.quotaHold : found == .failing ? Self.failureHold : Self.probeInterval
+        ticksOnHold = max(ticksOnHold, hold)
     }
 }
