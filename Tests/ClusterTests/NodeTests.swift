@@ -28,9 +28,11 @@ import Testing
     }
 
     /// Returns a started node, which has persisted its epoch and signed its membership record.
-    private func running(epoch: UInt32 = 0, _ configuration: Configuration = Configuration()) -> Node {
+    private func running(
+        epoch: UInt32 = 0, at address: String = "a:1", _ configuration: Configuration = Configuration()
+    ) -> Node {
         let persisted = Persisted(epoch: epoch, peers: [], keys: KeyTable(first: key, secret: [1]))
-        let identity = Membership.Identity(id: me, start: StartID(bits: 9), address: Address("a:1"))
+        let identity = Membership.Identity(id: me, start: StartID(bits: 9), address: Address(address))
         var node = Node(
             identity, persisted: persisted, seeds: [], configuration: configuration,
             generator: SeededGenerator(seed: 1))
@@ -345,6 +347,21 @@ import Testing
             address: Address("127.0.1.1:7480"), keys: [key])
         let effects = node.step(gossip([.alive(AliveRecord(claim: claim, sealed: []))]), at: at(1))
         #expect(effects == [.dropped(b, .loopbackAddress)])
+    }
+
+    @Test func aSeedWithoutAnAddressAdmitsANodeOnLoopbackAndLaterOtherMachines() {
+        var node = running(at: "")
+        func greet(_ id: NodeID, at address: String, seeing seen: String) {
+            let hello = Frame.hello(
+                record(id, 1, 0, at: address), MemberTable.Root(high: 0, low: 0), keys: 0, ofYou: nil,
+                seenAt: Address(seen))
+            _ = node.step(.frame(hello, from: id, start: StartID(bits: 5)), at: at(1))
+            #expect(node.membership.table[id]?.status == .alive)
+        }
+        greet(b, at: "127.0.0.1:2", seeing: "127.0.0.1:1")
+        #expect(node.membership.address == Address("127.0.0.1:1"))
+        greet(NodeID(short: 3), at: "c:1", seeing: "a:1")
+        #expect(node.membership.address == Address("a:1"))
     }
 
     /// Settings were copied with the address of the first node.

@@ -65,6 +65,7 @@ struct EffectRouter: Sendable {
             lifecycle.noteReady()
             loop.ask { [nodeLog] _ in nodeLog.timeline.withLock { $0.hasTriedSeeds = true } }
         case .refusedOutdated(let record): logger.warning("\(ClusterWarning(outdated: record).text)")
+        case .dropped(_, .loopbackAddress): nodeLog.warn(.loopbackPeer)
         case .dropped(let peer, let reason): logger.debug("dropped a message from node \(peer): \(reason)")
         case .exit(let reason): lifecycle.handleExit(reason)
         }

@@ -45,6 +45,12 @@ extension ClusterWarning {
         )
     }
 
+    /// The warning about a node that is refused because only its own machine could connect to it.
+    package static let loopbackPeer = ClusterWarning(
+        kind: .address,
+        text: "A node that announces a loopback address may not join, because other machines cannot connect "
+            + "to it. Set its cluster.listen to [::]:PORT, and remove a loopback cluster.advertise.")
+
     /// Creates a warning about a node that is refused because of its release.
     package init(outdated record: AliveRecord) {
         let name = record.claim.name.isEmpty ? "\(record.id)" : "\(record.claim.name) (\(record.id))"

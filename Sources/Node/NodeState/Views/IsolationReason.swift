@@ -60,7 +60,8 @@ package final class MissedDials: Sendable {
     package func isolationReason(seeking sought: [DialTarget], at now: NodeClock.Instant)
         -> IsolationReason?
     {
-        let addresses = Set(sought.map(\.address))
+        // A member that has died before it learned its address has none.
+        let addresses = Set(sought.map(\.address)).filter { !$0.text.isEmpty }
         let missed = misses.withLock { $0 }.filter { addresses.contains($0.key) }
             .sorted { $0.key.text < $1.key.text }
         guard !missed.isEmpty else { return nil }

@@ -45,10 +45,12 @@ extension Membership {
         adoptAddress(seenAt)
     }
 
-    /// Adopts the address that a peer observed, if ours is unset or belongs to another node.
+    /// Adopts the address that a peer observed, if ours is unset or belongs to another node. An observed
+    /// loopback address gives way to one that other machines can reach.
     mutating func adoptAddress(_ seen: Address?) {
         seenAt = seen ?? seenAt
-        let isWanted = address.text.isEmpty || addressConflict.map { $0.instead == nil } ?? false
+        let isBetter = dials.local.isAddressObserved && address.isLoopback && seen?.isLoopback == false
+        let isWanted = address.text.isEmpty || isBetter || addressConflict.map { $0.instead == nil } ?? false
         guard let seen, isWanted, seen != address, !seen.text.isEmpty, seen.text.utf8.count <= 255 else {
             return
         }

@@ -164,8 +164,8 @@ extension Membership {
         var isNewProcess = false
         if case .hello(let record, _, _, let ofUs, let seen) = frame {
             isNewProcess = table[peer]?.start != peerStart
-            // A guest without an address would refuse the record of a node that listens on loopback.
-            if engine?.isGuest == true { adoptAddress(seen) }
+            // A node without an address would refuse the record of a node that listens on loopback.
+            if engine?.isGuest == true || record.address.isLoopback { adoptAddress(seen) }
             hear(.alive(record), from: peer)
             if isOutdated(record) {
                 if let slot = table.slot(of: peer) { close(slot) } else { outbox.append(.closeLink(peer)) }
