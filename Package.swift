@@ -341,7 +341,9 @@ let package = Package(
             ]),
         .testTarget(
             name: "ServicesTests",
-            dependencies: ["Basics", "Catalogues", "HTTP", "Requests", "Scenes", "Services"]),
+            dependencies: [
+                "Basics", "Catalogues", "HTTP", "Products", "RealData", "Requests", "Scenes", "Services",
+            ]),
         .testTarget(
             name: "DataShareTests",
             dependencies: [

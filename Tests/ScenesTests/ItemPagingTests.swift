@@ -147,7 +147,7 @@ import Testing
 
     /// Switzerland's API names the parameter that it rejects; others do not.
     @Test func aPageSizeThatIsRefusedShrinks() throws {
-        var paging = try paging(search(pageSize: 500))
+        var paging = try paging(search(pageSize: 500, assets: ["red"]))
         let words = #"{"code": 400, "description": ["limit query parameter too big"]}"#
         let isShrunk = paging.handleRejection(400, words)
         #expect(isShrunk)
@@ -253,6 +253,14 @@ import Testing
         #expect(try !body(paging).keys.contains("fields"))
         let useful = try paging.take(page([9]))
         #expect(useful.read().scenes.count == 1)
+    }
+
+    /// stac-fastapi-geoparquet omits the properties if a search selects fields.
+    @Test func itemsWithoutPropertiesAreAskedForWhole() throws {
+        var paging = try paging(search(assets: ["red"]))
+        let bare = String(decoding: page([9]), as: UTF8.self).replacing("\"properties\"", with: "\"x\"")
+        #expect(try paging.take(Data(bare.utf8)).read().scenes.isEmpty)
+        #expect(try !body(paging).keys.contains("fields"))
     }
 
     @Test func anInvalidResponseIsRefused() throws {

@@ -62,7 +62,7 @@ import Testing
         #expect(said.hasSuffix("2000-02-20 to 2003-02-20; choose dates, such as `datetime=2003`"))
     }
 
-    @Test func aFilterAsksForItsPropertiesAndGoesBeforeTheLimit() async throws {
+    @Test func aFilterGetsAllPropertiesAndGoesBeforeTheLimit() async throws {
         let server = try MockServer { _ in
             page([item("b", "2024-07-08T10:00:00Z"), item("a", "2024-07-03T10:00:00Z")])
         }
@@ -74,7 +74,7 @@ import Testing
         #expect(outcome.request.found?.map(\.id) == ["a"])
         #expect(outcome.notes.last?.hasPrefix("`filter` leaves out 1 item without sat:orbit_state") == true)
         let fields = server.requests[0].json["fields"] as? [String: [String]]
-        #expect(fields?["include"]?.contains("properties.sat:orbit_state") == true)
+        #expect(fields?["include"]?.contains("properties") == true)
         request.filter = "id = a"
         #expect(
             await errorMessage(search, request).contains(

@@ -48,8 +48,9 @@ public struct ItemPage: Sendable {
         }
     }
 
-    /// Whether the first three items yield no scene, and at least one of them is unusable.
+    /// Whether the first item has no properties, or the first three yield no scene and one is unusable.
     var startsWithUnusableItems: Bool {
+        if let item = features.first, item["properties"]?.fields?.isEmpty != false { return true }
         let first = ItemPage(Array(features.prefix(3)), reader).read()
         return first.scenes.isEmpty && !first.leftOut.isEmpty
     }

@@ -41,10 +41,6 @@ public struct ItemPaging {
     public init(_ search: ItemSearch, at root: String, reader: ItemReader) throws {
         self.root = try APIRoot(root)
         var reader = reader
-        var search = search
-        search.properties =
-            reader.keepsProperties || reader.readOptions.needsItemProperties
-            ? nil : reader.readOptions.filter?.names ?? []
         reader.root = self.root
         self.search = search
         self.reader = reader
@@ -88,7 +84,7 @@ public struct ItemPaging {
         let wanted = followsLink ? features.filter { search.fits($0) } : features
         let page = ItemPage(wanted.filter { isNew($0) }, reader)
         if countBefore == 0, !isPlain, page.startsWithUnusableItems {
-            // The requested asset keys may not exist on this server, so search again for complete items.
+            // The server may lack the asset keys or misread `fields`, so search again for complete items.
             restart()
             return ItemPage([], reader)
         }

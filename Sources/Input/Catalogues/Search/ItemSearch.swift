@@ -13,22 +13,14 @@ public struct ItemSearch: Hashable, Sendable {
     public var maxCloud: Double?
     /// The keys of the assets to request. An empty list requests all assets.
     public var assets: [String] = []
-    /// The properties to request in addition to the usual ones, or nil for all.
-    var properties: [String]? = []
     /// The number of items per page.
     public var pageSize = Self.largestPage
 
-    /// The fields that `StacItem` reads. Complete items are ten times as large.
-    private static let fields =
-        ["id", "type", "collection", "geometry", "bbox"]
-        + [
-            "datetime", "start_datetime", "end_datetime", "eo:cloud_cover", "cloud_cover", "cloudCover",
-            "constellation", "platform", "instruments",
-            "grid:code", "processing:version", "s2:mgrs_tile", "s2:processing_baseline", "s2:product_type",
-            "s2:product_uri", "s2:product_title", "s2:datatake_id", "s2:datastrip_id", "s2:generation_time",
-            "eopf:datatake_id", "eopf:datastrip_id", "landsat:correction", "earthsearch:boa_offset_applied",
-            "storage:requester_pays", "storage:schemes",
-        ].map { "properties.\($0)" }
+    /// The fields of a known asset that `StacItem` reads. Complete items are several times as large.
+    private static let assetFields = [
+        "href", "alternate", "raster:bands", "bands", "data_type", "storage:requester_pays", "storage:refs",
+        "raster:scale", "raster:offset", "nodata",
+    ]
 
     /// Servers fail to send pages with more items than this.
     public static let largestPage = 500
@@ -64,17 +56,12 @@ public struct ItemSearch: Hashable, Sendable {
         if let dates { members["datetime"] = .text(isPlain ? dates.closedInterval : dates.interval) }
         guard !isPlain else { return members }
         if let maxCloud { members["query"] = ["eo:cloud_cover": ["lte": .number(maxCloud)]] }
-        guard let properties else { return members }
-        let assetFields = [
-            "href", "alternate", "raster:bands", "bands", "data_type", "storage:requester_pays",
-            "storage:refs", "raster:scale", "raster:offset", "nodata",
+        guard !assets.isEmpty else { return members }
+        // Only assets are left out, because a missing property can change values without a sign.
+        let files = assets.flatMap { asset in Self.assetFields.map { "assets.\(asset).\($0)" } }
+        members["fields"] = [
+            "include": .texts(["id", "type", "collection", "geometry", "bbox", "properties"] + files)
         ]
-        let files = assets.flatMap { asset in assetFields.map { "assets.\(asset).\($0)" } }
-        // Unknown assets may have relative hrefs, which need the item's links.
-        let included =
-            Self.fields + properties.map { "properties.\($0)" }
-            + (assets.isEmpty ? ["assets", "links"] : files)
-        members["fields"] = ["include": .texts(included)]
         return members
     }
 
