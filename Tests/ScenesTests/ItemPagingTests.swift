@@ -263,6 +263,17 @@ import Testing
         #expect(try !body(paging).keys.contains("fields"))
     }
 
+    /// pygeoapi ignores the collections of a search.
+    @Test(arguments: ["s2", "S2", "drone"]) func itemsOfAnotherCollectionAreIgnored(_ name: String) throws {
+        var paging = try paging(search())
+        let text = String(decoding: page([9, 8], next: #""href": "?t=1""#, matched: 900), as: UTF8.self)
+        let scenes = try paging.take(Data(text.replacing("\"s2\"", with: "\"\(name)\"").utf8)).read().scenes
+        #expect(scenes.count == (name == "drone" ? 0 : 2))
+        #expect(paging.otherCollections == (name == "drone" ? ["drone": 2] : [:]))
+        #expect(paging.matchCount == (name == "drone" ? 0 : 900))
+        #expect(paging.request?.url == "https://stac.example.org/v1/search?t=1")
+    }
+
     @Test func anInvalidResponseIsRefused() throws {
         var paging = try paging(search())
         for text in ["<html>", "{\"title\": \"Catalogue\"}"] {

@@ -25,6 +25,8 @@ public struct ItemPaging {
     private var isFinished = false
 
     private var seenIDs: Set<String> = []
+    /// The number of items that were ignored because they belong to another collection, by its name.
+    public private(set) var otherCollections: [String: Int] = [:]
     /// The total number of matching items, as the first page reports it.
     private var reportedCount: Int?
     /// Whether any response so far had a `next` link.
@@ -56,9 +58,10 @@ public struct ItemPaging {
     public var shortfall: Int { max(0, (reportedCount ?? 0) - seenIDs.count) }
 
     /// The number of items that are known to match. The server's count is too high if it ignores the cloud
-    /// limit.
+    /// limit or the collections.
     public var matchCount: Int {
-        max(seenIDs.count, isPlain && search.maxCloud != nil ? 0 : reportedCount ?? 0)
+        let isCountTooHigh = isPlain && search.maxCloud != nil || !otherCollections.isEmpty
+        return max(seenIDs.count - otherCollections.values.reduce(0, +), isCountTooHigh ? 0 : reportedCount ?? 0)
     }
 
     // MARK: Responses
@@ -82,7 +85,7 @@ public struct ItemPaging {
         let countBefore = seenIDs.count
         // A link may omit the search parameters, and then pages through the whole catalogue.
         let wanted = followsLink ? features.filter { search.fits($0) } : features
-        let page = ItemPage(wanted.filter { isNew($0) }, reader)
+        let page = ItemPage(wanted.filter { isNew($0) && hasWantedCollection($0) }, reader)
         if countBefore == 0, !isPlain, page.startsWithUnusableItems {
             // The server may lack the asset keys or misread `fields`, so search again for complete items.
             restart()
@@ -99,6 +102,12 @@ public struct ItemPaging {
         let time = feature["properties"]?[first: "datetime", "start_datetime"]?.string
         if let seconds = time.flatMap(Timestamp.seconds) { updateOrder(seconds) }
         return true
+    }
+
+    private mutating func hasWantedCollection(_ feature: Json) -> Bool {
+        guard let other = search.otherCollection(of: feature) else { return true }
+        otherCollections[other, default: 0] += 1
+        return false
     }
 
     private mutating func updateOrder(_ time: Double) {
@@ -242,6 +251,7 @@ public struct ItemPaging {
     private mutating func restart() {
         isPlain = true
         seenIDs = []
+        otherCollections = [:]
         reportedCount = nil
         lastTime = nil
         order = .unknown

@@ -65,6 +65,16 @@ public struct ItemSearch: Hashable, Sendable {
         return members
     }
 
+    /// Returns the collection of an item that the search did not ask for. NASA's catalogue takes `NAME.v2.0`
+    /// for `NAME_2.0`, and some servers ignore the case.
+    func otherCollection(of item: Json) -> String? {
+        func key(_ name: String) -> String { name.lowercased().replacing(".v", with: "_") }
+        guard let name = item["collection"]?.string, !name.isEmpty, !collections.isEmpty,
+            !collections.contains(name), !collections.map(key).contains(key(name))
+        else { return nil }
+        return name
+    }
+
     /// Returns whether an item's bounding box and dates match the search.
     func fits(_ item: Json) -> Bool {
         let box = item["bbox"]?.array?.compactMap(\.number) ?? []

@@ -24,6 +24,8 @@ struct Catalogue: Sendable {
         var properties: [[String: ItemFilter.Value]] = []
         /// The number of items that the service reported but did not return.
         var shortfall = 0
+        /// The collections of the items that the service returned without being asked.
+        var otherCollections: Set<String> = []
         /// Whether further pages were left unread.
         var hasMore = false
     }
@@ -53,6 +55,7 @@ struct Catalogue: Sendable {
                     count += 1
                 }
                 results.shortfall += paging.shortfall
+                results.otherCollections.formUnion(paging.otherCollections.keys)
                 results.hasMore = results.hasMore || paging.request != nil
             }
             var pages = [ItemPage.Contents](repeating: ItemPage.Contents(), count: count)

@@ -352,6 +352,9 @@ public struct SceneSearch: Sendable {
         let subject = "\(name) has no scene of \(filter.collections.joined(separator: " or "))"
         var report = EmptySearchReport(filter, subject: subject)
         report.cloudier = cloudier
+        if !results.otherCollections.isEmpty {
+            report.remedy += ", or choose a collection that it returned instead: \(results.shownCollections)"
+        }
         var wider = filter
         for days in EmptySearchReport.marginDays where report.onOtherDates.isEmpty {
             for dates in EmptySearchReport.periods(around: filter.dates, within: days, now: now) {
@@ -371,12 +374,17 @@ public struct SceneSearch: Sendable {
 }
 
 extension Catalogue.SearchResults {
+    fileprivate var shownCollections: String { CollectionNames.shown(Array(otherCollections)) }
+
     /// Returns notes about items that were ignored, or that the service did not return.
     fileprivate func notes(about name: String) -> [String] {
         var notes: [String] = []
         if let first = leftOut.first {
             let more = leftOut.count > 1 ? ", and \(leftOut.count - 1) more" : ""
             notes.append("ignored: \(first)\(more)")
+        }
+        if !otherCollections.isEmpty {
+            notes.append("ignored: items that \(name) returned from other collections (\(shownCollections))")
         }
         if shortfall > 0 {
             notes.append(
