@@ -274,6 +274,17 @@ import Testing
         #expect(paging.request?.url == "https://stac.example.org/v1/search?t=1")
     }
 
+    @Test func noIntervalEndsBeforeItBegins() throws {
+        let dates = DateRange(from: 0, to: 1000)
+        #expect(EmptySearchReport.periods(around: dates, within: 1, now: 1000.5).count == 1)
+        #expect(try DateRange("../1960").closedInterval == "1700-01-01T00:00:00Z/1960-12-31T23:59:59Z")
+        var search = search()
+        search.dates = try DateRange("2024-07-20/2024-07-31")
+        var paging = try paging(search)
+        _ = try paging.take(page([9, 8], matched: 3))
+        #expect(paging.request == nil)
+    }
+
     @Test func anInvalidResponseIsRefused() throws {
         var paging = try paging(search())
         for text in ["<html>", "{\"title\": \"Catalogue\"}"] {

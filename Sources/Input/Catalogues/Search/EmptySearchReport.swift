@@ -27,7 +27,7 @@ public struct EmptySearchReport: Sendable {
     public static func periods(around dates: DateRange?, within days: Double, now: Double) -> [DateRange] {
         let before = dates?.start.map { DateRange(from: $0 - days * 86_400, to: $0 - 1) }
         let after = dates?.end.flatMap { end in
-            end < now ? DateRange(from: end + 1, to: min(now, end + days * 86_400)) : nil
+            end + 1 <= now ? DateRange(from: end + 1, to: min(now, end + days * 86_400)) : nil
         }
         return [before, after].compactMap { $0 }
     }

@@ -161,6 +161,8 @@ public struct ItemPaging {
         case .oldestFirst: rest.dates = DateRange(from: last.rounded(.down), to: search.dates?.end)
         case .unknown, .none: return false
         }
+        // The last item may lie outside the dates, and servers reject an interval that ends before it begins.
+        guard rest.dates?.start ?? -.infinity <= rest.dates?.end ?? .infinity else { return false }
         requestFirstPage(for: rest)
         return true
     }

@@ -42,10 +42,12 @@ package struct ItemLinks {
 }
 
 extension DateRange {
-    /// The interval with open ends replaced by 1970 and 2100, for servers that reject open intervals.
+    /// The interval with open ends replaced by 1970 and 2100, for servers that reject open intervals. They
+    /// move to 1700 and 2300 if the other end lies beyond them.
     package var closedInterval: String {
-        interval.replacing("../", with: "1970-01-01T00:00:00Z/").replacing(
-            "/..", with: "/2100-01-01T00:00:00Z")
+        let (first, last) = (end ?? 0 < 0 ? 1700 : 1970, start ?? 0 > 4_102_444_800 ? 2300 : 2100)
+        return interval.replacing("../", with: "\(first)-01-01T00:00:00Z/").replacing(
+            "/..", with: "/\(last)-01-01T00:00:00Z")
     }
 
     /// Reads the instant of an item, or the period of a composite. Returns nil if it has neither.
