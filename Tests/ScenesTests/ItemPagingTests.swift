@@ -117,7 +117,7 @@ import Testing
         var paging = try paging(search(pageSize: 40))
         #expect(answers(&paging, to: [405, 405]) == [true, true])
         _ = try paging.take(page([9, 8], next: #""href": "https://stac.example.org/v1/search?page=2""#))
-        #expect(answers(&paging, to: [500, 500, 500]) == [true, true, true])
+        #expect(answers(&paging, to: [500]) == [true])
         #expect(
             paging.request?.url
                 == "https://stac.example.org/v1/search?bbox=15,46,16,47&limit=40&collections=s2"
@@ -226,9 +226,45 @@ import Testing
         #expect(try body(paging)["limit"] as? Int == 125)
         _ = try paging.take(
             page([9], next: #""href": "https://stac.example.org/v1/search?token=t1&limit=500""#))
-        #expect(answers(&paging, to: [504]) == [true])
+        #expect(answers(&paging, to: [504, 504]) == [true, true])
         #expect(paging.request?.url == "https://stac.example.org/v1/search?token=t1&limit=62")
         #expect(answers(&paging, to: [502, 502, 502, 502]) == [true, true, true, false])
+    }
+
+    /// Returns the size of each request to a server that fails when `isFailing` says so.
+    private func sizes(
+        pages: Int, parameter: String = "token", isFailing: (_ request: Int, _ size: Int) -> Bool
+    )
+        throws -> [Int]
+    {
+        var paging = try paging(search(pageSize: 500))
+        var (sizes, day) = ([Int](), 31)
+        while day > 31 - pages {
+            sizes.append(try #require(try body(paging)["limit"] as? Int))
+            guard !isFailing(sizes.count, sizes.last ?? 0) else {
+                try #require(answers(&paging, to: [502]) == [true])
+                continue
+            }
+            let next = #""href": "/search", "merge": true, "body": {"\#(parameter)": \#(day)}"#
+            _ = try paging.take(page([day], next: next))
+            day -= 1
+        }
+        return sizes
+    }
+
+    @Test func pagesGrowAgainAfterAnOutage() throws {
+        let sizes = try sizes(pages: 7) { request, _ in (2...4).contains(request) }
+        #expect(sizes == [500, 500, 250, 125, 62, 124, 248, 496, 500, 500])
+    }
+
+    @Test func aSizeThatAlwaysFailsIsTriedEverMoreRarely() throws {
+        #expect(try sizes(pages: 30) { _, size in size > 250 }.count { $0 == 500 } == 4)
+    }
+
+    /// Another size would make page 2 begin at another item.
+    @Test func numberedPagesKeepTheirSize() throws {
+        #expect(
+            try sizes(pages: 3, parameter: "page") { request, _ in request == 1 } == [500, 250, 250, 250])
     }
 
     @Test func serversWithoutExtensionsAreAskedPlainly() throws {

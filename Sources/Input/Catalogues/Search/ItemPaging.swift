@@ -13,6 +13,11 @@ public struct ItemPaging {
     private var pageSize: Int
     /// The page size of the last successful request.
     private var lastAcceptedSize: Int
+    /// The largest page size that the server has not refused as invalid.
+    private var largestSize: Int
+    /// A page size that has shrunk doubles again after this many pages. The number grows whenever that fails.
+    private var pagesBetweenGrowth = 1
+    private var pagesSinceGrowth = 0
     /// Whether requests omit the STAC `query` and `fields` extensions, which some servers reject.
     private var isPlain = false
     /// Whether the server supports only `GET`.
@@ -48,11 +53,15 @@ public struct ItemPaging {
         self.reader = reader
         pageSize = search.pageSize
         lastAcceptedSize = search.pageSize
+        largestSize = search.pageSize
         current = PageQuery(url: self.root.endpoint("/search"), body: search.members(isPlain: false))
     }
 
     /// The next request, or nil once all items have been received.
     public var request: PageRequest? { isFinished ? nil : current.request }
+
+    /// Whether the server has sent a page of the present size, so that a failure is probably transient.
+    public var isSizeProven: Bool { !seenIDs.isEmpty && pageSize == lastAcceptedSize }
 
     /// The number of items that the server reported but did not return.
     public var shortfall: Int { max(0, (reportedCount ?? 0) - seenIDs.count) }
@@ -61,7 +70,8 @@ public struct ItemPaging {
     /// limit or the collections.
     public var matchCount: Int {
         let isCountTooHigh = isPlain && search.maxCloud != nil || !otherCollections.isEmpty
-        return max(seenIDs.count - otherCollections.values.reduce(0, +), isCountTooHigh ? 0 : reportedCount ?? 0)
+        return max(
+            seenIDs.count - otherCollections.values.reduce(0, +), isCountTooHigh ? 0 : reportedCount ?? 0)
     }
 
     // MARK: Responses
@@ -134,7 +144,7 @@ public struct ItemPaging {
             fallbacks = Array(candidates.dropFirst())
             followsLink = true
             if next.body != nil || pageSize < search.pageSize { current.limit(to: pageSize) }
-            if request != previousRequest { return }
+            if request != previousRequest { return growPage() }
         }
         // Some servers give no link to the last page, or none after a number of pages, or one that leads
         // back to the first.
@@ -143,6 +153,18 @@ public struct ItemPaging {
             isFinished = true
             return
         }
+        growPage()
+    }
+
+    /// Enlarges the next page if a failure has reduced the size, because the failure may have passed.
+    private mutating func growPage() {
+        pagesSinceGrowth += 1
+        guard pageSize < largestSize, pagesSinceGrowth >= pagesBetweenGrowth, !current.hasPageNumber else {
+            return
+        }
+        pagesSinceGrowth = 0
+        pageSize = min(2 * pageSize, largestSize)
+        current.limit(to: pageSize)
     }
 
     /// Returns whether a page of `count` items seems full. A server may cap pages below the requested size,
@@ -191,6 +213,12 @@ public struct ItemPaging {
     ///   - message: the server's error message.
     /// - Returns: false if no alternative request is left.
     public mutating func handleRejection(_ status: Int?, _ message: String = "") -> Bool {
+        if pageSize > lastAcceptedSize, status != 429 {
+            pagesBetweenGrowth *= 4
+            pageSize = lastAcceptedSize
+            current.limit(to: pageSize)
+            return true
+        }
         // Rephrasing the query does not help with 401, 407, 408, 425 and 429.
         let isBadRequest = status.map {
             $0 == 501 || (400..<500).contains($0) && ![401, 407, 408, 413, 425, 429].contains($0)
@@ -200,16 +228,17 @@ public struct ItemPaging {
             if current.body != nil || pageSize < search.pageSize { current.limit(to: pageSize) }
             return true
         }
+        let isSizeFixed = current.hasPageNumber
         switch status {
         case nil, 413, 500, 502, 504:
-            guard pageSize <= 10 else {
+            guard pageSize <= 10 || isSizeFixed else {
                 pageSize /= 2
                 current.limit(to: pageSize)
                 return true
             }
         case 503:
             // Servers behind a gateway also return 503 when a page takes too long.
-            guard pageSize <= 50 else {
+            guard pageSize <= 50 || isSizeFixed else {
                 pageSize = 50
                 current.limit(to: pageSize)
                 return true
@@ -229,7 +258,7 @@ public struct ItemPaging {
     private mutating func retryFirstPage(_ status: Int?, _ message: String) -> Bool {
         let smaller = Self.fallbackPageSizes.first { $0 < pageSize }
         if let smaller, ["limit", "page size", "page_size", "pagesize"].contains(where: message.contains) {
-            pageSize = smaller
+            (pageSize, largestSize) = (smaller, smaller)
             current.limit(to: smaller)
             return true
         }
@@ -244,7 +273,7 @@ public struct ItemPaging {
         }
         // The server gave no usable reason, so try a smaller page.
         guard let smaller = smaller, smaller >= 20 else { return false }
-        pageSize = smaller
+        (pageSize, largestSize) = (smaller, smaller)
         current.limit(to: smaller)
         return true
     }

@@ -19,6 +19,16 @@ package struct PageQuery {
         url.string.map { PageRequest(url: $0, body: body.map(Self.bytes), fields: fields) }
     }
 
+    /// Whether the page is chosen by its number, so that another page size would skip or repeat items.
+    package var hasPageNumber: Bool {
+        let values =
+            (url.queryItems ?? []).map { ($0.name, Int($0.value ?? "") != nil) }
+            + (body ?? [:]).map { ($0.key, $0.value.number != nil || Int($0.value.text ?? "") != nil) }
+        return values.contains { name, isNumber in
+            isNumber && name.lowercased().hasPrefix("page") && !name.lowercased().hasSuffix("size")
+        }
+    }
+
     /// Sets the page size.
     package mutating func limit(to count: Int) {
         guard body == nil else {

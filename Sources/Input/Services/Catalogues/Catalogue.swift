@@ -76,16 +76,17 @@ struct Catalogue: Sendable {
     private func page(_ request: PageRequest, _ paging: inout ItemPaging) async throws -> ItemPage? {
         let httpRequest = self.httpRequest(request)
         // An oversized page fails every time, so smaller pages are tried before long retries. Rate-limited
-        // requests are retried from the start.
+        // requests are retried from the start, and a size that has worked gets a few quick retries.
         var limitedClient = http
-        limitedClient.shouldRetry = { $0 == 429 || $0 == 503 }
         for attempts in [4, http.policy.maxAttempts] {
+            let statuses = [429, 503] + (paging.isSizeProven && attempts == 4 ? [500, 502, 504] : [])
+            limitedClient.shouldRetry = { $0.map(statuses.contains) == true }
             limitedClient.policy.maxAttempts = min(attempts, http.policy.maxAttempts)
             do {
                 let response = try await send(httpRequest, limitedClient)
                 if response.status == 200 { return try paging.take(response.body) }
                 if paging.handleRejection(response.status, response.bodyExcerpt) { return nil }
-                guard limitedClient.shouldRetry(response.status) else { break }
+                guard [429, 503].contains(response.status) else { break }
                 if attempts == http.policy.maxAttempts { throw refusal(response) }
             } catch let error as HTTPError where [.timedOut, .broken, .tooLong].contains(error.kind) {
                 if paging.handleRejection(nil) { return nil }
