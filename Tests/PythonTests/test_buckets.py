@@ -96,6 +96,27 @@ class Buckets(Case):
         assert server.seen("User-Agent") == {"arbutus"}
         self.right(*self.at("s3:/"), AWS_ENDPOINT_URL=Server(self.home, private).url, AWS_REGION="eu-west-1")
 
+    def test_a_listing_that_breaks_off_is_not_taken_for_the_folder(self):
+        """With a profile, GDAL lists the folder, and does not report a page that fails."""
+
+        def store(ask):
+            query = dict(parse_qsl(urlsplit(ask.path).query))
+            if "delimiter" not in query:
+                return ask.file()
+            if "marker" in query:
+                return ask.say(500)
+            keys = [name[6:] for name in self.names[:1]] + [f"z{n:04}.txt" for n in range(999)]
+            keys = keys[: int(query.get("max-keys", 1000))]
+            page = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys)
+            page += f"<IsTruncated>true</IsTruncated><NextMarker>{keys[-1]}</NextMarker>"
+            ask.say(200, f"<ListBucketResult><Prefix/>{page}</ListBucketResult>".encode())
+
+        (self.home / ".aws").mkdir()
+        (self.home / ".aws/credentials").write_text(
+            "[default]\naws_access_key_id=a\naws_secret_access_key=b\n"
+        )
+        self.refused("incomplete file listing", "s3://files", AWS_ENDPOINT_URL=Server(self.home, store).url)
+
     def test_azure(self):
         server = Server(
             self.home,

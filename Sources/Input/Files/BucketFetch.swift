@@ -35,16 +35,27 @@ package struct BucketFetch {
         }
         // A folder is not an object, but a common prefix of object keys.
         do {
-            guard let names = try names(limit: 1) else { return try GDALFetch(file).range(bytes, known: nil) }
-            if !names.isEmpty {
-                return RemoteFile.RangeResponse(metadata: RemoteFile.FileMetadata(size: 0, isFolder: true))
-            }
+            guard let keys = try keys(limit: 1) else { return try GDALFetch(file).range(bytes, known: nil) }
+            if !keys.isEmpty { return RemoteFile.RangeResponse(metadata: .folder) }
         } catch { if error.failure?.isTransient == true || bucket.key.isEmpty { throw error } }
         throw notFoundError
     }
 
-    /// Returns the names in a folder, or nil if GDAL has to list it.
-    func names(limit: Int) throws(RasterError) -> [String]? {
+    /// Returns the names in a folder. Its subfolders are recorded, which saves two requests for each.
+    func names(limit: Int) throws(RasterError) -> [String] {
+        var listed = try keys(limit: limit)
+        if listed == nil { listed = try GDALFetch(file).keys(limit: limit) }
+        let keys = Set(listed ?? [])
+        let folder = file.path.hasSuffix("/") ? file.path : file.path + "/"
+        for key in keys where key.count > 1 && key.hasSuffix("/") && !keys.contains(String(key.dropLast())) {
+            Downloads.of(RemoteFile(folder + key.dropLast())).noteFolder()
+        }
+        return Set(keys.compactMap { $0.split(separator: "/").first.map(String.init) }).sorted()
+    }
+
+    /// Returns the keys in a folder without its prefix, or nil if GDAL has to list it. The keys of subfolders
+    /// end with a slash.
+    private func keys(limit: Int) throws(RasterError) -> [String]? {
         guard let bucket, bucket.canList, var web else { return nil }
         let prefix = bucket.key + (bucket.key.isEmpty || bucket.key.hasSuffix("/") ? "" : "/")
         var (query, keys) = (
@@ -68,7 +79,7 @@ package struct BucketFetch {
                 throw file.error("the object store sent an incomplete file listing", nil, .unreachable)
             }
         }
-        return Set(keys.map { String($0.dropFirst(prefix.count).prefix { $0 != "/" }) }).sorted()
+        return keys.map { String(decoding: $0.utf8.dropFirst(prefix.utf8.count), as: UTF8.self) }
     }
 
     /// Tries once to read a path, and returns the store's error. GDAL reports no reason for a failed upload.

@@ -51,6 +51,9 @@ package final class Download: Sendable {
         state.withLock { state in state.metadata.map { ($0, state.received) } }
     }
 
+    /// Records that a listing has shown this path to be a folder.
+    func noteFolder() { state.change { $0.metadata = $0.metadata ?? .folder } }
+
     func has(_ bytes: Range<Int>) -> Bool { state.withLock { $0.pieces.missing(bytes).isEmpty } }
 
     /// Returns whether some of these bytes are in flight.

@@ -4,8 +4,8 @@ import Foundation
 import HTTP
 import Synchronization
 
-/// Fetches byte ranges through GDAL where our HTTP client cannot: by FTP, and with credentials that cannot
-/// sign a URL.
+/// Fetches byte ranges and lists buckets through GDAL where our HTTP client cannot: by FTP, and with
+/// credentials that cannot sign the request's URL.
 struct GDALFetch {
     private let file: RemoteFile
     private let path: String
@@ -72,6 +72,35 @@ struct GDALFetch {
             failure)
     }
 
+    /// Returns the names in a folder of a bucket. Those of subfolders end with a slash.
+    func keys(limit: Int) throws(RasterError) -> [String] {
+        guard let keys = keys(limit: limit, pageSize: 1000) else {
+            throw file.error(
+                "the object store did not list this folder", "check the path and the permission to list it",
+                .refused(status: 403))
+        }
+        // GDAL silently ends a listing at a page that fails. With other pages, it would end elsewhere.
+        guard !(900..<max(900, limit)).contains(keys.count) || self.keys(limit: limit, pageSize: 900) == keys
+        else { throw file.error("the object store sent an incomplete file listing", nil, .unreachable) }
+        return keys
+    }
+
+    private func keys(limit: Int, pageSize: Int) -> [String]? {
+        var options = NodeCredentials.options(for: path)
+        (options["AWS_MAX_KEYS"], options["AZURE_MAX_RESULTS"]) = ("\(pageSize)", "\(pageSize)")
+        return GDALRuntime.with(options[...]) {
+            guard let folder = StringList.withConstant(["CACHE_ENTRIES=NO"], { VSIOpenDir(path, 0, $0) })
+            else { return nil }
+            defer { VSICloseDir(folder) }
+            var keys: [String] = []
+            while keys.count < limit, let entry = VSIGetNextDirEntry(folder)?.pointee {
+                let isFolder = mode_t(truncatingIfNeeded: entry.nMode) & S_IFMT == S_IFDIR
+                keys.append(String(cString: entry.pszName) + (isFolder ? "/" : ""))
+            }
+            return keys
+        }
+    }
+
     /// Reopens a file to learn why a read failed, and returns nil if it opens. GDAL reports no error when a
     /// server refuses a range of a file that is already open.
     static func refusal(of path: String) -> (failure: ReadFailure, message: String)? {
@@ -114,6 +143,8 @@ struct GDALFetch {
         metadata.size = status.size
         metadata.modified = status.modified
         metadata.isFolder = status.isFolder
+        // GDAL has cached the folder's listing, by which it would call files missing without giving a reason.
+        if status.isFolder { VSICurlPartialClearCache(path) }
         return RemoteFile.RangeResponse(metadata: metadata, offset: bytes.lowerBound, data: data)
     }
 }

@@ -16,6 +16,8 @@ package struct RemoteFile: Sendable {
         /// Whether the server supports range requests.
         package var hasRanges = true
 
+        static let folder = FileMetadata(size: 0, isFolder: true)
+
         /// Identifies this version of the file, or is nil if the server sends neither a date nor an etag.
         var version: String? {
             modified == 0 && headers["etag"] == nil ? nil : "\(size) \(modified) \(headers["etag"] ?? "")"

@@ -27,18 +27,17 @@ package enum ServerFileSystem {
                     let path = ServerFileSystem.path(prefix, name)
                     let folder = Location(path).direct.path
                     guard Location(path).isCached, !Location(folder).hasInvalidBucket else { return nil }
-                    do {
-                        if let names = try BucketFetch(RemoteFile(path)).names(
-                            limit: limit > 0 ? Int(limit) : .max)
-                        {
-                            return StringList.copy(names.filter { !$0.isEmpty })
+                    guard Location(folder).store != nil else {
+                        return GDALRuntime.with(NodeCredentials.options(for: folder)[...]) {
+                            VSIReadDirEx(folder, limit)
                         }
+                    }
+                    do {
+                        return StringList.copy(
+                            try BucketFetch(RemoteFile(path)).names(limit: limit > 0 ? Int(limit) : .max))
                     } catch {
                         PluginFile.report(error)
                         return nil
-                    }
-                    return GDALRuntime.with(NodeCredentials.options(for: folder)[...]) {
-                        VSIReadDirEx(folder, limit)
                     }
                 }
                 callbacks.open = { prefix, name, mode in

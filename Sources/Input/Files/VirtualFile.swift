@@ -43,15 +43,17 @@ public enum VirtualFile {
                 + "instead of a file; check the path, or remove it from the job")
     }
 
-    /// Names in a folder in byte order, without `.`, `..` and macOS's `._NAME`; at most 100,000.
+    private static let maxNames = 1_000_000
+
+    /// Names in a folder in byte order, without `.`, `..` and macOS's `._NAME`.
     ///
-    /// - Throws: `RasterError` when the path is not a folder or cannot be read.
+    /// - Throws: `RasterError` when the path is not a folder, cannot be read, or has too many names.
     public static func list(_ folder: String, called address: String? = nil) throws -> [String] {
         let listed = GDALRuntime.capturing {
             errno = 0
             // GDAL gives the names that it got before a failure.
             defer { ReadWatch.noteSystemError(at: folder) }
-            return VSIReadDirEx(folder, 100_000)
+            return VSIReadDirEx(folder, Int32(maxNames))
         }
         guard let names = listed.value else {
             // An empty folder gives no list, as a failure does.
@@ -64,6 +66,11 @@ public enum VirtualFile {
                     "cannot list \((address ?? folder).onOneLine): \(reason.asReason); check the path")
         }
         defer { CSLDestroy(names) }
+        guard CSLCount(names) < maxNames else {
+            throw RasterError(
+                "cannot list \((address ?? folder).onOneLine): it has a million entries or more; "
+                    + "name its scenes one by one")
+        }
         // macOS puts a ._NAME beside each file that it copies elsewhere.
         return StringList.strings(names).filter { !["", ".", ".."].contains($0) && !$0.hasPrefix("._") }
             .sorted()
