@@ -47,6 +47,12 @@ package enum SourceAddress {
     /// count as local, because the scenes that are found must not depend on which node looks for them.
     package static func isLocal(_ path: String) -> Bool { Location(fileOf: path).isOnDisk }
 
+    /// Returns whether the folders around a path can be listed, as on a disk or in a bucket. The listing of a
+    /// web server is only a page of links.
+    package static func isListable(_ path: String) -> Bool {
+        isLocal(path) || Location(fileOf: path).unwrapping([.zip, .tar], andBraces: true).store != nil
+    }
+
     /// Resolves an item's href against the folder that holds the item.
     ///
     /// - Throws: `SceneError` for addresses that items may not use: GDAL's special files and unknown schemes.

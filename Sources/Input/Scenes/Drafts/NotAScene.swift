@@ -63,7 +63,7 @@ package struct NotAScene: Codable, Error, CustomStringConvertible {
 
     /// Returns whether a file is unrelated rather than a damaged scene, by its name or else its contents.
     static func isStray(_ path: String, in files: SceneFiles) -> Bool {
-        guard SourceAddress.isLocal(path), SubdatasetName(path) == nil else { return false }
+        guard SourceAddress.isListable(path), SubdatasetName(path) == nil else { return false }
         let name = SourceAddress.name(of: path)
         let fileExtension = name.split(separator: ".").last?.lowercased() ?? ""
         if name.contains("."), sceneExtensions.contains(fileExtension) { return false }

@@ -12,16 +12,16 @@ package enum FolderScenes {
         _ readOptions: ReadOptions = ReadOptions()
     ) throws -> [SceneDraft] {
         let folder = try unwrapped(outer, in: files)
-        let names = try BandFolder.names(in: folder, files).filter {
-            !readOptions.isMask(SourceAddress.join(folder, $0))
-        }
+        let all = try BandFolder.names(in: folder, files)
+        let names = all.filter { !readOptions.isMask(SourceAddress.join(folder, $0)) }
         // A provider's delivery can have many scenes in one folder, each with an item.
         let profileDrafts = try ProfileScenes(readOptions: readOptions, files: files).drafts(
             of: names, in: folder, called: address)
         if profileDrafts.count <= 1,
             let item = try ItemScenes.item(in: folder, names: names, files, readOptions)
         {
-            return [try ItemScenes.draft(item, in: folder, files: files, called: address)]
+            let beside = SourceAddress.isListable(folder) ? all : []
+            return [try ItemScenes.draft(item, in: folder, files: files, called: address, beside: beside)]
         }
         guard profileDrafts.isEmpty else {
             try BandFolder.rejectGzipped(names, called: address)
@@ -41,7 +41,7 @@ package enum FolderScenes {
             let message =
                 "cannot read scene \(address.onOneLine): the folder contains no bands; "
                 + remedy(folder, names, files)
-            throw !SourceAddress.isLocal(folder)
+            throw !SourceAddress.isListable(folder)
                 || ProductFolder.isProductName(SourceAddress.name(of: folder))
                 ? SceneError(message) : NotAScene(address, message)
         }
@@ -102,7 +102,7 @@ package enum FolderScenes {
 
     /// Returns the advice for a folder without rasters.
     private static func remedy(_ folder: String, _ names: [String], _ files: SceneFiles) -> String {
-        let inner = names.filter { files.isFolder(SourceAddress.join(folder, $0)) }
+        let inner = files.subfolders(among: names, in: folder)
         if !inner.isEmpty {
             let shown = inner.prefix(4).map(\.onOneLine).joined(separator: ", ")
             return "its folders (\(shown)) contain no scene either; give the folder of a scene"
@@ -110,7 +110,7 @@ package enum FolderScenes {
         if files.status(SourceAddress.join(folder, "mosaic.json")) != nil {
             return "it contains a mosaic; to use it, give one of its rasters as the scene, and set `bands`"
         }
-        return SourceAddress.isLocal(folder)
+        return SourceAddress.isListable(folder)
             ? "give a SAFE product, a folder of band files, or a raster"
             : "its server may not list files in a form that GDAL can read; give the URL of the item's "
                 + "JSON or of a raster"

@@ -65,7 +65,7 @@ struct ProfileScenes {
         }
         return try draftsFromContents(named, called: address).map { draft in
             guard draft.sources[BandName.classification] == nil, draft.about.product?.masks.isEmpty == false,
-                SourceAddress.isLocal(path)
+                SourceAddress.isListable(path)
             else { return draft }
             let folder = SourceAddress.folder(of: path)
             let masks = files.names(in: folder, beginning: String(draft.about.id.prefix(15)))

@@ -81,7 +81,7 @@ package struct SceneFinder {
         var path = path
         // A folder may have such a name, too: some programs unpack into it.
         let isArchive = SceneArchive.hasArchiveExtension(SourceAddress.name(of: path))
-        if isArchive, !SourceAddress.isLocal(path) || !files.isFolder(path) {
+        if isArchive, !SourceAddress.isListable(path) || !files.isFolder(path) {
             path = SourceAddress.archive(path)
         }
         if let archive = Location(path).archive, files.isFile(archive) {
@@ -145,7 +145,7 @@ package struct SceneFinder {
         } catch var stray as NotAScene {
             if let found = try series(in: inner, called: address) { return found }
             stray.results = try ResultScenes(in: inner, files)?.drafts(called: address, files) ?? []
-            guard depth > 0, SourceAddress.isLocal(path) else { throw stray }
+            guard depth > 0, SourceAddress.isListable(path) else { throw stray }
             let found = try scenes(in: inner, called: address, depth: depth - 1)
             guard
                 !found.drafts.isEmpty
@@ -186,7 +186,7 @@ package struct SceneFinder {
     private func scenes(in folder: String, called address: String, depth: Int) throws -> Found {
         let names = try files.list(folder)
         let archives = Set(SceneArchive.landsat(among: names, unpacked: names))
-        let entries = names.filter { archives.contains($0) || files.isFolder(SourceAddress.join(folder, $0)) }
+        let entries = archives.union(files.subfolders(among: names, in: folder)).sorted()
         return try drafts(at: entries, in: folder, called: address, .entry, depth: depth)
     }
 
@@ -213,7 +213,9 @@ package struct SceneFinder {
 
     /// Returns whether a file that failed to read is unrelated rather than a damaged scene.
     private func isStray(_ path: String) throws -> Bool {
-        guard SourceAddress.isLocal(path), SubdatasetName(path) == nil else { return false }
+        guard SourceAddress.isListable(path), SubdatasetName(path) == nil, files.isFile(path) else {
+            return false
+        }
         let folder = SourceAddress.folder(of: path)
         let hasJsonExtension = SourceAddress.name(of: path).lowercased().hasSuffix("json")
         if try hasJsonExtension || isJson(path) { return try !ItemScenes.holdsItems(path, in: files) }

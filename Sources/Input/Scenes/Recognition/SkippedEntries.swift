@@ -33,13 +33,13 @@ struct SkippedEntries {
             names.filter(taken.contains).compactMap(Self.day)
                 + drafts.compactMap(\.about.acquired).map(Timestamp.day))
         let isPlain = drafts.allSatisfy { $0.about.profile == .plain }
-        let isLocal = SourceAddress.isLocal(folder)
+        let isListable = SourceAddress.isListable(folder)
         let interval = skipped.count / Self.maxOpened + 1
         return skipped.enumerated().map { index, name in
             var entry = NotAScene(SourceAddress.join(address, name), "cannot use \(name.onOneLine)")
             let isNewDate = Self.day(name).map { !dates.contains($0) && !dates.isEmpty } ?? false
             if BandFileName.isRaster(name) || isPlain && BandFolder.isContainer(name) {
-                let isOpened = isPlain && isLocal && BandFileName.isRaster(name) && index % interval == 0
+                let isOpened = isPlain && isListable && BandFileName.isRaster(name) && index % interval == 0
                 do {
                     entry.deservesWarning = try isNewDate || isOpened && lies(name, outside: paths)
                     entry.reason =
@@ -48,7 +48,7 @@ struct SkippedEntries {
                     entry.reason = "not a readable raster"
                     entry.deservesWarning = true
                 }
-            } else if NotAScene.hasSceneExtension(name) || isLocal && holdsRasters(name) {
+            } else if NotAScene.hasSceneExtension(name) || isListable && holdsRasters(name) {
                 entry.reason = "unlike the scenes beside it; to read it, name it as a scene"
                 entry.deservesWarning =
                     isNewDate || isPlain && !taken.contains(SceneArchive.stem(name)) && !name.hasSuffix(".gz")
@@ -86,9 +86,21 @@ struct SkippedEntries {
 }
 
 extension SceneFiles {
-    /// Returns whether a local file begins like GRIB or NetCDF. An unreadable one may, and fails when opened.
+    /// Returns the names that are folders. An entry of a bucket whose status is unknown counts as one, so
+    /// that reading it reports the reason.
+    func subfolders(among names: [String], in folder: String) -> [String] {
+        let isInBucket = Location(folder).store != nil
+        return names.filter { name in
+            // The status of a file in a bucket costs a request.
+            guard !isInBucket || !name.contains(".") || !NotAScene.isSidecar(name) else { return false }
+            return status(SourceAddress.join(folder, name))?.isFolder ?? isInBucket
+        }
+    }
+
+    /// Returns whether a file begins like GRIB or NetCDF. An unreadable one may, and fails when opened.
     func hasCubeSignature(_ path: String) -> Bool {
-        guard SourceAddress.isLocal(path), let status = status(path), !status.isFolder, status.size > 4 else {
+        guard SourceAddress.isListable(path), let status = status(path), !status.isFolder, status.size > 4
+        else {
             return false
         }
         guard let bytes = try? start(path, bytes: 4) else { return true }

@@ -204,12 +204,13 @@ struct CustomMasks {
         let isRelative =
             SourceAddress.isLocal(pattern) && !pattern.hasPrefix("/") && !Location(pattern).isVirtual
         let names = [draft.about.id, (last as NSString).deletingPathExtension]
+        let scene = Location(url: draft.address).flatMap { $0.store == nil ? nil : $0.path } ?? draft.address
         var first: String?
         for name in names {
             let wanted = pattern.replacing("{scene}", with: name)
-            if isRelative, SourceAddress.isLocal(draft.address) {
-                let above = (draft.files.address(of: draft.address) as NSString).deletingLastPathComponent
-                for folder in [above, draft.files.address(of: draft.address)] {
+            if isRelative, SourceAddress.isListable(scene) {
+                let above = (draft.files.address(of: scene) as NSString).deletingLastPathComponent
+                for folder in [above, draft.files.address(of: scene)] {
                     let path = (folder as NSString).appendingPathComponent(wanted)
                     if draft.files.isFile(path) { return (draft.files, path) }
                     first = first ?? path
