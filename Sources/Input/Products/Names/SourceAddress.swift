@@ -53,6 +53,22 @@ package enum SourceAddress {
         isLocal(path) || Location(fileOf: path).unwrapping([.zip, .tar], andBraces: true).store != nil
     }
 
+    package static let wildcards = "*?["
+
+    /// Returns whether an address has a shell's wildcards in the key of a bucket.
+    package static func isPattern(_ address: String) -> Bool {
+        guard address.utf8.contains(where: wildcards.utf8.contains) else { return false }
+        let location = Location(url: address) ?? Location(address)
+        return location.store != nil
+            && !location.name.prefix { $0 != "/" }.contains(where: wildcards.contains)
+    }
+
+    /// Removes the credentials from an address. The question mark of a pattern begins no query, and stays.
+    package static func withoutSecrets(_ address: String) -> String {
+        let mayHaveSecrets = address.contains("@") || address.drop { $0 != "?" }.contains("=")
+        return isPattern(address) && !mayHaveSecrets ? address : address.withoutSecrets
+    }
+
     /// Resolves an item's href against the folder that holds the item.
     ///
     /// - Throws: `SceneError` for addresses that items may not use: GDAL's special files and unknown schemes.

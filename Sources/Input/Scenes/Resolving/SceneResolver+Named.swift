@@ -14,9 +14,11 @@ extension SceneResolver {
     func drafts(_ readOptions: ReadOptions) throws -> (drafts: [SceneDraft], ledger: InputLedger) {
         var drafts: [SceneDraft] = []
         var strays: [NotAScene] = []
+        let named = try request.scenes.flatMap(expanded)
+        try rejectDuplicates(among: named)
         // A pattern such as `scenes/*` catches the masks beside them.
-        let others = request.scenes.filter { !readOptions.isMask($0) && $0 != request.maskFile }
-        let addresses = others.isEmpty ? request.scenes : others
+        let others = named.filter { !readOptions.isMask($0) && $0 != request.maskFile }
+        let addresses = others.isEmpty ? named : others
         let lookups = try addresses.map { try providers.lookup(of: $0, registry) }
         for find in try SceneLookup(request: request, readOptions: readOptions, work: work).find(lookups) {
             do {
@@ -107,9 +109,9 @@ extension SceneResolver {
     /// One folder or file under two names, or with two signatures, would count twice in means and counts.
     ///
     /// - Throws: `SceneError` that names both.
-    func rejectDuplicatePaths() throws {
+    private func rejectDuplicates(among addresses: [String]) throws {
         var known: [String: String] = [:]
-        for address in request.scenes {
+        for address in addresses {
             let location = try providers.location(of: address)
             let file = SourceFile(address: location.path).address
             let isHere = location.disk == nil && !Location(file).isVirtual && SubdatasetName(file) == nil

@@ -153,7 +153,6 @@ public struct SceneResolver: Sendable {
             _ = try skipped.warning(besides: 0)
             throw SceneError("the job has no scenes; add one with `scenes=PATH`")
         }
-        try rejectDuplicatePaths()
         let found = try drafts(readOptions)
         let filtered = try SceneSelector.applyFilter(
             readOptions.filter, found.drafts, besides: foundDrafts.count)

@@ -128,6 +128,7 @@ extension SceneResolver {
             })
         series.lacking = try request.scenes.filter {
             try !knownPaths.contains($0) && !knownPaths.contains(SourceAddress.virtualPath($0))
+                && !SourceAddress.isPattern($0)
         }
         return series
     }

@@ -4,6 +4,7 @@ import Files
 public import Formats
 import Foundation
 public import Plans
+import Products
 public import Requests
 import Scenes
 
@@ -189,6 +190,7 @@ public struct JobContent: Codable, Sendable {
         let names = Set(files.map(name))
         let listed = request.scenes.filter {
             !$0.hasSuffix(".tif") || $0.hasPrefix("job:") || names.contains(name($0))
+                || SourceAddress.isPattern($0)
         }
         if !isOverview, !listed.isEmpty { request.scenes = listed }
         var content = JobContent(

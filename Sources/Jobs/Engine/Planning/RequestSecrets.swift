@@ -1,5 +1,6 @@
 import Basics
 import Functions
+import Products
 public import Requests
 
 extension MosaicRequest {
@@ -7,7 +8,7 @@ extension MosaicRequest {
     public var withoutSecrets: MosaicRequest {
         var request = withoutFunctionCode
         request.items = withoutFieldText.items
-        request.scenes = request.scenes.map(\.withoutSecrets)
+        request.scenes = request.scenes.map(SourceAddress.withoutSecrets)
         request.clip = request.clip?.withoutSecrets
         request.fields = fieldsPath?.withoutSecrets ?? fields
         request.maskFile = request.maskFile?.withoutSecrets
