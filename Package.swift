@@ -402,10 +402,14 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
 }
 
 // These modules take much of the tests' time, so debug builds optimise them too.
-let hotModules = [
-    "Basics", "Blobs", "Engine", "Files", "Formats", "Gazetteer", "MapTiles", "Models", "Plans", "Platform",
-    "Products", "Projection", "Render", "Requests", "Sample", "Scenes", "StyleTests", "Threads", "Writers",
+var hotModules = [
+    "Basics", "Blobs", "Formats", "Gazetteer", "MapTiles", "Models", "Platform", "Projection", "Render",
+    "Sample", "StyleTests", "Threads", "Writers",
 ]
+// Optimising these large modules would double the time of a build with a sanitizer.
+if Context.environment["ARBUTUS_SANITIZER"] == nil {
+    hotModules += ["Engine", "Files", "Plans", "Products", "Requests", "Scenes"]
+}
 for target in package.targets where hotModules.contains(target.name) { target.swiftSettings? += optimized }
 
 for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
