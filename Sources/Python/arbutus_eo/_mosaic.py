@@ -41,6 +41,8 @@ class Mosaic:
     _like: dict[str, Any] | None = None
 
     def __init__(self, folder: str | os.PathLike[str]) -> None:
+        if "://" in str(folder):
+            raise ArbutusError("a Mosaic needs a local folder; download the result, or pass its URL to run")
         self._place = str(Path(folder).expanduser().absolute())
         try:
             self.item: dict[str, Any] = json.loads(Path(self._place, "mosaic.json").read_bytes())

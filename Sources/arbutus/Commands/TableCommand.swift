@@ -16,7 +16,7 @@ struct TableCommand: ParsableCommand {
             without a mosaic, use arbutus run --fields.
             """)
 
-    @Argument(help: "Output folder of arbutus run or fetch, or job:ID.", completion: .directory)
+    @Argument(help: "Output folder of a job, on a disk or in a bucket, or job:ID.", completion: .directory)
     var mosaic: String
 
     @OptionGroup

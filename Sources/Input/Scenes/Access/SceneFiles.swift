@@ -169,7 +169,9 @@ package final class SceneFiles: Codable, Equatable, Sendable {
     /// - Parameter remedy: what helps when the file is not JSON.
     /// - Throws: `RasterError` when it cannot be read, `SceneError` when it is not JSON.
     func json(_ address: String, remedy: String = "restore the file") throws -> Json {
-        try Json(
+        // A node may have cached an earlier version of the file.
+        if Location(address).store != nil { VirtualFile.revalidate(try access(address)) }
+        return try Json(
             parsing: VirtualFile.read(access(address), limit: Json.sizeLimit), called: address, remedy: remedy
         )
     }

@@ -38,7 +38,8 @@ struct ResultScenes {
     /// - Throws: `SceneError` or `RasterError` when its `mosaic.json` cannot be read.
     init?(in folder: String, _ files: SceneFiles) throws {
         let path = SourceAddress.join(folder, "mosaic.json")
-        guard SourceAddress.isLocal(path), Location(path).fileSystem == .job || files.isFile(path),
+        guard SourceAddress.isLocal(path) || SourceAddress.isListable(path) && files.isFolder(folder),
+            Location(path).fileSystem == .job || files.isFile(path),
             let item = ResultItem(try files.json(path)), item.isFromArbutus
         else { return nil }
         self.folder = folder

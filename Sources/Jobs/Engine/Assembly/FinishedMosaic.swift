@@ -3,6 +3,7 @@ import Files
 import Formats
 import Foundation
 import Plans
+import Products
 public import Requests
 
 /// Plans zonal statistics from the rasters that a finished job lists in `mosaic.json`, without its scenes.
@@ -27,11 +28,12 @@ public struct FinishedMosaic {
     }
 
     /// - Throws: `EngineError` if the folder holds no mosaic written by Arbutus.
-    public init(in folder: String) throws {
-        self.folder = folder
+    public init(in address: String) throws {
+        let folder = Location.scheme(of: address) == nil ? address : try SourceAddress.virtualPath(address)
+        self.folder = address
         let itemPath = "\(folder)/mosaic.json"
         guard
-            let bytes = try Location(folder).fileSystem == .job
+            let bytes = try Location(folder).isVirtual
                 ? Data(VirtualFile.read(SourceAccess(itemPath), limit: 256 << 20))
                 : FileManager.default.contents(atPath: itemPath)
         else {

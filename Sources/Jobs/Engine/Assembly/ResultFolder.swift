@@ -26,6 +26,9 @@ public struct ResultFolder {
             }
             return value
         }
+        guard Location.scheme(of: folder) == nil, !Location(folder).isVirtual else {
+            throw EngineError("cannot show \(folder.onOneLine); download the folder, and give its path")
+        }
         path = URL(filePath: folder).resolvingSymlinksInPath().path
         item = try read("mosaic.json") { ResultItem(parsing: $0) }
         request = try read("provenance.json") { try JSONDecoder().decode(Provenance.self, from: $0).request }
