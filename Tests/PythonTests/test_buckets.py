@@ -1,5 +1,6 @@
 """Buckets are read by our HTTP client. botocore verifies the signatures."""
 
+import json
 import re
 import time
 from urllib.parse import parse_qsl, urlsplit
@@ -162,6 +163,25 @@ class Buckets(Case):
         failures += ["InvalidIdentityToken"] * 1000
         self.refused("role/reader.*InvalidIdentityToken", *self.at("s3:/"), **role)
         self.refused("profile 'lba'", *self.at("s3:/"), **hosts, AWS_PROFILE="lba")
+
+    def test_pod_identity_logs_in_and_its_failures_are_named(self):
+        def agent(ask):
+            if ask.headers["Authorization"] != "identity":
+                return ask.say(400)
+            keys = {"AccessKeyId": "key", "SecretAccessKey": "secret", "Token": "t"}
+            ask.say(200, json.dumps(keys | {"Expiration": "2100-01-01T00:00:00Z"}).encode())
+
+        (token := self.home / "identity").write_text("identity\n")
+        store, login = Server(self.home, private), Server(self.home, agent)
+        pod = {
+            "AWS_ENDPOINT_URL": store.url,
+            "AWS_CONTAINER_CREDENTIALS_FULL_URI": login.url,
+            "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": str(token),
+        }
+        self.right("s3://files", **pod)
+        assert len(login.asked) == 1 and store.seen("x-amz-security-token") == {"t"}
+        token.write_text("other")
+        self.refused("Pod Identity.*HTTP 400.*service account", *self.at("s3:/"), **pod)
 
     def test_newer_regions_have_their_own_hosts(self):
         def proxy(ask):

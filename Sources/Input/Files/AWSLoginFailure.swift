@@ -2,12 +2,14 @@ import Basics
 import Foundation
 import HTTP
 
-/// Explains why GDAL has no credentials although a role or a profile is configured.
-struct AWSLoginFailure: Sendable {
+/// Explains why there are no credentials although a role or a profile is configured.
+struct AWSLoginFailure: Error {
     /// The cause and the remedy.
     let text: String
     let isTransient: Bool
+}
 
+extension AWSLoginFailure {
     /// Returns nil if no login is configured.
     ///
     /// - Parameter option: returns one of GDAL's options for the bucket.

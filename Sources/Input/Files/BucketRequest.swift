@@ -71,23 +71,33 @@ struct BucketRequest {
         VSIGetPathSpecificOption(path, name, nil).flatMap { $0.pointee == 0 ? nil : String(cString: $0) }
     }
 
+    private func keys(_ value: (String) -> String?) -> Login? {
+        guard let key = value("AWS_ACCESS_KEY_ID"), let secret = value("AWS_SECRET_ACCESS_KEY") else {
+            return nil
+        }
+        var signer = S3Signer(key: key, secret: secret)
+        signer.fields["x-amz-security-token"] = value("AWS_SESSION_TOKEN")
+        signer.fields["x-amz-request-payer"] = option("AWS_REQUEST_PAYER")
+        return .keys(signer)
+    }
+
     private func findLogin() -> Login? {
         if option(unsignedOption).map({ CPLTestBoolean($0) != 0 }) == true { return Login.none }
-        if isS3, let key = option("AWS_ACCESS_KEY_ID"), let secret = option("AWS_SECRET_ACCESS_KEY") {
-            var signer = S3Signer(key: key, secret: secret)
-            signer.fields["x-amz-security-token"] = option("AWS_SESSION_TOKEN")
-            signer.fields["x-amz-request-payer"] = option("AWS_REQUEST_PAYER")
-            return .keys(signer)
-        }
+        if isS3, let login = keys(option) { return login }
         if let end = bucket.lacksCredentialsUntil, end > .now { return Login.none }
         var failure: AWSLoginFailure?
         // The retries are short, because the bucket may be public.
         let deadline = ContinuousClock.now + .seconds(6)
         for pause in [0.5, 1, 2, 4, 0] {
-            guard url(of: objectPath, isUnsigned: false) == nil else {
-                return signedURL() == nil ? nil : .signedURL
+            switch isS3 ? ContainerCredentials.current : nil {
+            case .success(let options)?: return keys { options[$0] }
+            case .failure(let error)?: failure = error
+            case nil:
+                guard url(of: objectPath, isUnsigned: false) == nil else {
+                    return signedURL() == nil ? nil : .signedURL
+                }
+                failure = isS3 ? AWSLoginFailure(region: region, option: option) : nil
             }
-            failure = isS3 ? AWSLoginFailure(region: region, option: option) : nil
             guard failure?.isTransient == true, ContinuousClock.now < deadline else { break }
             Thread.sleep(forTimeInterval: pause)
         }

@@ -18,7 +18,7 @@ public struct StoreFolder: Sendable {
     public func size(of file: [String]) -> Int? {
         let path = address.path(of: file)
         VSICurlPartialClearCache(path)
-        let status = GDALRuntime.capturing { VirtualFile.status(path) }.value
+        let status = loggedIn { VirtualFile.status(path) }.value
         return status.flatMap { $0.isFolder ? nil : $0.size }
     }
 
@@ -26,8 +26,17 @@ public struct StoreFolder: Sendable {
     ///
     /// - Throws: `RasterError` when it cannot be read; what `body` throws.
     public func forEachPiece(of file: [String], _ body: (UnsafeRawBufferPointer) throws -> Void) throws {
-        try VirtualFile.forEachPiece(
-            of: address.path(of: file), called: address.address(of: file), bytes: 4 << 20, body)
+        _ = try loggedIn {
+            try VirtualFile.forEachPiece(
+                of: address.path(of: file), called: address.address(of: file), bytes: 4 << 20, body)
+        }
+    }
+
+    /// The credentials that GDAL cannot find itself.
+    private var login: [String: String] { address.store == .s3 ? ContainerCredentials.options : [:] }
+
+    private func loggedIn<T>(_ body: () throws -> T) rethrows -> Captured<T> {
+        try GDALRuntime.with(login[...]) { try GDALRuntime.capturing(body) }
     }
 
     /// Uploads a local file atomically.
@@ -77,13 +86,14 @@ public struct StoreFolder: Sendable {
         let size = VirtualFile.status(source)?.size ?? 0
         let needsSmallParts =
             address.store == .azure && size > Self.smallAzurePartBytes && size <= Self.partBytes
+        // GDAL's other threads would not see the login of this one.
         let options = [
-            "SYNC_STRATEGY=OVERWRITE", "NUM_THREADS=4",
+            "SYNC_STRATEGY=OVERWRITE", "NUM_THREADS=\(login.isEmpty ? 4 : 1)",
             "CHUNK_SIZE=\(needsSmallParts ? Self.smallAzurePartBytes : max(Self.partBytes, size / 900))",
         ]
         let callback = Unmanaged.passRetained(ProgressCallback(isWanted))
         defer { callback.release() }
-        let sent = GDALRuntime.capturing {
+        let sent = loggedIn {
             // This setting lets GDAL upload parts smaller than 8 MB, sequentially.
             GDALRuntime.with("VSIS3_SIMULATE_THREADING", needsSmallParts ? "YES" : "NO") {
                 StringList.withConstant(options) { options in
@@ -123,7 +133,7 @@ public struct StoreFolder: Sendable {
     public func link(to file: [String], seconds: Int) throws -> String {
         // Azure's Blob and Data Lake services serve the same files, but GDAL signs only Blob URLs.
         let path = address.blobPath(for: address.path(of: file))
-        let signed = GDALRuntime.capturing {
+        let signed = loggedIn {
             StringList.with(["EXPIRATION_DELAY=\(seconds)"]) { VSIGetSignedURL(path, $0) }
         }
         defer { VSIFree(signed.value) }
