@@ -1,4 +1,5 @@
 import API
+import Blobs
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -25,10 +26,10 @@ extension WebServer {
         guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
         let files = try await withGatewayErrors { try await node.outputs(of: job) }
         guard let file = files.first(where: { $0.name == name }) else {
-            if let joined = try await withGatewayErrors({ try await combinedSheetsFile(name, of: job) }) {
-                return joined
-            }
-            throw Problem(.notFound, "job \(job.id) has no file \(name)")
+            guard let text = try await withGatewayErrors({ try await node.results.joinedFile(name, of: job) })
+            else { throw Problem(.notFound, "job \(job.id) has no file \(name)") }
+            let type = name == SheetFiles.itemName ? "application/json" : SheetFiles.vrtType
+            return try await response(text, type: type, request)
         }
         if let side = request.uri.queryParameters["side"] {
             return try await thumbnail(file, of: job, String(side), request)
@@ -40,7 +41,9 @@ extension WebServer {
             }
             return try await tableForExcel(file, of: job, context)
         }
-        return try await response(file, of: job, request, context)
+        return try await response(
+            size: file.bytes, digest: file.digest, type: OutputReport.type(of: name), request
+        ) { try await body(of: file, of: job, $0, context) }
     }
 
     /// Prepends a byte order mark to a CSV file, without which Excel reads it as Windows-1252.
@@ -83,36 +86,50 @@ extension WebServer {
             body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
     }
 
+    /// Serves a text that is generated for each request. GDAL reads it in ranges, like any other file.
+    func response(_ text: String, type: String, _ request: Request) async throws -> Response {
+        let bytes = Array(text.utf8)
+        return try await response(size: bytes.count, digest: "\(ContentHash(of: bytes))", type: type, request)
+        { range in
+            ResponseBody(byteBuffer: ByteBuffer(bytes: range.map { bytes[$0] } ?? bytes[...]))
+        }
+    }
+
     /// Serves a whole file, or the requested byte ranges.
+    ///
+    /// - Parameter body: returns a range of the file, or the whole file for nil.
     private func response(
-        _ file: JobOutput, of job: JobView, _ request: Request, _ context: some RequestContext
+        size: Int, digest: String, type: String, _ request: Request,
+        body: (ClosedRange<Int>?) async throws -> ResponseBody
     ) async throws -> Response {
-        let tag = "\"\(file.digest)\""
+        let tag = "\"\(digest)\""
         var headers: HTTPFields = [.acceptRanges: "bytes", .eTag: tag]
         if request.headers[.ifNoneMatch]?.contains(tag) == true {
             return Response(status: .notModified, headers: headers)
         }
-        let type = OutputReport.type(of: file.name)
         headers[.contentType] = type
         // Ranges apply only to GET, and only if `If-Range` matches this version of the file.
         let isWhole = request.method != .get || (request.headers[.ifRange] ?? tag) != tag
-        switch ByteRanges(isWhole ? nil : request.headers[.range], of: file.bytes) {
-        case .whole:
-            let body = try await body(of: file, of: job, nil, context)
-            return Response(status: .ok, headers: headers, body: body)
+        switch ByteRanges(isWhole ? nil : request.headers[.range], of: size) {
+        case .whole: return Response(status: .ok, headers: headers, body: try await body(nil))
         case .unsatisfiable:
             return Response(
                 status: .rangeNotSatisfiable,
-                headers: [.acceptRanges: "bytes", .contentRange: "bytes */\(file.bytes)"])
-        case .parts(let parts) where parts.count == 1:
-            headers[.contentRange] = Self.contentRange(parts[0], of: file.bytes)
-            let body = try await body(of: file, of: job, parts[0], context)
-            return Response(status: .partialContent, headers: headers, body: body)
-        case .parts(let parts):
+                headers: [.acceptRanges: "bytes", .contentRange: "bytes */\(size)"])
+        case .parts(let ranges) where ranges.count == 1:
+            headers[.contentRange] = Self.contentRange(ranges[0], of: size)
+            return Response(status: .partialContent, headers: headers, body: try await body(ranges[0]))
+        case .parts(let ranges):
             let boundary = "arbutus-\(UUID().uuidString)"
             headers[.contentType] = "multipart/byteranges; boundary=\(boundary)"
-            let body = try await body(of: file, of: job, parts, type, boundary, context)
-            return Response(status: .partialContent, headers: headers, body: body)
+            var parts: [(head: ByteBuffer, body: ResponseBody)] = []
+            for range in ranges {
+                let head =
+                    "\r\n--\(boundary)\r\nContent-Type: \(type)\r\n"
+                    + "Content-Range: \(Self.contentRange(range, of: size))\r\n\r\n"
+                parts.append((ByteBuffer(string: head), try await body(range)))
+            }
+            return Response(status: .partialContent, headers: headers, body: Self.multipart(parts, boundary))
         }
     }
 
@@ -121,23 +138,14 @@ extension WebServer {
     }
 
     /// Builds a multipart body with one part per range (RFC 9110, section 14.6).
-    private func body(
-        of file: JobOutput, of job: JobView, _ ranges: [ClosedRange<Int>], _ type: String,
-        _ boundary: String, _ context: some RequestContext
-    ) async throws -> ResponseBody {
-        var parts: [(head: ByteBuffer, body: ResponseBody)] = []
-        for range in ranges {
-            let head =
-                "\r\n--\(boundary)\r\nContent-Type: \(type)\r\n"
-                + "Content-Range: \(Self.contentRange(range, of: file.bytes))\r\n\r\n"
-            let body = try await body(of: file, of: job, range, context)
-            parts.append((ByteBuffer(string: head), body))
-        }
+    private static func multipart(_ parts: [(head: ByteBuffer, body: ResponseBody)], _ boundary: String)
+        -> ResponseBody
+    {
         let end = ByteBuffer(string: "\r\n--\(boundary)--\r\n")
         let length = parts.reduce(end.readableBytes) {
             $0 + $1.head.readableBytes + ($1.body.contentLength ?? 0)
         }
-        return ResponseBody(contentLength: length) { [parts] writer in
+        return ResponseBody(contentLength: length) { writer in
             for part in parts {
                 try await writer.write(part.head)
                 try await part.body.write(PartWriter(response: writer))

@@ -14,16 +14,6 @@ extension WebServer {
         let (name, file) = try (context.parameters.require("id"), context.parameters.require("file"))
         guard ResultName.isValid(name) else { return nil }
         let current = try await job(context)
-        if file.hasSuffix(".vrt"),
-            let text = try await withGatewayErrors({ try await node.results.joinedFile(file, of: current) })
-        {
-            // GDAL looks for the sheets beside the URL that it was given, not beside the target of a
-            // redirect.
-            let pinned = text.replacing(#""1">sheets/"#, with: #""1">../\#(current.id)/sheets/"#)
-            return Response(
-                status: .ok, headers: [.contentType: SheetFiles.vrtType],
-                body: ResponseBody(byteBuffer: ByteBuffer(string: pinned)))
-        }
         let fields = request.headers
         let isOpening =
             request.method == .head || fields[.ifRange] != nil
@@ -34,9 +24,17 @@ extension WebServer {
         }
         let version = openedVersions.version(
             for: reader, current: current.id, isOpening: isOpening, now: node.clock.now)
-        guard await node.job(version) != nil else {
+        guard let opened = await node.job(version) else {
             throw Problem(
                 .gone, "the version of \(name) that was being read has been deleted; open the file again")
+        }
+        if file.hasSuffix(".vrt"),
+            let text = try await withGatewayErrors({ try await node.results.joinedFile(file, of: opened) })
+        {
+            // GDAL looks for the sheets beside the URL that it was given, not beside the target of a
+            // redirect.
+            let pinned = text.replacing(#""1">sheets/"#, with: #""1">../\#(version)/sheets/"#)
+            return try await response(pinned, type: SheetFiles.vrtType, request)
         }
         // GDAL keeps the target of a redirect for all its reads only if that looks like a signed URL of S3.
         let pin =

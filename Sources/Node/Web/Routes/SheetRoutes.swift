@@ -39,13 +39,4 @@ extension WebServer {
     func gridIfAny(of job: JobView) async -> JobGrid? {
         do { return try await node.plans.grid(of: job) } catch { return nil }
     }
-
-    /// Serves a VRT or STAC item that combines a mosaic's sheets, or returns nil if none has that name.
-    func combinedSheetsFile(_ name: String, of job: JobView) async throws -> Response? {
-        guard let text = try await node.results.joinedFile(name, of: job) else { return nil }
-        let type = name == SheetFiles.itemName ? "application/json" : SheetFiles.vrtType
-        return Response(
-            status: .ok, headers: [.contentType: type],
-            body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
-    }
 }
