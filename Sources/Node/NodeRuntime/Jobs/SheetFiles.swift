@@ -61,8 +61,11 @@ public struct SheetFiles {
         updated["file:size"] = nil
         updated["file:checksum"] = nil
         let bands = (asset["bands"]?.list ?? []).map { band -> JSONValue in
-            guard var updated = band.fields, updated["raster:spatial_resolution"] != nil else { return band }
-            updated["raster:spatial_resolution"] = .number(grid.pixelWidth)
+            guard var updated = band.fields, let metres = band["raster:spatial_resolution"]?.number,
+                let width = overview["properties"]?["proj:transform"]?.numbers?.first
+            else { return band }
+            // The resolution is in metres, whatever the unit of the CRS.
+            updated["raster:spatial_resolution"] = .number(metres / width * grid.pixelWidth)
             return .object(updated)
         }
         updated["bands"] = .list(bands)
@@ -92,7 +95,7 @@ public struct SheetFiles {
                 #"<VRTRasterBand dataType="\#(type == "uint8" ? "Byte" : type)" band="\#(bandIndex + 1)">"#)
             let elements = [
                 ("Description", "name"), ("NoDataValue", "nodata"), ("Scale", "raster:scale"),
-                ("Offset", "raster:offset"),
+                ("Offset", "raster:offset"), ("UnitType", "unit"),
             ]
             for (tag, name) in elements {
                 guard let value = band[name]?.text ?? band[name]?.number.map({ "\($0)" }) else { continue }
