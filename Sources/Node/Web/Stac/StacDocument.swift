@@ -97,9 +97,11 @@ enum StacDocument {
         _ name: String, _ origin: String, title: String, about: String, boxes: [[Double]], from: String?,
         to: String?
     ) -> JSONValue {
-        let box = boxes.reduce(into: boxes.first ?? [-180, -90, 180, 90]) { all, box in
+        var box = boxes.reduce(into: boxes.first ?? [-180, -90, 180, 90]) { all, box in
             all = [min(all[0], box[0]), min(all[1], box[1]), max(all[2], box[2]), max(all[3], box[3])]
         }
+        // The west of a box across 180° is greater than its east, so it does not combine with other boxes.
+        if Set(boxes.map { $0[0] > $0[2] }).count > 1 { (box[0], box[2]) = (-180, 180) }
         let collectionURL = "\(origin)/stac/collections/\(name)"
         let times = [from, to].map { $0.map { JSONValue.text($0) } ?? JSONValue.none }
         return .object([

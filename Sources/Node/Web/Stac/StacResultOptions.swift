@@ -41,8 +41,10 @@ struct StacResultOptions {
             throw Problem(.badRequest, "`fields` must be an object, such as {\"include\": [\"properties\"]}")
         }
         guard includes.count + excludes.count <= StacQuery.maxNames else { throw tooMany }
-        included = (Self.requiredFields + ["stac_version", "collection"] + includes).map(Self.path)
         excluded = excludes.map(Self.path)
+        // A search that only excludes fields keeps all others.
+        guard excludes.isEmpty || !includes.isEmpty || fields["include"] != nil else { return }
+        included = (Self.requiredFields + ["stac_version", "collection"] + includes).map(Self.path)
     }
 
     /// Parses `sortby`: a text such as `-properties.datetime,id`, or a list of fields with directions.
@@ -95,8 +97,7 @@ struct StacResultOptions {
 
     /// An item with the fields that are wanted.
     func selectingFields(_ item: JSONValue) -> JSONValue {
-        guard let included else { return item }
-        return item.keeping(included).dropping(excluded)
+        (included.map(item.keeping) ?? item).dropping(excluded)
     }
 }
 

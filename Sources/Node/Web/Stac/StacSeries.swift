@@ -60,6 +60,8 @@ struct StacSeries {
         fields["properties"] = .object(properties)
         fields["assets"] = .object(
             assets(mosaic["assets"]?.fields ?? [:], records).mapValues { withProjection($0, properties) })
+        let extensions = usedExtensions(of: .object(fields))
+        fields["stac_extensions"] = extensions
         let scenes = Set(records.flatMap { $0["scenes"]?.list ?? [] }.compactMap(\.text))
         let links = (mosaic["links"]?.list ?? []).filter { link in
             let relation = link["rel"]?.text ?? ""
@@ -72,6 +74,20 @@ struct StacSeries {
                 StacDocument.link("collection", collectionURL), StacDocument.link("parent", collectionURL),
             ] + links)
         return .object(fields)
+    }
+
+    /// Returns an item's extensions without those that only other periods use, whose schemas it would fail.
+    private static func usedExtensions(of item: JSONValue) -> JSONValue? {
+        func uses(_ prefix: String, _ value: JSONValue) -> Bool {
+            if let fields = value.fields {
+                return fields.contains { $0.hasPrefix(prefix) || uses(prefix, $1) }
+            }
+            return value.list?.contains { uses(prefix, $0) } ?? false
+        }
+        let unused = ["eo", "classification"].filter { !uses("\($0):", item) }
+        return item["stac_extensions"]?.list.map { schemas in
+            .list(schemas.filter { schema in !unused.contains { schema.text?.contains("/\($0)/") == true } })
+        }
     }
 
     /// Returns the assets of one period, renamed without the period: `ndvi_2024-07` becomes `ndvi`.
