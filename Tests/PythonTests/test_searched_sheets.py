@@ -131,6 +131,16 @@ def test_the_advice_of_a_refusal_works(server, nodes):
     nodes.call("watch", nodes.submit(*words, *map("=".join, advice)))
 
 
+def test_the_crs_that_is_proposed_for_the_pacific_can_be_written(server):
+    server.fill(13)
+    words = *SEARCH, *RAIN, *CONFIG
+    refused = attempt("plan", *words, "--bbox=10,40,-170,50", env=os.environ | LIMIT)
+    crs = re.search(r"--crs (EPSG:\d+)", " ".join(refused.stderr.split()))[1]
+    call("run", *words, *BBOX, "--crs", crs, "--resolution", 200, "--no-png", "--out", "pacific")
+    with rasterio.open("pacific/rain.tif") as file:
+        assert file.crs.to_string() == crs
+
+
 def test_plan_estimates_and_run_names_submit(server):
     server.fill(14)
     plan = attempt("plan", *MOSAIC, *CONFIG, env=os.environ | LIMIT)

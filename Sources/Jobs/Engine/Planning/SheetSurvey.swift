@@ -116,8 +116,11 @@ public struct SheetSurvey: Sendable {
             let longitude = ((area.west + area.unwrappedEast) / 2).remainder(dividingBy: 360)
             return CRS.utm(longitude: longitude, latitude: (area.south + area.north) / 2).name
         }
-        // This is Equal Earth, centred on the Pacific.
-        if area.crossesAntimeridian { return "EPSG:8859" }
+        if area.crossesAntimeridian {
+            // Both are centred on the Pacific. GDAL 3.6 can write Mercator to a GeoTIFF, but not Equal Earth.
+            let check: Void? = try? CoordinateSystem.checkOutputs(in: CoordinateSystem(text: "EPSG:8859").crs)
+            return check == nil ? "EPSG:3832" : "EPSG:8859"
+        }
         return area.west >= -36 && area.east <= 45 && area.south >= 24 ? "EPSG:3035" : "EPSG:6933"
     }
 
