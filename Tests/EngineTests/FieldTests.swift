@@ -54,7 +54,7 @@ import Testing
         let trial = try Self.trial(Self.fields([("a", Self.box(5, 5, 20, 15))]))
         try trial.scene("s", ["B08": TinyBand([1000, 2000, 9000], [3000, 4000, 9000])])
         let outcome = try trial.run()
-        #expect(try trial.names() == ["mosaic.json", "provenance.json", "shown.csv"])
+        #expect(try trial.names() == ["mosaic.json", "provenance.json", "shown.csv", "shown.csvt"])
         let row = try Self.rows(outcome)[0]
         // (0.25 · 0.1 + 0.5 · 0.2 + 0.25 · 0.3 + 0.5 · 0.4) ÷ 1.5
         #expect(row["mean"] == "0.2666667" && row["min"] == "0.1" && row["max"] == "0.4")
@@ -154,7 +154,7 @@ import Testing
             job: sent, store: try trial.store(), limits: MachineLimits(threads: 2, memory: 1 << 31),
             into: "\(trial.folder)/cluster"
         ).assemble().files
-        #expect(files.map(\.name) == ["shown.csv", "mosaic.json", "provenance.json"])
+        #expect(files.map(\.name) == ["shown.csv", "shown.csvt", "mosaic.json", "provenance.json"])
         #expect(try Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/cluster/shown.csv")) == alone)
     }
 

@@ -50,11 +50,11 @@ class Mosaic:
             raise ArbutusError(f"there is no mosaic in {self._place}: it has no mosaic.json") from None
         folder = Path(self._place)
         sheets = [str(path.relative_to(folder)) for path in folder.glob("sheets/*/*.tif")]
-        styles = [path.name for path in folder.glob("*.qml")]
+        sidecars = [path.name for ending in ("qml", "csvt") for path in folder.glob(f"*.{ending}")]
         names = {
             "mosaic.json",
             "provenance.json",
-            *styles,
+            *sidecars,
             *map(_name, self.item["assets"].values()),
             *sheets,
         }

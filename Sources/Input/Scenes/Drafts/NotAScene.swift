@@ -51,7 +51,7 @@ package struct NotAScene: Codable, Error, CustomStringConvertible {
     static func isSidecar(_ name: String) -> Bool {
         let fileExtension = name.split(separator: ".").last?.lowercased() ?? ""
         return name.hasPrefix(".") || fileExtension != "safe" && sidecarExtensions.contains(fileExtension)
-            || ["json", "geojson", "msk", "idx", "dbf", "shx", "cpg", "yaml"].contains(fileExtension)
+            || ["json", "geojson", "msk", "idx", "dbf", "shx", "cpg", "yaml", "csvt"].contains(fileExtension)
     }
 
     /// Returns whether a name has the extension of a raster or an archive.

@@ -25,6 +25,12 @@ struct AreaCells {
             + (names.isEmpty ? [] : [by + "_name"])
     }
 
+    /// The types of the columns, as a `.csvt` file names them.
+    var columnTypes: [String] {
+        let requested = columns.map { _ in "Real" }
+        return by == nil ? requested : ["Integer"] + requested + (names.isEmpty ? [] : ["String"])
+    }
+
     /// - Parameter key: the row's class.
     /// - Throws: `EngineError` if the `by` layer has non-integer, too large or too many values.
     mutating func cells(of sum: FieldSum, _ key: Double?) throws -> [UInt8] {

@@ -11,7 +11,9 @@ extension RenderPlan {
             [".tif", ".qml"]
             + ["", ".3857"].flatMap { kind in [".png", ".pgw", ".png.aux.xml"].map { kind + $0 } }
         return plan.outputs.flatMap { layer in kinds.map { layer.name + $0 } }
-            + Set(plan.variables.map(\.name) + plan.tableNames).sorted().map { "\($0).csv" } + [
+            + Set(plan.variables.map(\.name) + plan.tableNames).sorted().flatMap {
+                ["\($0).csv", "\($0).csvt"]
+            } + [
                 "mosaic.json", "provenance.json",
             ]
             + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.period(ofMosaic: $0)) }

@@ -5,8 +5,8 @@ import Plans
 import Requests
 import Writers
 
-/// Writes a job's sidecar files: the world file and CRS of each PNG, the QGIS style of each COG, the STAC
-/// item and `provenance.json`.
+/// Writes a job's sidecar files: the world file and CRS of each PNG, the QGIS style of each COG, the
+/// column types of each table, the STAC item and `provenance.json`.
 struct SidecarWriter {
     let job: RenderPlan
     /// The rasters that the job has written.
@@ -45,6 +45,8 @@ struct SidecarWriter {
             try add("\(layer.name).pgw", WorldFile.lines(for: grid))
             try add("\(layer.name).png.aux.xml", WorldFile.auxiliaryXML(for: grid.crs, of: layer))
         }
+        let columnTypes = job.plan.columnTypes
+        for output in outputs where output.table != nil { try add("\(output.layer.name).csvt", columnTypes) }
         files += images
         let assetImages = images.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }
         let names = Set(assetImages.map(\.name))
