@@ -6,6 +6,8 @@ import threading
 import urllib.parse
 import zlib
 
+import stac_search
+
 
 def picture(red, green, blue, size=64):
     """A PNG of one colour."""
@@ -34,15 +36,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         query = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        first, _, last = query.get("datetime", "0/9").partition("/")
-        found = [item for item in self.server.items.values()
-                 if first <= item["properties"]["datetime"] <= last]
-        self.say({"type": "FeatureCollection", "features": found, "numberMatched": len(found)})
+        url = f"http://{self.headers['Host']}"
+        status, page = stac_search.answer(self.server.items.values(), query, url)
+        self.say(page, status=status)
 
     def do_GET(self):
         parts = urllib.parse.urlparse(self.path).path.strip("/").split("/")
         if parts == ["collections"]:
-            self.say({"collections": [{"id": "sentinel-2-l2a"}]})
+            names = sorted({item["collection"] for item in self.server.items.values()})
+            self.say({"collections": [{"id": name} for name in names]})
         elif parts[0] == "collections" and parts[-1] in self.server.items:
             self.say(self.server.items[parts[-1]])
         elif parts[0] == "pictures":

@@ -40,7 +40,7 @@ def s3():
             environment["wsgi.input"].read(int(environment.get("CONTENT_LENGTH") or 0))
             # Not RequestTimeout: GDAL 3.13 repeats what is answered so for ever.
             return refuse(start, "400 Bad Request", "InvalidArgument")
-        if "Credential=wrong/" in environment.get("HTTP_AUTHORIZATION", ""):
+        if "Credential=wrong/" in environment.get("HTTP_AUTHORIZATION", unquote(query)):
             return refuse(start, "403 Forbidden", "InvalidAccessKeyId")
         return moto(environment, start)
 

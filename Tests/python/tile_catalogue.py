@@ -7,7 +7,7 @@ import threading
 
 import catalogue
 import numpy as np
-import rasterio
+import stac_search
 from rasterio.warp import transform_bounds
 from small_jobs import LEFT, TOP, write
 
@@ -36,23 +36,12 @@ class Handler(catalogue.Handler):
 
     def do_POST(self):
         query = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        first, last = query.get("datetime", "0/9").replace("/..", "/9").split("/")
-        found = [
-            item
-            for item in self.server.items.values()
-            if first <= item["properties"]["datetime"] <= last
-            and not rasterio.coords.disjoint_bounds(item["bbox"], query["bbox"])
-        ]
-        start = query.get("token", 0)
-        if start == 0:
+        if "token" not in query:
             self.server.searches.append(query)
-        page = {"type": "FeatureCollection", "features": found[start : start + PAGE], "links": []}
-        if self.server.counts:
-            page["numberMatched"] = len(found)
-        if start + PAGE < len(found):
-            link = {"rel": "next", "href": f"{self.server.url}/search", "method": "POST"}
-            page["links"] = [link | {"body": query | {"token": start + PAGE}}]
-        self.say(page)
+        status, page = stac_search.answer(list(self.server.items.values()), query, self.server.url, PAGE)
+        if not self.server.counts:
+            page.pop("numberMatched", None)
+        self.say(page, status=status)
 
 
 class TileCatalogue(http.server.ThreadingHTTPServer):
