@@ -11,7 +11,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 360
     container:
       image: swift:6.3-bookworm
       # Tests mount small disks and make network namespaces, and they need an init that reaps killed nodes.
@@ -38,6 +38,7 @@ jobs:
           name: findings
           path: |
             out/chaos
+            out/sanitizer-*
             out/fuzz-seeds
             out/fuzz-decoders/*-*
             out/screenshots/*/shots

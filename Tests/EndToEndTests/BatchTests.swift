@@ -25,6 +25,7 @@ final class BatchTests {
         process.environment = [
             "TMPDIR": folder, "HOME": folder, "SLURM_CPUS_PER_TASK": "1", "ARBUTUS_HOLD": folder + "/hold",
         ]
+        process.environment?["ASAN_OPTIONS"] = ProcessInfo.processInfo.environment["ASAN_OPTIONS"]
         let files = try ["out", "err"].map { kind in
             let file = URL(filePath: "\(folder)/\(processes.count).\(kind)")
             try Data().write(to: file)

@@ -9,7 +9,7 @@ from pathlib import Path
 # Only these variables reach the tests: the paths of tools, and the options of the tests themselves.
 # Proxies, credentials, certificates and the settings of Arbutus and GDAL do not.
 INHERITED = re.compile(
-    r"PATH|LD_LIBRARY_PATH|TMPDIR|USER|LOGNAME|CI|OPENBLAS_\w+|SWIFT_\w+|PYTEST_\w+"
+    r"PATH|LD_LIBRARY_PATH|TMPDIR|USER|LOGNAME|CI|OPENBLAS_\w+|SWIFT_\w+|PYTEST_\w+|[AT]SAN_OPTIONS"
     r"|ARBUTUS_(TEST_\w+|FUZZ_\w+|KILL_\w+|DECODER_SECONDS|MEASURE|SCREENSHOTS)"
 )
 # Python ignores these two signals itself, and restores them in the processes that it starts.
@@ -26,6 +26,8 @@ def isolate(home: Path) -> None:
     time.tzset()
     # The threads of numerical libraries would spin on the cores that other tests need.
     os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
+    # The allocator overwrites freed memory, so that a later use of it shows.
+    os.environ["MALLOC_PERTURB_"] = "165"
     # GDAL asks the cloud's metadata service when it has no keys for s3://. No test may leave the machine.
     os.environ["CPL_AWS_EC2_API_ROOT_URL"] = "http://127.0.0.1:9"
     # Tests of servers that stay away would otherwise wait for minutes.
