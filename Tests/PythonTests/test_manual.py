@@ -34,7 +34,7 @@ RUNNABLE = [
 ]
 OWN_DATA = (
     r"…|--function |rain|order/|totals/|LC08|(?<!forest)\.nc|\.onnx|\.SAFE|modis|2024-04|2024-07-03"
-    r"|--at |rededge|run (cover|flood)\.tif"
+    r"|s3://|--at |rededge|run (cover|flood)\.tif"
 )
 
 
