@@ -25,7 +25,8 @@ package struct BucketFetch {
             do { return try web.range(bytes) } catch {
                 // Azure also answers 404 if credentials are missing.
                 if bucket.isSignedByGDAL, error.failure?.isTransient == false {
-                    let answer = try GDALFetch(file).range(bytes, known: known)
+                    // GDAL takes refusals such as that of an unknown key for an outage.
+                    let answer = try GDALFetch(file).range(bytes, known: known, insteadOfRetrying: error)
                     if !answer.metadata.isFolder { bucket.leaveToGDAL() }
                     return answer
                 }

@@ -15,9 +15,13 @@ struct GDALFetch {
         path = Location(file.path).direct.path
     }
 
-    /// - Parameter known: the file's metadata, or nil to request it again.
-    func range(_ bytes: Range<Int>, known: RemoteFile.FileMetadata?) throws(RasterError)
-        -> RemoteFile.RangeResponse
+    /// - Parameters:
+    ///   - known: the file's metadata, or nil to request it again.
+    ///   - refusal: the store's answer to our own client, which is thrown if GDAL gives no better reason.
+    func range(
+        _ bytes: Range<Int>, known: RemoteFile.FileMetadata?, insteadOfRetrying refusal: RasterError? = nil
+    )
+        throws(RasterError) -> RemoteFile.RangeResponse
     {
         if Location(path).hasInvalidBucket {
             throw file.error("the name of its bucket is invalid", nil, .absent)
@@ -33,6 +37,7 @@ struct GDALFetch {
                 RemoteFile.bytesReceived.add(answer.data.count, ordering: .relaxed)
                 return answer
             } catch {
+                if let refusal, [.unreachable, refusal.failure].contains(error.failure) { throw refusal }
                 let isRevoked = known != nil && error.failure == .refused(status: 403)
                 guard isRevoked || error.failure == .unreachable,
                     let pause = retries.pause(
