@@ -13,6 +13,7 @@ import numpy as np
 import pytest
 import servers
 from cluster import until
+from function_jobs import attempt
 from harness import WORK
 from rain_jobs import Nodes, call, empty
 from small_jobs import read, refusal, run, write
@@ -110,7 +111,7 @@ def test_patterns_are_expanded(bucket):
     assert np.nanmean(read("total")) == pytest.approx(1.5)
     assert total(f"{bucket}/sc*/2024-07-1?/") == 0.7
     assert total(f"'{bucket}/odd/[1] 2024-07-10'") == 0.2
-    assert "no scene matches" in refusal(f"{bucket}/scenes/2023*")
+    assert f"no scene matches {bucket}/scenes/2023-??*" in refusal(f"{bucket}/scenes/2023-??*")
     assert "are the same" in refusal(f"{bucket}/scenes/2024* {bucket}/scenes/2024-07-10")
 
 
@@ -142,6 +143,16 @@ def test_a_public_bucket_is_read_whatever_the_length_of_its_url(store, monkeypat
         assert "32 × 32" in call("inspect", f"{log_in('none', monkeypatch, tmp_path)}/{name}")
 
 
+def copy_of(job, store):
+    """Waits until a node has copied a job's files to the bucket, and returns their folder."""
+
+    def items():
+        listed = store.list_objects(Bucket="lab", Prefix=f"copies/{job}").get("Contents", [])
+        return [one["Key"] for one in listed if one["Key"].endswith("/mosaic.json")]
+
+    return "s3://lab/" + until("the result is copied", items)[0].removesuffix("mosaic.json")
+
+
 def test_a_node_with_a_profile_sees_new_scenes_and_reads_its_own_copies(store, monkeypatch, tmp_path):
     log_in("profile", monkeypatch, tmp_path)
     options = "--outputs", "s3://lab/copies"
@@ -154,11 +165,17 @@ def test_a_node_with_a_profile_sees_new_scenes_and_reads_its_own_copies(store, m
             nodes.call("watch", job)
             nodes.call("fetch", job, "--out", "out")
             assert np.nanmean(read("total")) == pytest.approx(expected)
-
-        def copies():
-            listed = store.list_objects(Bucket="lab", Prefix=f"copies/{job}").get("Contents", [])
-            return [one["Key"] for one in listed if one["Key"].endswith("/mosaic.json")]
-
-        folder = until("the result is copied", copies)[0].removesuffix("mosaic.json")
-    run(f"s3://lab/{folder} --index total --no-png")
+        folder = copy_of(job, store)
+    run(f"{folder} --index total --no-png")
     assert np.nanmean(read("total")) == pytest.approx(0.7)
+
+
+def test_the_copy_of_a_mosaic_in_sheets_is_not_taken_for_the_mosaic(store, monkeypatch, tmp_path):
+    log_in("variables", monkeypatch, tmp_path)
+    write(tmp_path / "scenes/rain_2024-07-01.tif", np.full((2, 5000), 5, "uint16"))
+    with Nodes(tmp_path, 1, tmp_path / "scenes", options=("--outputs", "s3://lab/copies")) as nodes:
+        job = nodes.submit(tmp_path / "scenes", "--index", "rain", "--sheets", 2048, "--no-png")
+        folder = copy_of(job, store)
+    assert "only the overview" in refusal(f"{folder} --index rain")
+    table = attempt("table", folder, "--fields", "plots.csv", "--out", "table")
+    assert table.returncode == 1 and "only the overview" in table.stderr

@@ -1,4 +1,5 @@
 import Basics
+import Files
 import Products
 import Requests
 
@@ -42,6 +43,7 @@ struct ResultScenes {
             Location(path).fileSystem == .job || files.isFile(path),
             let item = ResultItem(try files.json(path)), item.isFromArbutus
         else { return nil }
+        try files.refuseOverview(in: folder)
         self.folder = folder
         gapWarning =
             item.hasGaps && ResultAddress(folder) == nil
@@ -130,5 +132,24 @@ struct ResultScenes {
             draft.whole = SourceAddress.join(folder, "mosaic.json")
             return draft.sources.isEmpty ? nil : draft
         }
+    }
+}
+
+extension SceneFiles {
+    /// Refuses the copy in a bucket of a job in sheets, because its rasters are only the overview.
+    ///
+    /// - Throws: `SceneError` for such a folder.
+    package func refuseOverview(in folder: String) throws {
+        let path = SourceAddress.join(folder, "provenance.json")
+        // An overview has few tasks, so a larger file belongs to another kind of job.
+        guard Location(folder).store != nil, let size = status(path)?.size, size < Json.sizeLimit,
+            try json(path)["request"]?["sheet"]?["scale"]?.number ?? 1 > 1,
+            try json(SourceAddress.join(folder, "mosaic.json"))["assets"]?.fields?.contains(where: {
+                $0.value["href"]?.string?.hasSuffix(".vrt") == true
+            }) != true
+        else { return }
+        throw SceneError(
+            "cannot use \(Location(folder).spelling.onOneLine): it has only the overview of a mosaic in "
+                + "sheets; give job:ID, or the folder that arbutus fetch writes")
     }
 }

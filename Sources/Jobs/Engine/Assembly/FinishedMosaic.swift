@@ -5,6 +5,7 @@ import Foundation
 import Plans
 import Products
 public import Requests
+import Scenes
 
 /// Plans zonal statistics from the rasters that a finished job lists in `mosaic.json`, without its scenes.
 public struct FinishedMosaic {
@@ -44,6 +45,7 @@ public struct FinishedMosaic {
             throw EngineError(
                 "cannot read \(folder.onOneLine)/mosaic.json: it is not a STAC item written by arbutus")
         }
+        try SceneFiles().refuseOverview(in: folder)
         func path(_ href: String) -> String { "\(folder)/\(href.split(separator: "/").last ?? "")" }
         isSeries = item.mosaics != nil
         let days = item.days
