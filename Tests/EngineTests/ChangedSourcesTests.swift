@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -91,7 +92,7 @@ import Testing
             try flat(value).write(plain)
             let bytes = try Data(contentsOf: URL(filePath: plain))
             VSIUnlink("\(trial.folder)/a.zip")
-            let member = try #require(VSIFOpenL(trial.request.scenes[0], "wb"))
+            let member = try unwrap(VSIFOpenL(trial.request.scenes[0], "wb"))
             _ = bytes.withUnsafeBytes { VSIFWriteL($0.baseAddress, 1, $0.count, member) }
             VSIFCloseL(member)
             #expect(try trial.run().values()[0] == Float(value) * 1e-4)

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -125,7 +126,7 @@ import Testing
         let trial = try TrialJob().unmasked
         let band = TinyBand([1000, 2000, 3000, 4000]).with { $0.options = options }
         let path = try trial.scene("a", ["B08": band]) + "/B08.tif"
-        let file = try #require(GDALOpen(path, GA_Update))
+        let file = try unwrap(GDALOpen(path, GA_Update))
         GDALCreateDatasetMaskBand(file, GMF_PER_DATASET)
         var kept: [UInt8] = [255, 0, 255, 0]
         let mask = GDALGetMaskBand(GDALGetRasterBand(file, 1))

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -110,7 +111,7 @@ struct ReflectanceEncoding: Sendable {
         try FileManager.default.createDirectory(
             atPath: URL(filePath: path).deletingLastPathComponent().path, withIntermediateDirectories: true)
         let driver = GDALGetDriverByName("GTiff")
-        let file = try #require(GDALCreate(driver, path, side, side, Int32(bands.count), type, nil))
+        let file = try unwrap(GDALCreate(driver, path, side, side, Int32(bands.count), type, nil))
         defer { GDALClose(file) }
         var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]
         GDALSetGeoTransform(file, &transform)

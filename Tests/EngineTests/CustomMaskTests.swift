@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Files
@@ -84,7 +85,7 @@ import Testing
         try trial.scene("a", ["B08": TinyBand(columns: 64, rows: 64) { _, _ in 1000 }])
         let half = TinyBand(columns: 64, rows: 64) { x, _ in x < 32 ? 0 : 1 }.with { $0.type = GDALByte }
         try half.write(trial.folder + "/utm.tif")
-        let source = try #require(GDALOpen(trial.folder + "/utm.tif", GA_ReadOnly))
+        let source = try unwrap(GDALOpen(trial.folder + "/utm.tif", GA_ReadOnly))
         defer { GDALClose(source) }
         let options = StringList.with(["-t_srs", "EPSG:4326", "-dstnodata", "255"]) {
             GDALWarpAppOptionsNew($0, nil)

@@ -18,7 +18,7 @@ import Testing
             return x < 16 ? 0 : 3000 + 1500 * sin(Double(x) / 40) * cos(Double(y) / 55) + Double(noise)
         }
         let folder = try trial.scene(name, ["B08": hills])
-        let source = try #require(GDALOpen(folder + "/B08.tif", GA_ReadOnly))
+        let source = try unwrap(GDALOpen(folder + "/B08.tif", GA_ReadOnly))
         defer { GDALClose(source) }
         let list = ["QUALITY=100", "REVERSIBLE=YES", "BLOCKXSIZE=256", "BLOCKYSIZE=256"] + options
         let copy = StringList.with(list) {

@@ -20,7 +20,7 @@ import Testing
         GDALRuntime.start()
         let path = "\(trial.folder)/stack.tif"
         let columns = Int32(bands[0].samples.count)
-        let file = try #require(
+        let file = try unwrap(
             GDALCreate(GDALGetDriverByName("GTiff"), path, columns, 1, Int32(bands.count), type, nil))
         defer { GDALClose(file) }
         var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -48,7 +49,7 @@ import Testing
         let trial = try TrialJob().unmasked
         let path = "\(trial.folder)/many.tif"
         GDALRuntime.start()
-        let file = try #require(
+        let file = try unwrap(
             GDALCreate(GDALGetDriverByName("GTiff"), path, 4, 1, bands, GDT_UInt16, nil))
         var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]
         GDALSetGeoTransform(file, &transform)
@@ -72,7 +73,7 @@ import Testing
         let trial = try TrialJob().unmasked
         let path = "\(trial.folder)/two.tif"
         GDALRuntime.start()
-        let file = try #require(GDALCreate(GDALGetDriverByName("GTiff"), path, 4, 1, 2, GDT_Float32, nil))
+        let file = try unwrap(GDALCreate(GDALGetDriverByName("GTiff"), path, 4, 1, 2, GDT_Float32, nil))
         var transform = [600_000.0, 10, 0, 5_100_000, 0, -10]
         GDALSetGeoTransform(file, &transform)
         let system = try CoordinateSystem(text: "EPSG:32633")
@@ -195,7 +196,7 @@ import Testing
         let trial = try TrialJob().unmasked
         let path = "\(trial.folder)/nir.tif"
         try TinyBand([1000, 2000, 3000, 4000]).write(path)
-        let file = try #require(GDALOpen(path, GA_Update))
+        let file = try unwrap(GDALOpen(path, GA_Update))
         GDALRuntime.with("GDAL_TIFF_INTERNAL_MASK", "NO") {
             GDALCreateDatasetMaskBand(file, GMF_PER_DATASET)
             var kept: [UInt8] = [255, 0, 255, 0]

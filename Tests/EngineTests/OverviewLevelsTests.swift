@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Files
@@ -14,7 +15,7 @@ import Testing
             return x < 16 ? 0 : 3000 + 1500 * sin(Double(x) / 40) * cos(Double(y) / 55) + Double(noise)
         }
         let folder = try trial.scene("a", ["B08": hills])
-        let source = try #require(GDALOpen(folder + "/B08.tif", GA_ReadOnly))
+        let source = try unwrap(GDALOpen(folder + "/B08.tif", GA_ReadOnly))
         let options = ["COMPRESS=DEFLATE", "PREDICTOR=2", "TILED=YES", "BLOCKXSIZE=256", "BLOCKYSIZE=256"]
         let copy = StringList.with(options) {
             GDALCreateCopy(GDALGetDriverByName("GTiff"), folder + "/copy.tif", source, 0, $0, nil, nil)
@@ -47,7 +48,7 @@ import Testing
     @Test func overviewsBesideAFileAreNotRead() throws {
         let trial = try TrialJob().unmasked
         try scene(trial, overviews: nil)
-        let band = try #require(GDALOpen(trial.folder + "/a/B08.tif", GA_ReadOnly))
+        let band = try unwrap(GDALOpen(trial.folder + "/a/B08.tif", GA_ReadOnly))
         #expect(GDALBuildOverviews(band, "NEAREST", 2, [2, 4], 0, nil, nil, nil) == CE_None)
         GDALClose(band)
         trial.request.resolution = 20

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Plans
 import Requests
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -46,7 +47,7 @@ struct ProductFile: Sendable {
         try FileManager.default.createDirectory(
             at: URL(filePath: path).deletingLastPathComponent(), withIntermediateDirectories: true)
         let (columns, rows) = (Int32(bands[0].count), Int32(days == nil ? 1 : 2))
-        let file = try #require(
+        let file = try unwrap(
             GDALCreate(GDALGetDriverByName("MEM"), "", columns, rows, Int32(bands.count), type, nil))
         defer { GDALClose(file) }
         var transform = [left, pixel, 0, 5_100_000, 0, -pixel]

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Files
@@ -52,7 +53,7 @@ enum TestScene {
             guard let data = FileManager.default.contents(atPath: "\(parent)/\(name)/\(file)") else {
                 continue
             }
-            let out = try #require(VSIFOpenL("/vsizip/\(archive)/\(name)/\(file)", "wb"))
+            let out = try unwrap(VSIFOpenL("/vsizip/\(archive)/\(name)/\(file)", "wb"))
             VSIFWriteL([UInt8](data), 1, data.count, out)
             VSIFCloseL(out)
         }

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Files
@@ -32,7 +33,7 @@ final class VectorFixture {
     {
         GDALRuntime.start()
         let path = "\(folder)/\(name)"
-        let file = try #require(GDALCreate(GDALGetDriverByName(driver), path, 0, 0, 0, GDT_Unknown, nil))
+        let file = try unwrap(GDALCreate(GDALGetDriverByName(driver), path, 0, 0, 0, GDT_Unknown, nil))
         defer { GDALClose(file) }
         let system = epsg.map { code -> OGRSpatialReferenceH? in
             let system = OSRNewSpatialReference(nil)
@@ -42,7 +43,7 @@ final class VectorFixture {
         }
         defer { if let system { OSRDestroySpatialReference(system) } }
         for (name, shapes) in layers {
-            let layer = try #require(GDALDatasetCreateLayer(file, name, system ?? nil, wkbPolygon, nil))
+            let layer = try unwrap(GDALDatasetCreateLayer(file, name, system ?? nil, wkbPolygon, nil))
             for shape in shapes {
                 let feature = OGR_F_Create(OGR_L_GetLayerDefn(layer))
                 defer { OGR_F_Destroy(feature) }

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -16,7 +17,7 @@ import Testing
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(at: folder) } }
         let whole = folder.appending(path: "whole.zip")
         for name in Self.names {
-            let member = try #require(VSIFOpenL("/vsizip/\(whole.path)/\(name)", "wb"))
+            let member = try unwrap(VSIFOpenL("/vsizip/\(whole.path)/\(name)", "wb"))
             VSIFWriteL(name, 1, name.utf8.count, member)
             VSIFCloseL(member)
         }

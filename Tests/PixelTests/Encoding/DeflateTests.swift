@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Platform
@@ -197,7 +198,7 @@ import Testing
 
     private func zlibDeflated(_ data: [UInt8]) throws -> [UInt8] {
         var length = 0
-        let start = try #require(CPLZLibDeflate(data, data.count, 6, nil, 0, &length))
+        let start = try unwrap(CPLZLibDeflate(data, data.count, 6, nil, 0, &length))
         defer { VSIFree(start) }
         return [UInt8](UnsafeRawBufferPointer(start: start, count: length))
     }

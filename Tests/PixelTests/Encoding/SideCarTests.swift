@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Requests
+import TestSupport
 import Testing
 
 @testable import Basics
@@ -77,7 +78,7 @@ import Testing
 
     @Test func theStyleIsXMLWithTheAnchorsAtTheirValues() throws {
         let style = QgisStyle.xml(palette: Colormap.rdylgn.palette, range: ValueRange(low: -1, high: 1))
-        let root = try #require(CPLParseXMLString(style))
+        let root = try unwrap(CPLParseXMLString(style))
         defer { CPLDestroyXMLNode(root) }
         #expect(text(root, "=qgis.pipe.rasterrenderer.type") == "singlebandpseudocolor")
         #expect(text(root, "=qgis.pipe.rasterrenderer.classificationMin") == "-1.0")

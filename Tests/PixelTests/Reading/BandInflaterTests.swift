@@ -1,5 +1,6 @@
 import CGDAL
 import CKernels
+import TestSupport
 import Testing
 
 @testable import Formats
@@ -21,7 +22,7 @@ struct BandInflaterTests {
 
     private func deflated(_ data: [UInt8]) throws -> [UInt8] {
         var length = 0
-        let start = try #require(CPLZLibDeflate(data, data.count, 6, nil, 0, &length))
+        let start = try unwrap(CPLZLibDeflate(data, data.count, 6, nil, 0, &length))
         defer { VSIFree(start) }
         return [UInt8](UnsafeRawBufferPointer(start: start, count: length))
     }
