@@ -42,7 +42,7 @@ let package = Package(
         .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
         .target(name: "Requests", dependencies: ["Basics", "CKernels"], plugins: ["EmbedFiles"]),
         .target(name: "Plans", dependencies: ["Basics", "CKernels", "Requests"]),
-        .target(name: "Models", dependencies: ["Basics", "CKernels", "Plans", "Requests"]),
+        .target(name: "Models", dependencies: ["Basics", "CKernels", "Requests"]),
         .target(name: "Threads"),
         .target(name: "Cluster", swiftSettings: simulated),
         .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
@@ -50,14 +50,14 @@ let package = Package(
         .target(
             name: "Files",
             dependencies: [
-                "Basics", "Blobs", "CGDAL", "CISAL", "CKernels", "HTTP", "Platform", "Requests", "Threads",
+                "Basics", "Blobs", "CGDAL", "CISAL", "CKernels", "HTTP", "Platform", "Threads",
             ]),
-        .target(name: "Projection", dependencies: ["Basics", "CGDAL", "Files", "Plans"]),
+        .target(name: "Projection", dependencies: ["Basics", "CGDAL", "Files"]),
         .target(
             name: "Formats",
             dependencies: [
-                "Basics", "Blobs", "CGDAL", "CISAL", "CKernels", "Files", "Models", "Plans", "Platform",
-                "Projection", "Requests", "Threads",
+                "Basics", "Blobs", "CGDAL", "CISAL", "CKernels", "Files", "Models", "Platform", "Projection",
+                "Requests", "Threads",
             ]),
         .target(
             name: "Functions",

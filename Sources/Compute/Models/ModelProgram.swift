@@ -1,5 +1,4 @@
 import CKernels
-import Plans
 import Requests
 
 /// A compiled machine-learning model: a list of steps over rows, each with one float64 per pixel. Each step
@@ -19,7 +18,7 @@ struct ModelProgram: Sendable {
     private(set) var splits: [Int: (feature: Int, thresholds: ClosedRange<Double>?)] = [:]
 
     mutating func reserve(_ count: Int) throws -> [Int] {
-        guard (1...Self.maxRows).contains(count), rows + count <= Self.maxRows, cost <= PlanGraph.maxCost
+        guard (1...Self.maxRows).contains(count), rows + count <= Self.maxRows, cost <= ModelSignature.maxCost
         else {
             throw ModelError("it is too large to compute for each pixel; train a smaller one")
         }

@@ -1,6 +1,5 @@
 package import Basics
 import Foundation
-import Requests
 import Synchronization
 
 /// Identifies a file on a server or another node, with the credentials for reading it.
@@ -58,7 +57,7 @@ package struct RemoteFile: Sendable {
         self.path = path
         self.access = access
         // Only a path with a "?" (0x3F) can have a signature.
-        key = strchr(path, 0x3F) == nil ? path : SourceFile(address: path).address
+        key = strchr(path, 0x3F) == nil ? path : URLSignature.removed(from: path)
     }
 
     /// The name of the file in messages and in the disk cache.

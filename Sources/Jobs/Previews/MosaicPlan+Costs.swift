@@ -37,8 +37,8 @@ extension MosaicPlan {
                 let available = try? cache.halvings.value(
                     for: band,
                     compute: {
-                        try SourceReader(cache: blocks, sources: sources, plan: plan).approximateHalvings(
-                            of: band)
+                        try SourceReader(cache: blocks, sources: sources, grid: plan.grid) { [] }
+                            .approximateHalvings(of: band)
                     }), available.times > 0
             else { return band }
             var overview = band.halved(min(available.times, Int(log2(ratio / 0.95))), by: available.by)

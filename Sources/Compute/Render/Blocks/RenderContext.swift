@@ -128,7 +128,9 @@ public final class RenderContext: Sendable {
     }
 
     /// - Throws: `RasterError` when a model file cannot be read.
-    func models() throws -> ModelEvaluators { try (parent ?? self).planModels.get(of: plan, from: sources) }
+    func models() throws -> ModelEvaluators {
+        try (parent ?? self).planModels.get(of: plan.rules.models, from: sources)
+    }
 
     /// Replaces the models of the plan.
     func use(_ models: ModelEvaluators) { planModels.use(models) }

@@ -44,7 +44,7 @@ struct BlockMasks {
 
     /// The pixels whose classes decide the mask of a window.
     func reach(of window: PixelWindow) -> PixelWindow {
-        window.widened(by: Int(rules.maskBuffer.rounded(.up)))
+        window.padded(by: Int(rules.maskBuffer.rounded(.up)))
     }
 
     /// Returns the choices for which the window is not completely masked.

@@ -79,7 +79,7 @@ final class SceneObserver {
     init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener) {
         self.plan = plan
         self.sources = sources
-        reader = SourceReader(cache: cache, sources: sources, plan: plan)
+        reader = SourceReader(cache: cache, sources: sources, grid: plan.grid) { plan.cubeBands }
         sampler = BandSampler(job: plan.grid, reader: reader, scratch: scratch)
         choices = plan.choices
         usedBands = plan.usedBands
@@ -420,7 +420,7 @@ final class SceneObserver {
             IndexKernel.Environment(
                 auxiliaryLayers: try auxiliaryLayers.values(
                     in: window, month: Int(exactly: scene.date[.month])), date: scene.date,
-                models: try models.get(of: plan, from: sources))
+                models: try models.get(of: plan.rules.models, from: sources))
         }
         let names = Set(wanted.flatMap { choices.all[$0].reads }).sorted()
         for (slot, name) in names.enumerated() {

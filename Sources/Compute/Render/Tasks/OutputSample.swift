@@ -100,7 +100,7 @@ public enum OutputSample {
         -> [JobWarning]
     {
         guard plan.rules.models != nil else { return [] }
-        let probes = try ModelStore.evaluators(of: plan, from: sources).compactMapValues {
+        let probes = try ModelStore.evaluators(of: plan.rules.models, from: sources).compactMapValues {
             ($0 as? Model).map(ThresholdProbe.init)
         }
         guard probes.values.contains(where: \.hasThresholds) else { return [] }

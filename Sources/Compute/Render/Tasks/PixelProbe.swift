@@ -55,7 +55,7 @@ public final class PixelProbe {
     ) throws {
         self.plan = plan
         self.isQuick = isQuick
-        reader = SourceReader(cache: cache, sources: sources, plan: plan)
+        reader = SourceReader(cache: cache, sources: sources, grid: plan.grid) { plan.cubeBands }
         var probedPlan = plan
         probedPlan.rules.provenance = true
         // A quick probe reads masked pixels too, because the mosaic skips only blocks that are masked

@@ -40,7 +40,7 @@ struct SampledBand: Sendable {
         // Adjoining tiles get the same cells as if they were one file.
         let tiling = factor > 1 && halvingCount == 0 ? band.tiling ?? source : source
         let image = source.window(of: tiling) ?? source.window
-        let extent = source.window.widened(by: AdjoiningTiles.margin * factor).intersection(image)
+        let extent = source.window.padded(by: AdjoiningTiles.margin * factor).intersection(image)
         neighbours =
             tiling == source && !resampling.isByArea
             ? []

@@ -1,6 +1,5 @@
 import Basics
 import Files
-import Plans
 import Requests
 
 /// Reads the blocks of a data cube for one worker thread. When it decodes a chunk, it caches every date in it

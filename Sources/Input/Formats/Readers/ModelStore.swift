@@ -3,7 +3,6 @@ import Blobs
 import Files
 import Foundation
 import Models
-package import Plans
 public import Requests
 import Synchronization
 import Threads
@@ -35,10 +34,10 @@ public enum ModelStore {
     }
 
     /// - Throws: `RasterError`, also when a file has changed since it was planned.
-    package static func evaluators(of plan: MosaicPlan, from sources: any SourceOpener) throws
+    package static func evaluators(of models: [String: PlannedModel]?, from sources: any SourceOpener) throws
         -> ModelEvaluators
     {
-        try (plan.rules.models ?? [:]).reduce(into: [:]) { all, entry in
+        try (models ?? [:]).reduce(into: [:]) { all, entry in
             let (name, planned) = entry
             let (digest, model, _) =
                 try cached(planned.digest) ?? read(name, at: planned.source, from: sources)
@@ -130,9 +129,11 @@ package final class PlanModels: Sendable {
 
     package func unload() { _ = loaded.withLockIfAvailable { $0 = nil } }
 
-    package func get(of plan: MosaicPlan, from sources: any SourceOpener) throws -> ModelEvaluators {
+    package func get(of models: [String: PlannedModel]?, from sources: any SourceOpener) throws
+        -> ModelEvaluators
+    {
         try loaded.withLock { loaded in
-            let all = try loaded ?? ModelStore.evaluators(of: plan, from: sources)
+            let all = try loaded ?? ModelStore.evaluators(of: models, from: sources)
             loaded = all
             return all
         }

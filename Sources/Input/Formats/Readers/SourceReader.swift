@@ -1,7 +1,6 @@
 package import Basics
 import CKernels
 package import Files
-public import Plans
 import Projection
 package import Requests
 import Threads
@@ -34,9 +33,9 @@ public final class SourceReader {
     private var datasets: [String: Dataset] = [:]
     private var readers: [BandKey: OpenReader] = [:]
     private var cubes: [String: CubeReader] = [:]
-    private let plan: MosaicPlan
+    private let listCubeBands: () -> [Band]
     /// The numbers of the bands that the job reads of each cube.
-    private lazy var cubeBands = plan.cubeBands.reduce(into: [String: Set<Int>]()) {
+    private lazy var cubeBands = listCubeBands().reduce(into: [String: Set<Int>]()) {
         $0[$1.file.address, default: []].insert($1.number)
     }
     private var useCounter = 0
@@ -52,12 +51,14 @@ public final class SourceReader {
 
     /// - Parameters:
     ///   - sources: decides how this process reaches the files.
-    ///   - plan: the plan of the job.
-    public init(cache: BlockCache, sources: any SourceOpener, plan: MosaicPlan) {
+    ///   - grid: the grid of the job.
+    ///   - cubeBands: lists the bands that the job reads from data cubes.
+    package init(cache: BlockCache, sources: any SourceOpener, grid: Grid, cubeBands: @escaping () -> [Band])
+    {
         self.cache = cache
         self.sources = sources
-        self.plan = plan
-        jobGrid = plan.grid
+        listCubeBands = cubeBands
+        jobGrid = grid
     }
 
     /// Returns the reads since the last call.

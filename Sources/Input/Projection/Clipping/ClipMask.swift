@@ -1,7 +1,6 @@
 package import Basics
 import CGDAL
 import Files
-import Plans
 import Synchronization
 
 /// Rasterises the clip polygons of a job into masks on its pixel grid. It is thread-safe.
@@ -37,7 +36,7 @@ package final class ClipMask: Sendable {
     /// - Throws: `RasterError` when GDAL cannot burn the polygons.
     package func plane(_ window: PixelWindow) throws -> [UInt8] {
         var plane = [UInt8](repeating: 0, count: window.count)
-        let bounds = grid.bounds(of: window.widened(by: 2))
+        let bounds = grid.bounds(of: window.padded(by: 2))
         let shapes = longitudeShifts.map { shift in
             let polygons = PolygonList()
             let windowBounds = Bounds(
@@ -59,7 +58,7 @@ package final class ClipMask: Sendable {
 
     /// Returns false if the clip keeps no pixel of `window`, without rasterising all of it.
     package func mayKeepPixels(in window: PixelWindow) throws -> Bool {
-        let bounds = grid.bounds(of: window.widened(by: 2))
+        let bounds = grid.bounds(of: window.padded(by: 2))
         let hasEdge = longitudeShifts.contains { shift in
             let box = Bounds(
                 left: bounds.left + shift, bottom: bounds.bottom, right: bounds.right + shift, top: bounds.top

@@ -137,7 +137,7 @@ extension JobContent {
         }
         let margin = plan.margin + Int(cut.whole(of: plan).rules.maskBuffer) + 2 * AdjoiningTiles.margin
         func area(within pixels: Int) throws -> Area {
-            let reach = window.widened(by: margin + pixels).intersection(cut.grid.window)
+            let reach = window.padded(by: margin + pixels).intersection(cut.grid.window)
             return try Area(covering: cut.grid.bounds(of: reach), in: cut.grid.crs)
         }
         var part = request

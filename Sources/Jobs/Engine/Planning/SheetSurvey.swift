@@ -59,7 +59,7 @@ public struct SheetSurvey: Sendable {
             throw RequestError(
                 "none of the \(excess.count) items of the search is usable" + FormulaNames.inspectHint)
         }
-        let point = try Area(covering: grid.bounds(of: pixel.widened(by: 1)), in: grid.crs)
+        let point = try Area(covering: grid.bounds(of: pixel.padded(by: 1)), in: grid.crs)
         var sample = try scenes(.part, in: point)
         if !sample.contains(where: { $0.id == central.id }) { sample.append(central) }
         var census = try PeriodCensus(of: request, within: dates, known: sample)

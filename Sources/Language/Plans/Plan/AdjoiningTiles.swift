@@ -53,7 +53,7 @@ public enum AdjoiningTiles {
             }
             let windows = Set(tiles.map(\.window))
             let touching = tiles.filter { tile in
-                windows.contains { $0 != tile.window && !$0.intersection(tile.window.widened(by: 1)).isEmpty }
+                windows.contains { $0 != tile.window && !$0.intersection(tile.window.padded(by: 1)).isEmpty }
             }
             guard !touching.isEmpty else { continue }
             let whole = first.part(.around(touching.map(\.window)))
@@ -62,7 +62,7 @@ public enum AdjoiningTiles {
         }
         for number in joined {
             placements[number].extent = job.bounds(
-                of: job.windowCovering(placements[number].extent).widened(by: margin))
+                of: job.windowCovering(placements[number].extent).padded(by: margin))
         }
     }
 }
@@ -104,12 +104,5 @@ extension Grid {
         return Grid(
             crs: crs, originX: corner.left, originY: corner.top, pixelWidth: pixelWidth,
             pixelHeight: pixelHeight, columns: window.width, rows: window.height)
-    }
-}
-
-extension PixelWindow {
-    /// Returns the window with a margin on all four sides.
-    public func widened(by margin: Int) -> PixelWindow {
-        PixelWindow(x: x - margin, y: y - margin, width: width + 2 * margin, height: height + 2 * margin)
     }
 }

@@ -1,16 +1,6 @@
 import Basics
 public import Requests
 
-/// Supports bands in data cubes, such as NetCDF or Zarr, where one file holds many dates.
-extension Band {
-    /// The band's key in the block cache. A cube's dates get separate keys, because different tasks read
-    /// them.
-    public var cacheName: String { chunks == nil ? file.address : cacheName(of: number) }
-
-    /// Returns the cache key of another band in the same cube.
-    public func cacheName(of number: Int) -> String { "\(file.address)#\(number)" }
-}
-
 extension MosaicPlan {
     /// The bands that the plan's tasks read from data cubes.
     public var cubeBands: [Band] {

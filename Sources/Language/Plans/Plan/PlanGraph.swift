@@ -6,7 +6,7 @@ import Requests
 public struct PlanGraph: Sendable {
     /// The limits on working memory per thread, and on arithmetic operations per pixel.
     public static let maxBytes = 64 << 20
-    public static let maxCost = 5_000_000
+    public static let maxCost = ModelSignature.maxCost
 
     /// The effective time of a scene, which is the time of the earliest scene of its pass.
     private struct PassTime: Sendable {

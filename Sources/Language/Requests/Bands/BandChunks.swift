@@ -30,3 +30,13 @@ public struct BandChunks: Codable, Hashable, Sendable {
             && Double(columns) * Double(rows) * Double(depth) <= Double(Self.maxBytes)
     }
 }
+
+/// Supports bands in data cubes, such as NetCDF or Zarr, where one file holds many dates.
+extension Band {
+    /// The band's key in the block cache. A cube's dates get separate keys, because different tasks read
+    /// them.
+    public var cacheName: String { chunks == nil ? file.address : cacheName(of: number) }
+
+    /// Returns the cache key of another band in the same cube.
+    public func cacheName(of number: Int) -> String { "\(file.address)#\(number)" }
+}

@@ -4,6 +4,8 @@ import Basics
 public struct ModelSignature: Codable, Hashable, Sendable {
     /// The maximum number of input features.
     public static let maxArguments = 1024
+    /// The maximum number of arithmetic operations per pixel, for a model as for a whole plan.
+    public static let maxCost = 5_000_000
 
     public let arguments: Int
     /// The argument names, if the file lists them.
