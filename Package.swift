@@ -151,8 +151,8 @@ let package = Package(
         .target(
             name: "NodeState",
             dependencies: [
-                "API", "Basics", "Blobs", "Cluster", "Engine", "Plans", "Projection", "Requests", "Sodium",
-                "Threads", "Transport", "Wire",
+                "API", "Basics", "Blobs", "Cluster", "Plans", "Projection", "Requests", "Sodium", "Threads",
+                "Transport",
             ]),
         .target(
             name: "NodeDisk",

@@ -2,7 +2,7 @@ import Basics
 import Testing
 import Wire
 
-@testable import NodeState
+@testable import NodeRuntime
 
 /// Tests finding the sheets (the rectangular parts of a large mosaic) that cover a point or a map tile.
 @Suite struct SheetLayoutTests {

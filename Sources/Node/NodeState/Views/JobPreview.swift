@@ -1,7 +1,7 @@
 import Basics
 import Cluster
 import Foundation
-import Plans
+package import Plans
 import Projection
 import Requests
 
@@ -49,7 +49,7 @@ extension JobPreview.Footprint {
     /// The scenes of a plan, in its order.
     ///
     /// - Throws: `RasterError` when PROJ cannot transform the grid's CRS to degrees.
-    static func all(of plan: MosaicPlan) throws -> [JobPreview.Footprint] {
+    package static func all(of plan: MosaicPlan) throws -> [JobPreview.Footprint] {
         let toDegrees = try CoordinateTransform(from: plan.grid.crs, to: .wgs84)
         return zip(plan.scenes, plan.extents).filter { !$0.0.isPlaceholder }.map { scene, extent in
             var x = [extent.left, extent.right, extent.right, extent.left]

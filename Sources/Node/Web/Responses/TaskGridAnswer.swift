@@ -1,5 +1,6 @@
 import Basics
 import Cluster
+import NodeRuntime
 import NodeState
 import Requests
 

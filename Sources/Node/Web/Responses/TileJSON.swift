@@ -1,5 +1,6 @@
 import Basics
 import Foundation
+import NodeRuntime
 import NodeState
 import Requests
 import Wire

@@ -1,5 +1,6 @@
 public import Basics
 import Cluster
+public import NodeState
 package import Plans
 import Projection
 public import Requests
