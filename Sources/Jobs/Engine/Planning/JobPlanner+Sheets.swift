@@ -6,7 +6,7 @@ import Scenes
 
 /// The part of a job that is planned. Both kinds of parts have the area that one search for the job would
 /// cover.
-public enum PlanScope: Codable, Sendable {
+public indirect enum PlanScope: Codable, Sendable {
     case job
     /// A window of a job's grid, from which the outputs and rules of all sheets are taken.
     case sample(of: Grid, Area, PixelWindow)

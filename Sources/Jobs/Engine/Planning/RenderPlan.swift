@@ -5,7 +5,7 @@ public import Requests
 import Threads
 
 /// A job that is ready to run: the request, its plan, and the key under which each task's result is cached.
-public struct RenderPlan: Sendable {
+public final class RenderPlan: Sendable {
     public let request: MosaicRequest
     public let plan: MosaicPlan
     /// The cache keys in task order.
@@ -16,12 +16,12 @@ public struct RenderPlan: Sendable {
     public let sources: any SourceOpener
     private let need: Lazy<MemoryNeed>
     /// Recomputes keys for verification, if `keys` came from another node.
-    private var verifier: Lazy<TaskKeys>?
+    private let verifier: Lazy<TaskKeys>?
 
     /// - Parameters:
     ///   - fingerprint: identifies the engine that will run the tasks, and is part of their keys.
     ///   - sources: opens the input files where planning found them.
-    public init(
+    public convenience init(
         request: MosaicRequest, plan: MosaicPlan, fingerprint: String,
         sources: any SourceOpener = SourceLocations()
     ) {
@@ -31,18 +31,19 @@ public struct RenderPlan: Sendable {
     }
 
     /// Takes the keys of another node. Each is verified before its task is rendered.
-    init(
+    convenience init(
         request: MosaicRequest, plan: MosaicPlan, fingerprint: String, sources: any SourceOpener,
         givenKeys: [ContentHash]
     ) {
-        self.init(request, plan, fingerprint, sources, keys: givenKeys)
-        verifier = Lazy { TaskKeys(of: plan, fingerprint: fingerprint) }
+        let verifier = Lazy { TaskKeys(of: plan, fingerprint: fingerprint) }
+        self.init(request, plan, fingerprint, sources, keys: givenKeys, verifier: verifier)
     }
 
     private init(
         _ request: MosaicRequest, _ plan: MosaicPlan, _ fingerprint: String, _ sources: any SourceOpener,
-        keys: [ContentHash]
+        keys: [ContentHash], verifier: Lazy<TaskKeys>? = nil
     ) {
+        self.verifier = verifier
         self.request = request
         self.plan = plan
         self.fingerprint = fingerprint

@@ -2,7 +2,7 @@ import Blobs
 import Plans
 
 /// Computes the cache keys of a plan's tasks. A key is a hash of everything that determines the result.
-struct TaskKeys: Sendable {
+final class TaskKeys: Sendable {
     private let graph: PlanGraph
     private let engine: String
     /// The plan of each zone whose pixels are rendered from scenes.

@@ -5,7 +5,7 @@ import Requests
 /// whose windows include the margin.
 ///
 /// Margins may reach beyond a sheet or the fields of a table, so these tasks have a slightly larger grid.
-public struct FunctionInput: Sendable {
+public final class FunctionInput: Sendable {
     /// The part of the input that belongs to one task of the function.
     public struct Chunk: Sendable {
         /// The chunk with its margin, and the task's window, both in the pixels of the input's grid.

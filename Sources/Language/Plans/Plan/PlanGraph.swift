@@ -3,7 +3,7 @@ import Requests
 
 /// Builds the execution plan (`TaskGraph`) of each task. It holds what all tasks of a plan share: the scene
 /// selections, the satellite passes, and the dates that each output uses.
-public struct PlanGraph: Sendable {
+public final class PlanGraph: Sendable {
     /// The limits on working memory per thread, and on arithmetic operations per pixel.
     public static let maxBytes = 64 << 20
     public static let maxCost = ModelSignature.maxCost

@@ -2,7 +2,7 @@
 ///
 /// A job with area statistics has one plan for each stage. The numbers of a stage become constants in the
 /// formulas of the next plan.
-public enum PlanResult: Hashable, Sendable {
+public indirect enum PlanResult: Hashable, Sendable {
     /// One raster for each output of each mosaic.
     case rasters(Computation)
     /// Tables of the values under polygons or points. Only the grid cells under them have tasks.
@@ -22,7 +22,7 @@ public enum PlanResult: Hashable, Sendable {
         /// has at least one scene.
         case series([MosaicPeriod])
         /// A user's function gets all periods of a chunk in one task, so there is only one mosaic.
-        case function(PlannedFunction)
+        indirect case function(PlannedFunction)
 
         /// Makes a series of the periods, or one mosaic for nil.
         public init(periods: [MosaicPeriod]?) { self = periods.map(Self.series) ?? .mosaic }

@@ -10,7 +10,7 @@ package import Threads
 package import Transfers
 
 /// The stores, peers and settings that all parts of a node share. They are fixed when the node is made.
-package struct NodeResources: Sendable {
+package final class NodeResources: Sendable {
     package let localID: NodeID
     package let journal: Journal
     package let store: BlobStore

@@ -16,7 +16,7 @@ import Wire
 /// Stores the requests and plans of jobs in the journal by digest, and caches decoded plans in memory.
 package final class JobContents: Sendable {
     /// A decoded plan in three forms: as stored, for the scheduler, and for the renderer.
-    package struct LoadedPlan: Sendable {
+    package final class LoadedPlan: Sendable {
         package let content: JobContent
         package let plan: JobPlan
         package let renderPlan: RenderPlan
