@@ -101,7 +101,7 @@ public enum Input: Equatable, Sendable {
     case persisted(UInt64)
     case persistFailed(UInt64)
     case keys(KeyRequest)
-    case job(JobEvent)
+    indirect case job(JobEvent)
     case permit(PermitEvent)
     case name(NameEvent)
     /// An operator says that this dead member will not come back.
@@ -140,7 +140,7 @@ public enum Effect: Equatable, Sendable {
     case useKeys(KeyTable)
     case keysRefused(KeyRefusal)
     /// Perform an action for a job. Each `JobAction` names the event that answers it.
-    case job(JobAction)
+    indirect case job(JobAction)
     /// Perform an action for the requests to hosts that have a limit for the whole cluster.
     case permit(PermitAction)
     /// Perform an action for the name of a result.

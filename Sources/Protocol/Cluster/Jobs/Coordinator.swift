@@ -9,16 +9,16 @@ public struct Coordinator: Sendable {
     /// The phases of a coordinator. An arrow names the phases that can follow.
     enum Phase: Sendable {
         /// The term is being written to disk, and no message may use it yet. → accepted, ended
-        case storing(InheritedState)
+        indirect case storing(InheritedState)
         /// The job waits for a replica, a matching engine, disk space, or its request or plan. → planning,
         /// working
-        case accepted(InheritedState)
+        indirect case accepted(InheritedState)
         /// The runtime is planning the job for this engine fingerprint. → working, accepted
-        case planning(InheritedState, engine: Digest)
+        indirect case planning(InheritedState, engine: Digest)
         /// The plan is here: tasks are granted and outputs made. → ended
         case working(ActiveRun)
         /// The run has ended, and the next may begin. → accepted
-        case ended(InheritedState, Failures)
+        indirect case ended(InheritedState, Failures)
 
         /// The state that the next phase, or the next run, begins with.
         var inherited: InheritedState {

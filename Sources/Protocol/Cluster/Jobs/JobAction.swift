@@ -11,7 +11,7 @@ public enum JobAction: Equatable, Sendable {
     /// `contentFrom`, as on a replica node, also store the request and plan, fetching them from that node if
     /// needed. Without it, report the plan only if it is at hand. `finishedFor` is the time since the job
     /// ended.
-    case persist(JobHeader, contentFrom: NodeID?, finishedFor: Span = .zero)
+    indirect case persist(JobHeader, contentFrom: NodeID?, finishedFor: Span = .zero)
     /// Append to the result log on disk. No event follows.
     case persistResults(JobID, plan: Digest, [TaskResult])
     /// Plan the job's request for this engine; then `planned` or `planFailed`, and `planWaits` before it is
@@ -42,7 +42,7 @@ public enum JobAction: Equatable, Sendable {
     case removeOutputs(JobID, Digest)
     /// Store the request and plan of an ended run, fetched from the first of these nodes that has them. They
     /// go beside the outputs, if any, to outlive the journal. Then `contentsKept`, always.
-    case keepContents(JobHeader, from: [NodeID])
+    indirect case keepContents(JobHeader, from: [NodeID])
     /// Derive a sheet's request from the parent job's plan, which that node or another has; then
     /// `sheetPrepared`. A failure is not reported, since another node is then asked.
     case prepareSheet(JobID, ChildOrigin, plan: Digest, from: NodeID)
@@ -60,10 +60,10 @@ public enum JobAction: Equatable, Sendable {
     /// Tasks of a job that this node coordinates have made progress. No event follows.
     case progress(TaskReport)
     /// A header is new or changed.
-    case changed(JobHeader)
+    indirect case changed(JobHeader)
     /// The job is deleted: replace all that is stored for it by this header, and delete its outputs and the
     /// blobs that no other job needs. No event follows. Files of the job that arrive later are deleted too.
-    case erase(JobHeader)
+    indirect case erase(JobHeader)
     /// A task gave two digests under one engine fingerprint, so the job fails.
     case conflict(JobID, TaskID, Digest, Digest)
     /// A peer broke the rules: close its session.

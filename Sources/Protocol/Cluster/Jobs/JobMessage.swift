@@ -20,7 +20,7 @@ public struct JobMessage: Equatable, Sendable {
     public static let resultLimit = 500
 
     /// The payloads, grouped by recipient. Checks apply to a whole group, so a new message cannot miss them.
-    public enum Body: Equatable, Sendable {
+    public indirect enum Body: Equatable, Sendable {
         /// A report, which only the coordinator handles.
         case report(Report)
         /// A command, which is ignored if its term is outdated (Invariants.md, S8).

@@ -358,32 +358,6 @@ public struct NodeJobs: Sendable {
 
     private func isDue(_ deadline: Instant?, _ now: Instant) -> Bool { deadline.map { $0 <= now } ?? false }
 
-    /// Applies an event to the coordinator of `id`, and handles its actions.
-    mutating func coordinate(
-        _ id: JobID, _ now: Instant, _ event: (inout Coordinator, PeerView) -> [JobAction]
-    ) -> [JobAction] {
-        let waited = coordinators[id]?.waitsForTurn ?? false
-        let madeOutputs = coordinators[id]?.madeOutputs
-        let actions = coordinators[id]?.handle(event, view) ?? []
-        if coordinators[id]?.madeOutputs != madeOutputs { reconcile(id, now) }
-        var result: [JobAction] = []
-        for action in actions {
-            switch action {
-            case .changed(let header): result += applyTableActions(jobTable.update(header, now: now), now)
-            case .pin(let id, let plan, let isPinned): result += pin(id, plan, isPinned)
-            case .plan: result += remakeRequest(ofSheet: id) + [action]
-            case .send, .exchange, .rumour, .persist, .persistResults, .fetchPlan, .start, .stop,
-                .pull, .discard, .assemble, .assemblePartition, .replicateOutputs, .checkOutputs,
-                .removeOutputs, .keepContents,
-                .prepareSheet, .drained, .acknowledged, .refused, .answered, .progress, .erase, .conflict,
-                .drop:
-                result += deliverLocally([action], now)
-            }
-        }
-        if !waited, coordinators[id]?.waitsForTurn == true { result += admitWaitingJobs(now) }
-        return result
-    }
-
     /// Delivers the messages addressed to this node, and returns the other actions for the runtime.
     mutating func deliverLocally(_ actions: [JobAction], _ now: Instant) -> [JobAction] {
         var result: [JobAction] = []
