@@ -401,16 +401,20 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
         ]
 }
 
-// These modules take much of the tests' time, so debug builds optimise them too.
-var hotModules = [
+// Optimising a module takes about five times as long as compiling it without. Debug builds optimise only the
+// modules in which the tests spend their time, and release builds all but those in which no job spends any.
+let hotModules = [
     "Basics", "Blobs", "Formats", "Gazetteer", "MapTiles", "Models", "Platform", "Projection", "Render",
     "Sample", "StyleTests", "Threads", "Writers",
 ]
-// Optimising these large modules would double the time of a build with a sanitizer.
-if Context.environment["ARBUTUS_SANITIZER"] == nil {
-    hotModules += ["Engine", "Files", "Plans", "Products", "Requests", "Scenes"]
+let coldModules = ["Client", "DataShare", "Entries", "Services", "ShareNode", "ShareWeb", "Web", "arbutus"]
+let unoptimized: [SwiftSetting] = [
+    .unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))
+]
+for target in package.targets {
+    if hotModules.contains(target.name) { target.swiftSettings? += optimized }
+    if coldModules.contains(target.name) { target.swiftSettings? += unoptimized }
 }
-for target in package.targets where hotModules.contains(target.name) { target.swiftSettings? += optimized }
 
 for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
 
