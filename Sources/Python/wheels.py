@@ -93,8 +93,7 @@ def _lack() -> str:
 
 def _build_program(stage: Path) -> None:
     """Lays the program and its web pages into a folder. Swift's libraries are linked in, the system's not."""
-    command = ["swift", "build", "-c", "release", "-debug-info-format", "none", "--product", "arbutus"]
-    command += ["--static-swift-stdlib", "--scratch-path", ".build-package"]
+    command = ["bash", "scripts/build", "--static-swift-stdlib", "--scratch-path", ".build-package"]
     print("arbutus_eo: building the program, which takes 10 to 30 minutes on two cores", file=sys.stderr)
     if subprocess.run(command, cwd=ROOT, stdin=subprocess.DEVNULL).returncode:
         raise SystemExit("cannot build the program arbutus; for the module alone, set ARBUTUS_MODULE_ONLY=1")
