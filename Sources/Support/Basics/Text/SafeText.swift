@@ -25,7 +25,10 @@ extension String {
     /// common messages are reworded.
     package var asReason: String {
         if saysUnknownFormat { return "not a raster that GDAL can read" }
-        if contains("does not exist in the file system") { return "no such file" }
+        // The second wording is that of S3, where a key is the name of a file.
+        if contains("does not exist in the file system") || contains("specified key does not exist") {
+            return "no such file"
+        }
         let line = split(whereSeparator: \.isNewline).joined(separator: " ").trimmed.onOneLine
         return line.hasSuffix(".") ? String(line.dropLast()) : line
     }
