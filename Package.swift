@@ -22,7 +22,6 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
-        .package(url: "https://github.com/groue/GRDB.swift", exact: "7.10.0"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1", traits: []),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
@@ -34,6 +33,7 @@ let package = Package(
         .systemLibrary(name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
+        .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
         .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "CPNG", pkgConfig: "libpng", providers: [.apt(["libpng-dev"])]),
@@ -86,12 +86,7 @@ let package = Package(
         .target(
             name: "Tables",
             dependencies: ["Basics", "CKernels", "MapTiles", "Plans", "Projection", "Requests"]),
-        .target(
-            name: "Journals",
-            dependencies: [
-                "Threads",
-                .product(name: "GRDB", package: "GRDB.swift"),
-            ]),
+        .target(name: "Journals", dependencies: ["CSQLite", "Threads"]),
         .target(name: "Sodium", dependencies: ["CSodium"]),
         .target(name: "Cipher", dependencies: ["COpenSSL", "Sodium"]),
         .target(name: "Blobs", dependencies: ["CISAL", "CKernels", "Platform"]),
@@ -279,12 +274,7 @@ let package = Package(
                 "Projection", "Render", "Requests", "Tables", "Writers",
             ]),
         .testTarget(name: "GeodataTests", dependencies: ["Basics", "Gazetteer", "ObjectStorage"]),
-        .testTarget(
-            name: "JournalsTests",
-            dependencies: [
-                "Journals", "Threads",
-                .product(name: "GRDB", package: "GRDB.swift"),
-            ]),
+        .testTarget(name: "JournalsTests", dependencies: ["Journals", "Threads"]),
         .testTarget(name: "BlobsTests", dependencies: ["Blobs", "CKernels", "Sodium"]),
         .testTarget(
             name: "NodeRuntimeTests",
@@ -293,7 +283,6 @@ let package = Package(
                 "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "NodeWork", "ObjectStorage",
                 "Plans", "Platform", "Projection", "Requests", "Sample", "Scenes", "ShareNode", "Sodium",
                 "TestClock", "Threads", "Transfers", "Transport", "Wire", "Writers",
-                .product(name: "GRDB", package: "GRDB.swift"),
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .testTarget(
@@ -383,8 +372,8 @@ let groups = [
     "Share": ["DataShare", "Entries", "ShareNode", "ShareWeb"],
     "Benchmarks": ["Figures", "measure"],
     "Support": [
-        "Basics", "CCurl", "CExpat", "CGDAL", "CISAL", "COpenSSL", "CPNG", "CPostgres", "CSodium", "Cipher",
-        "EmbedFiles", "HTTP", "Platform", "Sodium", "Threads",
+        "Basics", "CCurl", "CExpat", "CGDAL", "CISAL", "COpenSSL", "CPNG", "CPostgres", "CSQLite", "CSodium",
+        "Cipher", "EmbedFiles", "HTTP", "Platform", "Sodium", "Threads",
     ],
 ]
 for target in package.targets {

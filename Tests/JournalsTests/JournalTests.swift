@@ -1,5 +1,4 @@
 import Foundation
-import GRDB
 import Synchronization
 import Testing
 import Threads
@@ -37,7 +36,7 @@ private final class JournalFolder {
         try journal.setJob(Journal.Job(id: [9], header: [1, 3], finished: 12.5))
         try journal.addResults(
             [.init(task: 4, digest: [44]), .init(task: 2, digest: [22])], plan: [6], of: [9])
-        try journal.close()
+        journal.close()
         let again = try Journal(path: temporary.path, clock: .system)
         #expect(again.recovery == nil)
         #expect(try again.value("epoch") == [0, 0, 0, 8])
@@ -64,7 +63,7 @@ private final class JournalFolder {
         try journal.setValue("keys", [1])
         #expect(journal.exposed == [])
         #expect(try modes() == [0o600])
-        try journal.close()
+        journal.close()
         // Earlier releases left the journal, and damaged ones beside it, readable by others.
         for name in [temporary.path, temporary.path + ".damaged-1"] {
             try Data().write(to: URL(filePath: name + "-note"))
@@ -94,9 +93,9 @@ private final class JournalFolder {
         let refused = Mutex<Set<Int>>([])
         DispatchQueue.concurrentPerform(iterations: 60) { number in
             let write = Result {
-                try commits.write { database in
-                    let arguments: StatementArguments = ["\(number)", Data([UInt8(number)])]
-                    try database.execute(sql: "REPLACE INTO value VALUES (?, ?)", arguments: arguments)
+                try commits.write {
+                    try $0.execute(
+                        "REPLACE INTO value VALUES (?, ?)", .text("\(number)"), .blob([UInt8(number)]))
                     if number.isMultiple(of: 7) { throw Refusal() }
                 }
             }
@@ -106,6 +105,21 @@ private final class JournalFolder {
         for number in 0..<60 {
             #expect(try journal.value("\(number)") == (number.isMultiple(of: 7) ? nil : [UInt8(number)]))
         }
+    }
+
+    @Test func keepsEmptyValuesAndUnusualNames() throws {
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path, clock: .system)
+        let values: [String: [UInt8]] = ["a": [], "a\0b": [0], "a'ü": [0xFF, 0, 1]]
+        for (name, bytes) in values { try journal.setValue(name, bytes) }
+        #expect(try journal.values(beginning: "a") == values)
+    }
+
+    @Test func aValueOfTheWrongTypeIsAnError() throws {
+        let temporary = try JournalFolder()
+        let journal = try Journal(path: temporary.path, clock: .system)
+        try journal.database.write { try $0.execute("REPLACE INTO value VALUES ('epoch', 7)") }
+        #expect(throws: JournalError.self) { try journal.value("epoch") }
     }
 
     @Test func forgetsPeersAfterThirtyDays() throws {
@@ -179,7 +193,7 @@ private final class JournalFolder {
             try journal.setJob(
                 Journal.Job(id: [UInt8(task)], header: [UInt8](repeating: 1, count: 500), finished: nil))
         }
-        try journal.close()
+        journal.close()
         // A page in the middle of the file is overwritten.
         let file = try FileHandle(forUpdating: URL(fileURLWithPath: temporary.path))
         let size = try file.seekToEnd()
@@ -201,7 +215,7 @@ private final class JournalFolder {
             try journal.setJob(
                 Journal.Job(id: [UInt8(task)], header: [UInt8](repeating: 1, count: 500), finished: nil))
         }
-        try journal.close()
+        journal.close()
         let file = try FileHandle(forUpdating: URL(fileURLWithPath: temporary.path))
         try file.truncate(atOffset: UInt64(Double(try file.seekToEnd()) * fraction))
         try file.close()

@@ -18,7 +18,7 @@ import Testing
         let index = try SceneIndex(path: path, form: form)
         var known: [String: Data] = [:]
         try index.load { known[$0] = $1 }
-        try index.close()
+        index.close()
         return known
     }
 
@@ -26,7 +26,7 @@ import Testing
         let index = try SceneIndex(path: path, form: 1)
         try index.write(["/a": Data([1]), "/b": Data([2])], removing: [])
         try index.write(["/a": Data([3]), "/c": Data()], removing: ["/b"])
-        try index.close()
+        index.close()
         #expect(try known() == ["/a": Data([3]), "/c": Data()])
         #expect(try known(form: 2) == [:])
         #expect(try known(form: 2) == [:])

@@ -42,7 +42,7 @@ import Wire
         let journal = try Journal(path: group.folder + "/a/journal.sqlite", clock: .system)
         let row = try #require(try journal.jobs().first { $0.id == job.bytes })
         try journal.setJob(Journal.Job(id: row.id, header: failed, finished: row.finished))
-        try journal.close()
+        journal.close()
         if isSpoiledByFormerRelease {
             try Data(failed).write(to: URL(filePath: "\(group.folder)/a/mosaics/records/\(job)/header"))
         }

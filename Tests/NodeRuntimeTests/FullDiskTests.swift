@@ -1,7 +1,6 @@
 import Blobs
 import Cluster
 import Foundation
-import GRDB
 import Logging
 import Requests
 import TestSupport
@@ -28,7 +27,7 @@ import Testing
             33, in: folder, peers: JobShellHarness.Peers(), logger: log.logger("node"))
         defer { bench.shell.shutDown() }
         // With this page limit, SQLite fails as it would on a full disk.
-        try bench.items.journal.database.write { try $0.execute(sql: "PRAGMA max_page_count = 1") }
+        try bench.items.journal.database.write { try $0.execute(script: "PRAGMA max_page_count = 1") }
         let job = JobID(high: 1, low: 33)
         for batch in 0..<5 {
             let results = (0..<500).map { number in
@@ -66,7 +65,7 @@ import Testing
             // Storing the plan needs more pages than SQLite may use, so it fails as on a full disk.
             try database.write {
                 try $0.execute(
-                    sql: """
+                    script: """
                         CREATE TRIGGER filler BEFORE INSERT ON content
                         BEGIN INSERT INTO value VALUES ('filler', zeroblob(1000000)); END;
                         PRAGMA max_page_count = 1
@@ -81,7 +80,7 @@ import Testing
             }
         }
         #expect(isWaiting && bench.shell.resources.disks.disks.journal == .full)
-        try database.write { try $0.execute(sql: "PRAGMA max_page_count = 100000") }
+        try database.write { try $0.execute(script: "PRAGMA max_page_count = 100000") }
         _ = try bench.wait { if case .planned = $0 { true } else { nil } }
     }
 
@@ -90,8 +89,8 @@ import Testing
         let group = try NodeGroup()
         let node = try await group.start("a")
         // With this page limit, SQLite fails as it would on a full disk.
-        try await node.resources.journal.database.write {
-            try $0.execute(sql: "PRAGMA max_page_count = 1")
+        try node.resources.journal.database.write {
+            try $0.execute(script: "PRAGMA max_page_count = 1")
         }
         var request = MosaicRequest()
         request.scenes = (0..<5000).map { "\(group.folder)/no-scene-\($0)" }

@@ -232,7 +232,7 @@ import Wire
             }, hasOutputs: { _, _ in false })
         #expect(events.count == 3)
         #expect(asked == [JobID(high: 1, low: 1)])
-        try journal.close()
+        journal.close()
     }
 
     @Test func aManifestNamesNoPaths() {

@@ -109,7 +109,7 @@ import Threads
         try group.deleteJournal(of: "a")
         let journal = try Journal(path: group.folder + "/a/journal.sqlite", clock: .system)
         try journal.setJob(try #require(rows.first))
-        try journal.close()
+        journal.close()
         let end = Date(timeIntervalSince1970: 1_600_000_000)
         try FileManager.default.setAttributes(
             [.modificationDate: end],

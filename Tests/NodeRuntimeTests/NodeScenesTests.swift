@@ -210,7 +210,7 @@ import Wire
         let first = try walk()
         #expect(try round(first) == 3)
         #expect(first.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["a", "b"])
-        try first.close()
+        first.close()
 
         let second = try walk()
         #expect(second.listings == first.listings)
@@ -219,7 +219,7 @@ import Wire
         _ = try TestScene.write(folder + "/scenes/c", columns: 60, rows: 50)
         #expect(try round(second) == 2, "the folder and the new scene")
         #expect(second.listings.values.flatMap(\.scenes).map(\.id).sorted() == ["b", "c"])
-        try second.close()
+        second.close()
         #expect(try walk().listings == second.listings)
     }
 

@@ -1,5 +1,5 @@
+import CSQLite
 import Foundation
-import GRDB
 import Synchronization
 public import Threads
 
@@ -37,7 +37,7 @@ public final class Journal: Sendable {
     public let recovery: String?
     /// Files of the journal that other users of the machine could read before it was opened.
     public let exposed: [String]
-    let database: DatabaseQueue
+    let database: Database
     private let commits: JournalCommits
     private let reserve: DiskReserve
     private let clock: NodeClock
@@ -78,37 +78,31 @@ public final class Journal: Sendable {
         else { return }
         throw JournalError(
             "cannot write the journal \(database.path)",
-            DatabaseError(resultCode: .SQLITE_FULL, message: "the disk is full"))
+            DatabaseError(code: SQLITE_FULL, description: "the disk is full"))
     }
 
-    static func open(_ path: String) throws -> DatabaseQueue {
-        var configuration = Configuration()
-        configuration.busyMode = .timeout(5)
-        configuration.prepareDatabase { database in
-            try database.execute(sql: "PRAGMA journal_mode = WAL")
+    static func open(_ path: String) throws -> Database {
+        let database = try Database(path: path)
+        try database.use { connection in
+            try connection.execute(script: "PRAGMA journal_mode = WAL")
             // In WAL mode FULL syncs the log at every commit: what has returned survives a power cut.
-            try database.execute(sql: "PRAGMA synchronous = FULL")
+            try connection.execute(script: "PRAGMA synchronous = FULL")
             // What is deleted is overwritten. `purge` does the same for the log.
-            try database.execute(sql: "PRAGMA secure_delete = ON")
+            try connection.execute(script: "PRAGMA secure_delete = ON")
+            let verdict = try connection.rows("PRAGMA quick_check(1)") { try $0[0].asText() }.joined()
+            guard verdict == "ok" else { throw DatabaseError(code: SQLITE_CORRUPT, description: verdict) }
         }
-        let database = try DatabaseQueue(path: path, configuration: configuration)
-        try database.read { database in
-            let verdict = try String.fetchAll(database, sql: "PRAGMA quick_check(1)")
-            guard verdict == ["ok"] else {
-                throw DatabaseError(resultCode: .SQLITE_CORRUPT, message: verdict.first)
-            }
-        }
-        try JournalSchema.migrator.migrate(database)
+        try JournalSchema.createTables(in: database)
         return database
     }
 
     private static func isDamage(_ error: DatabaseError) -> Bool {
-        [.SQLITE_CORRUPT, .SQLITE_NOTADB].contains(error.resultCode)
+        [SQLITE_CORRUPT, SQLITE_NOTADB].contains(error.code)
     }
 
     /// Sets a damaged journal aside and copies what can be read.
     private static func rescue(_ path: String, _ damage: DatabaseError, at time: Double) throws -> (
-        DatabaseQueue, String
+        Database, String
     ) {
         let aside = "\(path).damaged-\(Int(time))"
         do {
@@ -120,7 +114,7 @@ public final class Journal: Sendable {
             let saved = JournalRescue(from: aside).copy(into: fresh)
             return (
                 fresh,
-                "the journal \(path) is damaged (\(damage.message ?? "\(damage)")); it was "
+                "the journal \(path) is damaged (\(damage)); it was "
                     + "moved to \(aside), and \(saved) of its rows were saved. Other nodes will send "
                     + "what is missing"
             )
@@ -133,23 +127,21 @@ public final class Journal: Sendable {
 
     /// Returns the value with a name, such as `epoch`.
     public func value(_ name: String) throws -> [UInt8]? {
-        try read { try Data.fetchOne($0, sql: "SELECT bytes FROM value WHERE name = ?", arguments: [name]) }
-            .map(Array.init)
+        try blobs("SELECT bytes FROM value WHERE name = ?", .text(name)).first
     }
 
     /// Returns whether a value exists, without reading it.
     public func hasValue(_ name: String) throws -> Bool {
-        try read { try Int.fetchOne($0, sql: "SELECT 1 FROM value WHERE name = ?", arguments: [name]) } != nil
+        try !read("SELECT 1 FROM value WHERE name = ?", [.text(name)]) { $0 }.isEmpty
     }
 
     /// Returns all values whose names start with `prefix`.
     public func values(beginning prefix: String) throws -> [String: [UInt8]] {
-        let rows = try read {
-            try Row.fetchAll(
-                $0, sql: "SELECT name, bytes FROM value WHERE name >= ? AND name < ?",
-                arguments: [prefix, prefix + "\u{10FFFF}"])
+        let range: [DatabaseValue] = [.text(prefix), .text(prefix + "\u{10FFFF}")]
+        let rows = try read("SELECT name, bytes FROM value WHERE name >= ? AND name < ?", range) {
+            try ($0[0].asText(), $0[1].asBlob())
         }
-        return rows.reduce(into: [:]) { $0[$1["name"] as String] = Array($1["bytes"] as Data) }
+        return Dictionary(rows) { $1 }
     }
 
     /// Stores bytes under a name, in place of those before.
@@ -157,7 +149,7 @@ public final class Journal: Sendable {
     /// - Parameter isEssential: whether the write may use the space that is reserved for a full disk.
     public func setValue(_ name: String, _ bytes: [UInt8], isEssential: Bool = false) throws {
         try write(isEssential: isEssential) {
-            try $0.execute(sql: "REPLACE INTO value VALUES (?, ?)", arguments: [name, Data(bytes)])
+            try $0.execute("REPLACE INTO value VALUES (?, ?)", .text(name), .blob(bytes))
         }
     }
 
@@ -169,29 +161,28 @@ public final class Journal: Sendable {
 
     /// Deletes the value with this name.
     public func removeValue(_ name: String) throws {
-        try write { try $0.execute(sql: "DELETE FROM value WHERE name = ?", arguments: [name]) }
+        try write { try $0.execute("DELETE FROM value WHERE name = ?", .text(name)) }
     }
 
     // MARK: Peers
 
     /// Records of the peers to dial after a start, in the order of their ids.
     public func peers() throws -> [[UInt8]] {
-        try read { try Data.fetchAll($0, sql: "SELECT record FROM peer ORDER BY id") }.map(Array.init)
+        try blobs("SELECT record FROM peer ORDER BY id")
     }
 
     /// Remembers a peer's record, and forgets those not seen for 30 days (Members.md, Leaving).
     public func setPeer(_ id: [UInt8], _ record: [UInt8], now: Double) throws {
         try write {
-            try $0.execute(
-                sql: "REPLACE INTO peer VALUES (?, ?, ?)", arguments: [Data(id), Data(record), now])
-            try $0.execute(sql: "DELETE FROM peer WHERE seen < ?", arguments: [now - 30 * 86_400])
+            try $0.execute("REPLACE INTO peer VALUES (?, ?, ?)", .blob(id), .blob(record), .real(now))
+            try $0.execute("DELETE FROM peer WHERE seen < ?", .real(now - 30 * 86_400))
         }
     }
 
     /// Removes a peer, so that it is no longer dialled.
     public func removePeer(_ id: [UInt8]) throws {
         try write(isEssential: true) {
-            try $0.execute(sql: "DELETE FROM peer WHERE id = ?", arguments: [Data(id)])
+            try $0.execute("DELETE FROM peer WHERE id = ?", .blob(id))
         }
     }
 
@@ -199,18 +190,15 @@ public final class Journal: Sendable {
 
     /// All jobs, in the order of their ids.
     public func jobs() throws -> [Job] {
-        try read { try Row.fetchAll($0, sql: "SELECT id, header, finished FROM job ORDER BY id") }
-            .map { row in
-                Job(
-                    id: Array(row["id"] as Data), header: Array(row["header"] as Data),
-                    finished: row["finished"])
-            }
+        try read("SELECT id, header, finished FROM job ORDER BY id") {
+            try Job(
+                id: $0[0].asBlob(), header: $0[1].asBlob(), finished: $0[2] == .null ? nil : $0[2].asReal())
+        }
     }
 
     /// Returns the stored header of one job.
     public func header(of job: [UInt8]) throws -> [UInt8]? {
-        try read { try Data.fetchOne($0, sql: "SELECT header FROM job WHERE id = ?", arguments: [Data(job)]) }
-            .map(Array.init)
+        try blobs("SELECT header FROM job WHERE id = ?", .blob(job)).first
     }
 
     /// Stores a job's header, and contents that belong to it (request, plan), together or not at all.
@@ -224,15 +212,16 @@ public final class Journal: Sendable {
     public func setJobs(
         _ jobs: [(job: Job, contents: [(digest: [UInt8], bytes: [UInt8])])], isEssential: Bool = false
     ) throws {
-        try write(isEssential: isEssential) { database in
+        try write(isEssential: isEssential) { connection in
             for (job, contents) in jobs {
-                try database.execute(
-                    sql: "REPLACE INTO job VALUES (?, ?, ?)",
-                    arguments: [Data(job.id), Data(job.header), job.finished])
+                try connection.execute(
+                    "REPLACE INTO job VALUES (?, ?, ?)", .blob(job.id), .blob(job.header),
+                    job.finished.map(DatabaseValue.real) ?? .null)
                 for content in contents {
-                    try database.execute(
-                        sql: "INSERT OR IGNORE INTO content VALUES (?, ?, ?)",
-                        arguments: [Data(content.digest), Data(job.id), Data(content.bytes)])
+                    try connection.execute(
+                        "INSERT OR IGNORE INTO content VALUES (?, ?, ?)", .blob(content.digest),
+                        .blob(job.id),
+                        .blob(content.bytes))
                 }
             }
         }
@@ -240,67 +229,53 @@ public final class Journal: Sendable {
 
     /// Returns the content, such as a request or a plan, that has this digest.
     public func content(_ digest: [UInt8]) throws -> [UInt8]? {
-        try read {
-            try Data.fetchOne(
-                $0, sql: "SELECT bytes FROM content WHERE digest = ? LIMIT 1", arguments: [Data(digest)])
-        }.map(Array.init)
+        try blobs("SELECT bytes FROM content WHERE digest = ? LIMIT 1", .blob(digest)).first
     }
 
     /// Returns whether a request or plan with this digest is stored, without reading it.
     public func hasContent(_ digest: [UInt8]) throws -> Bool {
-        try read {
-            try Int.fetchOne(
-                $0, sql: "SELECT 1 FROM content WHERE digest = ? LIMIT 1", arguments: [Data(digest)])
-        } != nil
+        try !read("SELECT 1 FROM content WHERE digest = ? LIMIT 1", [.blob(digest)]) { $0 }.isEmpty
     }
 
     /// Stores a job's request or plan, even if the job has no header yet.
     public func setContent(_ digest: [UInt8], _ bytes: [UInt8], of job: [UInt8]) throws {
         try write {
             try $0.execute(
-                sql: "INSERT OR IGNORE INTO content VALUES (?, ?, ?)",
-                arguments: [Data(digest), Data(job), Data(bytes)])
+                "INSERT OR IGNORE INTO content VALUES (?, ?, ?)", .blob(digest), .blob(job), .blob(bytes))
         }
     }
 
     /// Records completed tasks of a plan. Existing results are not replaced.
     public func addResults(_ results: [Result], plan: [UInt8], of job: [UInt8]) throws {
-        try write { database in
-            let statement = try database.makeStatement(
-                sql: "INSERT OR IGNORE INTO result VALUES (?, ?, ?, ?)")
-            for result in results {
-                try statement.execute(arguments: [Data(plan), result.task, Data(result.digest), Data(job)])
-            }
+        try write {
+            try $0.run(
+                "INSERT OR IGNORE INTO result VALUES (?, ?, ?, ?)",
+                each: results.lazy.map { [.blob(plan), .integer($0.task), .blob($0.digest), .blob(job)] })
         }
     }
 
     /// Returns the results of a plan's completed tasks, in task order.
     public func results(plan: [UInt8]) throws -> [Result] {
-        try read {
-            try Row.fetchAll(
-                $0, sql: "SELECT task, digest FROM result WHERE plan = ? ORDER BY task",
-                arguments: [Data(plan)])
-        }.map { Result(task: $0["task"], digest: Array($0["digest"] as Data)) }
+        try read("SELECT task, digest FROM result WHERE plan = ? ORDER BY task", [.blob(plan)]) {
+            try Result(task: $0[0].asInteger(), digest: $0[1].asBlob())
+        }
     }
 
     /// Returns the digests of a job's stored request and plans.
     public func contents(of job: [UInt8]) throws -> [[UInt8]] {
-        try read {
-            try Data.fetchAll(
-                $0, sql: "SELECT digest FROM content WHERE job = ? ORDER BY digest", arguments: [Data(job)])
-        }.map(Array.init)
+        try blobs("SELECT digest FROM content WHERE job = ? ORDER BY digest", .blob(job))
     }
 
     /// Returns the ids of the jobs that have a stored request or plan.
     public func jobsWithContents() throws -> [[UInt8]] {
-        try read { try Data.fetchAll($0, sql: "SELECT DISTINCT job FROM content") }.map(Array.init)
+        try blobs("SELECT DISTINCT job FROM content")
     }
 
     /// Empties the write-ahead log, in which deleted rows can still be read.
     ///
     /// - Throws: `JournalError`, also while another process reads the journal.
     public func purge() throws {
-        do { _ = try database.writeWithoutTransaction { try $0.checkpoint(.truncate) } } catch {
+        do { try database.use { try $0.truncateLog() } } catch {
             throw JournalError("cannot truncate the write-ahead log of the journal \(database.path)", error)
         }
         reserve.refill()
@@ -317,52 +292,52 @@ public final class Journal: Sendable {
         _ id: [UInt8], header: (bytes: [UInt8], time: Double)?, heirs: [(content: [UInt8], job: [UInt8])],
         values: [String] = []
     ) throws {
-        try write { database in
-            try Self.removeContentsAndResults(of: id, heirs, database)
-            for name in values {
-                try database.execute(sql: "DELETE FROM value WHERE name = ?", arguments: [name])
-            }
+        try write { connection in
+            try Self.removeContentsAndResults(of: id, heirs, connection)
+            for name in values { try connection.execute("DELETE FROM value WHERE name = ?", .text(name)) }
             guard let header else { return }
-            try database.execute(
-                sql: """
-                    INSERT INTO job VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE
-                    SET header = excluded.header, finished = excluded.finished
-                    WHERE header <> excluded.header
-                    """, arguments: [Data(id), Data(header.bytes), header.time])
+            try connection.execute(
+                """
+                INSERT INTO job VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE
+                SET header = excluded.header, finished = excluded.finished
+                WHERE header <> excluded.header
+                """, .blob(id), .blob(header.bytes), .real(header.time))
         }
     }
 
     private static func removeContentsAndResults(
-        of job: [UInt8], _ heirs: [(content: [UInt8], job: [UInt8])], _ database: Database
+        of job: [UInt8], _ heirs: [(content: [UInt8], job: [UInt8])], _ connection: DatabaseConnection
     ) throws {
         let all = try Set(
-            Data.fetchAll(database, sql: "SELECT digest FROM content WHERE job = ?", arguments: [Data(job)]))
-        for heir in heirs where all.contains(Data(heir.content)) {
+            connection.rows("SELECT digest FROM content WHERE job = ?", [.blob(job)]) { try $0[0].asBlob() })
+        for heir in heirs where all.contains(heir.content) {
             for (table, name) in [("content", "digest"), ("result", "plan")] {
-                try database.execute(
-                    sql: "UPDATE OR IGNORE \(table) SET job = ? WHERE \(name) = ? AND job = ?",
-                    arguments: [Data(heir.job), Data(heir.content), Data(job)])
+                try connection.execute(
+                    "UPDATE OR IGNORE \(table) SET job = ? WHERE \(name) = ? AND job = ?", .blob(heir.job),
+                    .blob(heir.content), .blob(job))
             }
         }
         for table in ["result", "content"] {
-            try database.execute(sql: "DELETE FROM \(table) WHERE job = ?", arguments: [Data(job)])
+            try connection.execute("DELETE FROM \(table) WHERE job = ?", .blob(job))
         }
     }
 
     /// Closes the file; later calls fail.
-    public func close() throws {
-        do { try database.close() } catch { throw JournalError("cannot close the journal", error) }
-    }
+    public func close() { database.close() }
 
-    private func read<T>(_ body: (Database) throws -> T) throws -> T {
-        do { return try database.read(body) } catch {
+    private func read<Row>(
+        _ sql: String, _ arguments: [DatabaseValue] = [], _ convert: ([DatabaseValue]) throws -> Row
+    ) throws -> [Row] {
+        do { return try database.use { try $0.rows(sql, arguments, convert) } } catch {
             throw JournalError("cannot read the journal \(database.path)", error)
         }
     }
 
-    private func write(isEssential: Bool = false, _ body: @escaping @Sendable (Database) throws -> Void)
-        throws
-    {
+    private func blobs(_ sql: String, _ arguments: DatabaseValue...) throws -> [[UInt8]] {
+        try read(sql, arguments) { try $0[0].asBlob() }
+    }
+
+    private func write(isEssential: Bool = false, _ body: @escaping JournalCommits.Body) throws {
         do {
             try isEssential ? reserve.spending { try commits.write(body) } : commits.write(body)
             reserve.refill()

@@ -1,26 +1,27 @@
 import Foundation
-import GRDB
 import Synchronization
 
 /// Implements group commit for the journal: writes that arrive during one disk sync share the next
 /// transaction.
 final class JournalCommits: Sendable {
+    typealias Body = @Sendable (DatabaseConnection) throws -> Void
+
     /// A pending write. The thread that holds `commitLock` sets its outcome.
     private final class Write: Sendable {
-        let body: @Sendable (Database) throws -> Void
+        let body: Body
         let outcome = Mutex<Result<Void, any Error>?>(nil)
 
-        init(_ body: @escaping @Sendable (Database) throws -> Void) { self.body = body }
+        init(_ body: @escaping Body) { self.body = body }
     }
 
-    private let database: DatabaseQueue
+    private let database: Database
     private let waiting = Mutex<[Write]>([])
     private let commitLock = NSLock()
 
-    init(_ database: DatabaseQueue) { self.database = database }
+    init(_ database: Database) { self.database = database }
 
     /// Returns when the write is on disk. The writes of one thread keep their order.
-    func write(_ body: @escaping @Sendable (Database) throws -> Void) throws {
+    func write(_ body: @escaping Body) throws {
         let write = Write(body)
         waiting.withLock { $0.append(write) }
         try commitLock.withLock {
@@ -36,7 +37,7 @@ final class JournalCommits: Sendable {
             return waiting
         }
         let batch = Result {
-            try database.write { database in for write in writes { try write.body(database) } }
+            try database.write { connection in for write in writes { try write.body(connection) } }
         }
         for write in writes {
             // If the batch fails, each write is retried separately, so that one bad write does not fail the

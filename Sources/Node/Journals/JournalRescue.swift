@@ -1,5 +1,4 @@
 import Foundation
-import GRDB
 
 /// Copies the readable rows of a damaged SQLite journal. Each table is read from both ends, to reach the rows
 /// after a damaged page.
@@ -9,7 +8,7 @@ struct JournalRescue {
     init(from path: String) { self.path = path }
 
     /// Returns the number of rows that were recovered.
-    func copy(into target: DatabaseQueue) -> Int {
+    func copy(into target: Database) -> Int {
         let padded = path + ".rescue"
         defer { remove(padded) }
         guard (try? writePaddedCopy(to: padded)) != nil else {
@@ -18,12 +17,8 @@ struct JournalRescue {
         return copy(from: padded, into: target)
     }
 
-    private func copy(from file: String, into target: DatabaseQueue) -> Int {
-        var configuration = Configuration()
-        configuration.readonly = true
-        guard
-            let source = try? DatabaseQueue(path: file, configuration: configuration)
-        else { return 0 }
+    private func copy(from file: String, into target: Database) -> Int {
+        guard let source = try? Database(path: file, isReadOnly: true) else { return 0 }
         return JournalSchema.tables.reduce(0) { saved, table in
             saved + copy(table, from: source, into: target)
         }
@@ -51,7 +46,7 @@ struct JournalRescue {
         for ending in ["", "-wal", "-shm"] { unlink(file + ending) }
     }
 
-    private func copy(_ table: JournalSchema.Table, from source: DatabaseQueue, into target: DatabaseQueue)
+    private func copy(_ table: JournalSchema.Table, from source: Database, into target: Database)
         -> Int
     {
         let forwards = rows(of: table, from: source, "ASC")
@@ -61,11 +56,10 @@ struct JournalRescue {
         var saved = 0
         for row in all where row.count == table.columns {
             let insertion = Result {
-                try target.write { database in
-                    try database.execute(
-                        sql: "INSERT OR IGNORE INTO \(table.name) VALUES (\(placeholders))",
-                        arguments: StatementArguments(row.databaseValues))
-                    return database.changesCount
+                try target.write { connection in
+                    try connection.run(
+                        "INSERT OR IGNORE INTO \(table.name) VALUES (\(placeholders))", each: [row])
+                    return connection.changeCount
                 }
             }
             if case .success(let count) = insertion { saved += count }
@@ -74,16 +68,14 @@ struct JournalRescue {
     }
 
     /// Reads rows up to the first error. They are valid, because each page is self-contained.
-    private func rows(of table: JournalSchema.Table, from source: DatabaseQueue, _ direction: String)
-        -> (rows: [Row], isWhole: Bool)
+    private func rows(of table: JournalSchema.Table, from source: Database, _ direction: String)
+        -> (rows: [[DatabaseValue]], isWhole: Bool)
     {
         let order = table.order.map { "\($0) \(direction)" }.joined(separator: ", ")
-        var rows: [Row] = []
+        var rows: [[DatabaseValue]] = []
         let reading = Result {
-            try source.read { database in
-                let cursor = try Row.fetchCursor(
-                    database, sql: "SELECT * FROM \(table.name) ORDER BY \(order)")
-                while let row = try cursor.next() { rows.append(row.copy()) }
+            try source.use {
+                try $0.run("SELECT * FROM \(table.name) ORDER BY \(order)", each: [[]]) { rows.append($0) }
             }
         }
         if case .success = reading { return (rows, true) }

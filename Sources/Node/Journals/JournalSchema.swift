@@ -1,6 +1,4 @@
-import GRDB
-
-/// Defines the SQLite tables of the journal and the migrations that create them.
+/// Defines the SQLite tables of the journal.
 enum JournalSchema {
     /// A table's name, its number of columns, and the columns by which its rows are ordered on disk.
     struct Table {
@@ -18,11 +16,18 @@ enum JournalSchema {
         Table(name: "value", columns: 2, order: ["name"]),
     ]
 
-    static var migrator: DatabaseMigrator {
-        var migrator = DatabaseMigrator()
-        migrator.registerMigration("1: values, peers, jobs") { database in
-            try database.execute(
-                sql: """
+    /// Creates the tables of a new journal. It does not write to an existing one, so that a node starts on a
+    /// full disk. Releases up to 0.7.0 look in `grdb_migrations` to see whether the tables exist.
+    static func createTables(in database: Database) throws {
+        let tables = try database.use {
+            try $0.rows("SELECT 1 FROM sqlite_master WHERE name = 'value'") { $0 }
+        }
+        guard tables.isEmpty else { return }
+        try database.write {
+            try $0.execute(
+                script: """
+                    CREATE TABLE IF NOT EXISTS grdb_migrations (identifier TEXT NOT NULL PRIMARY KEY);
+                    INSERT INTO grdb_migrations VALUES ('1: values, peers, jobs');
                     CREATE TABLE value (name TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID;
                     CREATE TABLE peer (id BLOB PRIMARY KEY, record BLOB NOT NULL, seen REAL NOT NULL);
                     CREATE TABLE job (id BLOB PRIMARY KEY, header BLOB NOT NULL, finished REAL);
@@ -36,6 +41,5 @@ enum JournalSchema {
                     CREATE INDEX result_job ON result (job);
                     """)
         }
-        return migrator
     }
 }

@@ -1,12 +1,11 @@
 public import Foundation
-import GRDB
 
 /// A SQLite cache of the scene metadata that a node has read from its scene folders, by path, so that a
 /// restart reads only what has changed. A cache that is damaged or has another format version is discarded.
 ///
 /// Values are opaque bytes that `NodeScenes` interprets. Only one thread may use the index at a time.
 public final class SceneIndex: Sendable {
-    private let database: DatabaseQueue
+    private let database: Database
 
     /// Opens or creates the index.
     ///
@@ -26,21 +25,16 @@ public final class SceneIndex: Sendable {
         }
     }
 
-    private static func open(_ path: String, _ form: Int) throws -> DatabaseQueue {
-        var configuration = Configuration()
-        configuration.busyMode = .timeout(5)
-        configuration.prepareDatabase { database in
-            try database.execute(sql: "PRAGMA journal_mode = WAL")
-            // A power cut may lose the latest writes. Those scenes are then read again.
-            try database.execute(sql: "PRAGMA synchronous = OFF")
-        }
-        let database = try DatabaseQueue(path: path, configuration: configuration)
-        try database.write { database in
-            if try Int.fetchOne(database, sql: "PRAGMA user_version") != form {
-                try database.execute(sql: "DROP TABLE IF EXISTS place; PRAGMA user_version = \(form)")
+    private static func open(_ path: String, _ form: Int) throws -> Database {
+        let database = try Database(path: path)
+        // A power cut may lose the latest writes. Those scenes are then read again.
+        try database.use { try $0.execute(script: "PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF") }
+        try database.write { connection in
+            if try connection.rows("PRAGMA user_version", [], \.first) != [.integer(form)] {
+                try connection.execute(script: "DROP TABLE IF EXISTS place; PRAGMA user_version = \(form)")
             }
-            try database.execute(
-                sql: "CREATE TABLE IF NOT EXISTS place (path TEXT PRIMARY KEY, bytes BLOB NOT NULL)")
+            try connection.execute(
+                script: "CREATE TABLE IF NOT EXISTS place (path TEXT PRIMARY KEY, bytes BLOB NOT NULL)")
         }
         return database
     }
@@ -48,9 +42,10 @@ public final class SceneIndex: Sendable {
     /// Calls `body` for every entry.
     public func load(_ body: (_ path: String, _ bytes: Data) -> Void) throws {
         do {
-            try database.read { database in
-                let rows = try Row.fetchCursor(database, sql: "SELECT path, bytes FROM place")
-                while let row = try rows.next() { body(row["path"], row["bytes"]) }
+            try database.use {
+                try $0.run("SELECT path, bytes FROM place", each: [[]]) {
+                    try body($0[0].asText(), Data($0[1].asBlob()))
+                }
             }
         } catch {
             throw JournalError("cannot read the list of scenes \(database.path)", error)
@@ -60,11 +55,11 @@ public final class SceneIndex: Sendable {
     /// Stores and removes entries in one transaction.
     public func write(_ changed: [String: Data], removing gone: [String]) throws {
         do {
-            try database.write { database in
-                let replace = try database.makeStatement(sql: "REPLACE INTO place VALUES (?, ?)")
-                for (path, bytes) in changed { try replace.execute(arguments: [path, bytes]) }
-                let delete = try database.makeStatement(sql: "DELETE FROM place WHERE path = ?")
-                for path in gone { try delete.execute(arguments: [path]) }
+            try database.write {
+                try $0.run(
+                    "REPLACE INTO place VALUES (?, ?)",
+                    each: changed.lazy.map { [.text($0.key), .blob(Array($0.value))] })
+                try $0.run("DELETE FROM place WHERE path = ?", each: gone.map { [.text($0)] })
             }
         } catch {
             throw JournalError("cannot write the list of scenes \(database.path)", error)
@@ -72,7 +67,5 @@ public final class SceneIndex: Sendable {
     }
 
     /// Closes the file; later calls fail.
-    public func close() throws {
-        do { try database.close() } catch { throw JournalError("cannot close the list of scenes", error) }
-    }
+    public func close() { database.close() }
 }

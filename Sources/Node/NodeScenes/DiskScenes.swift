@@ -59,7 +59,7 @@ package final class DiskScenes: Sendable {
         guard ended.wait(timeout: .now() + 5) == .success else {
             return logger.warning("a disk with scenes does not answer; keeping the last list of scenes")
         }
-        do { try scanner.withLock { try $0.close() } } catch { logger.warning("\(error)") }
+        scanner.withLock { $0.close() }
     }
 
     // MARK: The thread

@@ -127,5 +127,5 @@ package final class SceneScanner {
         return reader.read(path)
     }
 
-    func close() throws { try index.close() }
+    func close() { index.close() }
 }

@@ -224,7 +224,7 @@ public final class ClusterNode: Sendable {
         computedTasks.flush()
         await network.shutDown()
         router.facts.flush()
-        do { try storage.journal.journal.close() } catch { setup.logger.warning("\(error)") }
+        storage.journal.journal.close()
         storage.folder.release()
         waiters.depart(.shutDown)
     }
