@@ -25,7 +25,7 @@ from tempfile import TemporaryDirectory
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 LIBRARIES = (
-    "gdal", "libisal", "libsodium", "libcrypto", "libpq", "libcurl", "sqlite3", "libpng", "expat", "zlib",
+    "gdal", "libisal", "libsodium", "openssl", "libpq", "libcurl", "sqlite3", "libpng", "expat", "zlib",
 )  # fmt: skip
 MODULE = "arbutus_eo"
 METADATA = """\

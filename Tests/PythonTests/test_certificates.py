@@ -4,6 +4,7 @@ import datetime
 import os
 import re
 import shutil
+import socket
 import ssl
 import subprocess
 import urllib.request
@@ -11,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from administration import ADMIN, attempt, succeed, token_options, wait_for_members
-from cluster import Cluster, until
+from cluster import PATIENCE, Cluster, until
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from harness import PROGRAM
@@ -151,3 +152,60 @@ def test_the_manual_locks_out_a_lost_machine(tmp_path, monkeypatch):
         Path("2.token").write_text(ADMIN)
         for former in ADMIN, token:
             assert attempt("jobs", node=nodes.address(2), token=former).returncode
+
+
+def test_check_refuses_unusable_files():
+    chain, key = Path("tls/vm0.pem"), Path("tls/vm0.key")
+    whole, secret = chain.read_text() + Path("tls/ca.pem").read_text(), key.read_bytes()
+    chain.write_text(whole[:-100])
+    assert "has no certificate in PEM format" in check()
+    # A file may hold the key and the chain, with the line ends of Windows.
+    chain.write_bytes((secret + whole.encode()).replace(b"\n", b"\r\n"))
+    assert check("--web-advertise=vm0:8480") == ""
+    locked = serialization.load_pem_private_key(secret, None).private_bytes(
+        serialization.Encoding.PEM,
+        serialization.PrivateFormat.PKCS8,
+        serialization.BestAvailableEncryption(b"x"),
+    )
+    key.write_bytes(locked)
+    assert "without a passphrase" in check()
+
+
+@pytest.mark.filterwarnings("ignore:ssl.TLSVersion")
+def test_connections_carry_everything_and_refuse_damage(tmp_path):
+    with Cluster(tmp_path, 1, tmp_path, options=tls_options(0), scheme="https") as nodes:
+
+        def connect(version=ssl.TLSVersion.TLSv1_3):
+            context = ssl.create_default_context()
+            context.set_ciphers("DEFAULT:@SECLEVEL=0")
+            context.minimum_version = context.maximum_version = version
+            plain = socket.create_connection(("127.0.0.1", nodes.web[0]), PATIENCE)
+            return context.wrap_socket(plain, server_hostname="vm0", suppress_ragged_eofs=False)
+
+        with pytest.raises(ssl.SSLError, match="PROTOCOL_VERSION"):
+            connect(ssl.TLSVersion.TLSv1_1)
+        script = Path("/usr/share/javascript/leaflet/leaflet.min.js").read_bytes()
+        request = b"GET /leaflet/leaflet.js HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+        for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+            with connect(version) as link:
+                for byte in request + b"\r\n":
+                    link.sendall(bytes([byte]))
+                # The answers fill the buffers of the sockets. The last one ends with a closing record.
+                link.sendall((request + b"\r\n") * 58 + request + b"Connection: close\r\n\r\n")
+                assert link.makefile("rb").read().count(script) == 60
+        with connect() as link:
+            os.write(link.fileno(), b"\x17\x03\x03\x00\x20" + bytes(32))
+            with pytest.raises(ssl.SSLError, match="BAD_RECORD_MAC"):
+                link.recv(1)
+        with connect() as link:
+            # This returns when the node has answered the end of the input with its own.
+            link.unwrap()
+        until("the node has closed all connections", lambda: open_sockets(nodes) == 0)
+
+
+def open_sockets(nodes):
+    rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    established_or_half_closed = ("01", "08")
+    return sum(
+        row[1].endswith(f":{nodes.web[0]:04X}") and row[3] in established_or_half_closed for row in rows
+    )

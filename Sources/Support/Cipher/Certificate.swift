@@ -94,7 +94,7 @@ public struct Certificate: Sendable {
         return Certificate(text: text, key: secret)
     }
 
-    private static func read(_ text: String?, _ body: (OpaquePointer?) -> OpaquePointer?) -> OpaquePointer? {
+    static func read(_ text: String?, _ body: (OpaquePointer?) -> OpaquePointer?) -> OpaquePointer? {
         text?.withCString { start in
             let stream = BIO_new_mem_buf(start, -1)
             defer { BIO_free(stream) }

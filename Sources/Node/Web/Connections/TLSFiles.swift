@@ -1,10 +1,7 @@
 import Cipher
 import Foundation
-import HummingbirdCore
-import HummingbirdTLS
 package import Logging
 import NIOCore
-import NIOSSL
 import NodeRuntime
 import NodeState
 import Synchronization
@@ -13,11 +10,9 @@ package import Threads
 /// Loads a node's TLS certificate and key, and reloads them when the files change. If the new files are
 /// invalid, connections keep using the last valid pair.
 package final class TLSFiles: Sendable {
-    private typealias Setup = @Sendable (any Channel) -> EventLoopFuture<Void>
-
     /// A certificate with its key, ready for connections. The times are in seconds since 1970.
     private struct Pair {
-        let setup: Setup
+        let context: TLSContext
         let certificate: Certificate
         let start, expiry: Int
     }
@@ -40,7 +35,7 @@ package final class TLSFiles: Sendable {
     package init(certificate: String, key: String, hosts: [String], clock: NodeClock, logger: Logger) throws {
         let paths = [certificate, key]
         let contents = paths.map(FileManager.default.contents)
-        let pair = try Self.load(contents, paths, at: Int(clock.unixTime), logger)
+        let pair = try Self.load(contents, paths, at: Int(clock.unixTime))
         self.paths = paths
         self.hosts = hosts
         self.clock = clock
@@ -89,7 +84,7 @@ package final class TLSFiles: Sendable {
             if contents != state.contents {
                 state.contents = contents
                 state.next = nil
-                do { state.next = try Self.load(contents, paths, at: Int(clock.unixTime), logger) } catch {
+                do { state.next = try Self.load(contents, paths, at: Int(clock.unixTime)) } catch {
                     logger.warning("keeping the previous certificate: \(error)")
                 }
                 if let next = state.next, next.start > Int(clock.unixTime) {
@@ -105,60 +100,44 @@ package final class TLSFiles: Sendable {
         }
     }
 
+    /// Adds TLS to a new connection.
     func setup(_ channel: any Channel) -> EventLoopFuture<Void> {
-        let setup = currentPair().setup
-        return channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandler(PlainHTTPRejecter())
+        channel.eventLoop.makeCompletedFuture {
+            guard let session = TLSSession(currentPair().context) else {
+                throw RuntimeError("no memory for TLS; free some")
+            }
+            try channel.pipeline.syncOperations.addHandlers(PlainHTTPRejecter(), TLSHandler(session))
         }
-        .flatMap { setup(channel) }
     }
 
-    private static func load(_ contents: [Data?], _ paths: [String], at now: Int, _ logger: Logger) throws
-        -> Pair
-    {
+    private static func load(_ contents: [Data?], _ paths: [String], at now: Int) throws -> Pair {
         let names = zip(["web.tls.certificate_file", "web.tls.key_file"], paths).map { "\($0) \($1)" }
         if let index = contents.firstIndex(of: nil) {
             throw RuntimeError("cannot read \(names[index]); check its path and owner")
         }
-        let bytes = contents.map { Array($0 ?? Data()) + [0x0A] }
-        guard let chain = try? NIOSSLCertificate.fromPEMBytes(bytes[0]), let leaf = chain.first else {
-            throw RuntimeError(
-                "\(names[0]) has no certificate in PEM format; to create one, run arbutus certificates")
+        let texts = contents.map { String(decoding: $0 ?? Data(), as: UTF8.self) }
+        let context: TLSContext
+        do { context = try TLSContext(chain: texts[0], key: texts[1]) } catch {
+            let problem =
+                switch error {
+                case .noCertificate:
+                    "\(names[0]) has no certificate in PEM format; to create one, run arbutus certificates"
+                case .noKey: "\(names[1]) has no private key in PEM format; save the key without a passphrase"
+                case .foreignKey:
+                    "\(names[1]) does not belong to the first certificate of \(paths[0]); check both"
+                case .refused(let reason):
+                    "OpenSSL refuses \(names[0]): \(reason); to create another one, run arbutus certificates"
+                }
+            throw RuntimeError(problem)
         }
-        guard let key = try? NIOSSLPrivateKey(bytes: bytes[1], format: .pem) else {
-            throw RuntimeError(
-                "\(names[1]) has no private key in PEM format; save the key without a passphrase")
-        }
-        guard leaf.notValidAfter > now else {
-            throw RuntimeError("\(names[0]) has expired; renew it")
-        }
-        var configuration = TLSConfiguration.makeServerConfiguration(
-            certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
-        configuration.minimumTLSVersion = .tlsv12
-        guard let tls = try? TLSChannel(BareChannel(), tlsConfiguration: configuration) else {
-            throw RuntimeError(
-                "\(names[1]) does not belong to the first certificate of \(paths[0]); check both")
-        }
+        let expiries = context.periods.map(\.expiry)
+        guard expiries[0] > now else { throw RuntimeError("\(names[0]) has expired; renew it") }
         // An intermediate certificate may expire first. One that has expired is a cross-signature that
         // clients skip.
         return Pair(
-            setup: { tls.setup(channel: $0, logger: logger).map { _ in } },
-            certificate: Certificate(text: String(decoding: bytes[0], as: UTF8.self), key: ""),
-            start: chain.map(\.notValidBefore).max() ?? 0,
-            expiry: chain.map(\.notValidAfter).filter { $0 > now }.min() ?? leaf.notValidAfter)
+            context: context, certificate: Certificate(text: texts[0], key: ""),
+            start: context.periods.map(\.start).max() ?? 0, expiry: expiries.filter { $0 > now }.min() ?? 0)
     }
-}
-
-/// An empty child channel for `TLSChannel`, so that TLS can be set up separately from HTTP, and the
-/// certificate replaced while the server runs.
-private struct BareChannel: ServerChildChannel {
-    struct Value: ServerChildChannelValue { let channel: any Channel }
-
-    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
-        channel.eventLoop.makeSucceededFuture(Value(channel: channel))
-    }
-
-    func handle(value: Value, logger: Logger) async {}
 }
 
 /// Answers plain HTTP with an error message. Every TLS handshake begins with the byte 22.
