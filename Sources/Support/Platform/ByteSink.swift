@@ -1,3 +1,5 @@
+import Foundation
+
 /// A growable byte buffer that keeps its memory when it is emptied, so that a worker does not allocate for
 /// every block. It is not thread-safe.
 public final class ByteSink {
@@ -6,13 +8,13 @@ public final class ByteSink {
     private var base: UnsafeMutableRawPointer
     private var capacity: Int
 
-    /// An empty sink with room for `capacity` bytes.
+    /// An empty sink with room for `capacity` bytes. Growing is cheap, because large buffers are not copied.
     public init(capacity: Int = 1 << 16) {
         self.capacity = max(capacity, 16)
-        base = .allocate(byteCount: self.capacity, alignment: 64)
+        base = Self.resized(nil, to: self.capacity)
     }
 
-    deinit { base.deallocate() }
+    deinit { free(base) }
 
     /// The bytes so far; valid until the next change.
     public var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: count) }
@@ -47,14 +49,15 @@ public final class ByteSink {
     /// written there. The pointer is valid until the next change.
     package func reserve(_ room: Int) -> UnsafeMutableRawPointer {
         if count + room > capacity {
-            let larger = max(capacity * 2, count + room)
-            let moved = UnsafeMutableRawPointer.allocate(byteCount: larger, alignment: 64)
-            moved.copyMemory(from: base, byteCount: count)
-            base.deallocate()
-            base = moved
-            capacity = larger
+            capacity = max(capacity * 2, count + room)
+            base = Self.resized(base, to: capacity)
         }
         return base + count
+    }
+
+    private static func resized(_ memory: UnsafeMutableRawPointer?, to size: Int) -> UnsafeMutableRawPointer {
+        guard let resized = realloc(memory, size) else { preconditionFailure("no memory for \(size) bytes") }
+        return resized
     }
 
     /// Counts `written` bytes that the caller put where `reserve(_:)` said.

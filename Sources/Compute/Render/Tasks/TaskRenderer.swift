@@ -40,7 +40,7 @@ public final class TaskRenderer {
     private var coders: [IntegerStorage?: FloatBlockCoder] = [:]
     private lazy var colourCoder = ColourBlockCoder()
     let planeCoder = PlaneCoder()
-    let sink = ByteSink(capacity: 1 << 24)
+    let sink = ByteSink()
     /// Computes zonal statistics, if the job asks for them.
     private let aggregator: ZonalAggregator?
 

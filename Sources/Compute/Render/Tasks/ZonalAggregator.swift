@@ -220,7 +220,7 @@ final class ZonalAggregator {
 
 /// Holds one output's pixels for the blocks of a task that contain fields, and writes the fields' records.
 private final class FieldPlane {
-    let records = ByteSink(capacity: 1 << 16)
+    let records = ByteSink()
     /// The number of valid pixels in the current field.
     private(set) var count = 0
     private var window = PixelWindow(x: 0, y: 0, width: 0, height: 0)

@@ -65,7 +65,7 @@ struct Overlay {
         let encoder = PngStripEncoder()
         let plane = UnsafeMutablePointer<UInt8>.allocate(capacity: rowBytes * PngStrip.rows)
         defer { plane.deallocate() }
-        let sink = ByteSink(capacity: 1 << 20)
+        let sink = ByteSink()
         for number in 0..<writer.stripCount {
             try checkCancellation()
             try renderer.strip(number, into: plane)

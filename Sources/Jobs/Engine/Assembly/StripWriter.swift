@@ -47,7 +47,7 @@ final class StripWriter: Sendable {
         let plane = UnsafeMutablePointer<UInt8>.allocate(capacity: rowBytes * PngStrip.rows)
         defer { plane.deallocate() }
         let scratch = ByteSink()
-        let sink = ByteSink(capacity: 1 << 22)
+        let sink = ByteSink()
         while let number = take() {
             do {
                 try blobs.palette(

@@ -20,7 +20,7 @@ final class TopLevels<Coder: BlockCoder> {
     private let spool: SpoolFile
     private let coder: Coder
     private let isDiscrete: Bool
-    private let sink = ByteSink(capacity: 1 << 21)
+    private let sink = ByteSink()
     private(set) var locations: [LevelBlock: BlockLocation] = [:]
 
     private static var edge: Int { Grid.blockEdge }

@@ -27,8 +27,7 @@ final class Deflater {
     private static let storedBytes = 65_535
 
     private let purpose: Purpose
-    private let runs = UnsafeMutablePointer<arb_run>.allocate(
-        capacity: blockBytes / Int(ARB_SHORTEST_RUN) + 1)
+    private var runs = UnsafeMutableBufferPointer<arb_run>.allocate(capacity: 0)
 
     init(for purpose: Purpose) { self.purpose = purpose }
 
@@ -75,7 +74,13 @@ final class Deflater {
         let bytes = block.baseAddress!.assumingMemoryBound(to: UInt8.self)
         var frequencies = [UInt32](repeating: 0, count: Int(ARB_DEFLATE_SYMBOLS))
         let sampling = block.count < Self.sampledBytes ? 1 : 4
-        let runCount = arb_deflate_scan(bytes, block.count, distance, sampling, runs, &frequencies)
+        let mostRuns = block.count / Int(ARB_SHORTEST_RUN) + 1
+        if runs.count < mostRuns {
+            runs.deallocate()
+            runs = .allocate(capacity: mostRuns)
+        }
+        let runCount = arb_deflate_scan(
+            bytes, block.count, distance, sampling, runs.baseAddress, &frequencies)
         if sampling > 1 {
             // Every literal needs a code, because the sample may have missed it.
             for literal in 0..<256 { frequencies[literal] += 1 }
@@ -84,7 +89,7 @@ final class Deflater {
         let code = HuffmanCode(frequencies: frequencies, limit: Int(ARB_LONGEST_CODE))
         let entries = code.entries()
         DeflateHeader(literals: code, distance: distance).write(isLast: isLast, to: &writer)
-        arb_deflate_emit(bytes, block.count, runs, runCount, entries, &writer)
+        arb_deflate_emit(bytes, block.count, runs.baseAddress, runCount, entries, &writer)
         arb_put(&writer, UInt64(entries[256] >> 8), entries[256] & 0xFF)
         let stored = block.count + 5 * (block.count / Self.storedBytes + 1)
         if writer.next - begin.next > stored {
