@@ -27,7 +27,7 @@ public struct LibraryVersions: Codable, Hashable, Sendable {
                 String(cString: $0).split(separator: "\n").first?.split(separator: " ").last
             }
             .map(String.init),
-            isal: isal(in: fileOfISAL()),
+            isal: isal(in: ProcFile.loadedLibrary(beginning: "libisal")),
             readsJPEG2000: ["JP2OpenJPEG", "JP2KAK", "JP2ECW", "JP2MrSID"].contains { (name: String) in
                 GDALGetDriverByName(name) != nil
             })
@@ -40,15 +40,5 @@ public struct LibraryVersions: Codable, Hashable, Sendable {
         guard let match = file?.firstMatch(of: /\.so\.([0-9]+)\.[0-9]+\.([0-9]+)$/) else { return built }
         let loaded = "\(match.1).\(match.2)"
         return built.hasPrefix(loaded + ".") ? built : loaded
-    }
-
-    /// Returns the name of the loaded ISA-L library, or nil if it is linked statically.
-    private static func fileOfISAL() -> String? {
-        // The file has thousands of lines, and bytes are split much faster than characters.
-        for line in Array(ProcFile.text("/proc/self/maps").utf8).split(separator: UInt8(ascii: "\n")) {
-            guard let name = line.split(separator: UInt8(ascii: "/")).last else { continue }
-            if name.starts(with: "libisal".utf8) { return String(decoding: name, as: UTF8.self) }
-        }
-        return nil
     }
 }

@@ -18,4 +18,14 @@ public enum ProcFile {
             bytes += piece[..<count]
         }
     }
+
+    /// Returns the file name of a library that this process has loaded, or nil if it is linked statically.
+    public static func loadedLibrary(beginning prefix: String) -> String? {
+        // The file has thousands of lines, and bytes are split much faster than characters.
+        for line in Array(text("/proc/self/maps").utf8).split(separator: UInt8(ascii: "\n")) {
+            guard let name = line.split(separator: UInt8(ascii: "/")).last else { continue }
+            if name.starts(with: prefix.utf8) { return String(decoding: name, as: UTF8.self) }
+        }
+        return nil
+    }
 }

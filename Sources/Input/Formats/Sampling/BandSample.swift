@@ -1,5 +1,6 @@
 import CGDAL
 import Files
+public import Requests
 
 /// A low-resolution sample of a whole band, which costs about as much to read as an overview.
 public struct BandSample: Sendable {
@@ -19,6 +20,18 @@ public struct BandSample: Sendable {
         BandSample(
             columns: columns, rows: rows,
             values: (0..<rows).reversed().flatMap { values[($0 * columns)...].prefix(columns) })
+    }
+
+    /// Returns the sample with 0 in place of nodata.
+    public func zeroing(nodata: Double?, gaps: [NodataSet]) -> BandSample {
+        let zeroed = values.map { value in value == nodata || gaps.contains { $0.contains(value) } ? 0 : value
+        }
+        return BandSample(columns: columns, rows: rows, values: zeroed)
+    }
+
+    /// Returns the values that are not the band's nodata, in ascending order.
+    public func sortedValues(validIn band: Band) -> [Double] {
+        values.filter { band.reflectance(of: $0) != nil }.sorted()
     }
 }
 

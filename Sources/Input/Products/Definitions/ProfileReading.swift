@@ -218,7 +218,9 @@ private struct ProfileValue {
 
     /// Every process parses the built-in profiles, so this skips the guards, and the regular expressions with
     /// which Yams infers the types of scalars. A profile reads all scalars as text.
-    init(builtIn text: String) throws { self.init(try Yams.compose(yaml: text, .basic) ?? Node(""), at: "") }
+    init(builtIn text: String) throws {
+        self.init(try Yams.compose(yaml: text, .basic, .default, .utf8) ?? Node(""), at: "")
+    }
 
     var isMapping: Bool { node.mapping != nil }
 

@@ -85,7 +85,7 @@ package struct RadiometryGuard: Sendable {
         if band.file.address.lowercased().hasSuffix(".jp2") { return true }
         // A failed read is repeated and reported by the full check.
         guard let sample = try? sources.open(band.file).spotSample(band: band.number) else { return false }
-        let evidence = OffsetEvidence([name: sample.without { $0 == band.nodata }])
+        let evidence = OffsetEvidence([name: sample.zeroing(nodata: band.nodata, gaps: [])])
         return evidence.finding != .absent && !evidence.needsInfrared
     }
 
@@ -150,9 +150,7 @@ package struct RadiometryGuard: Sendable {
             do {
                 let sample = try sources.sampled(band.file).sparseSample(band: band.number, side: side)
                 let gaps = [excluded, scene.bands[name]?.nodata.gaps].compactMap(\.self)
-                samples[name] = sample.without { number in
-                    number == band.nodata || gaps.contains { $0.contains(number) }
-                }
+                samples[name] = sample.zeroing(nodata: band.nodata, gaps: gaps)
             } catch {
                 let warning = "checking the radiometry without \(name): \(error)"
                 if !scene.warnings.contains(warning) { scene.warnings.append(warning) }
@@ -199,12 +197,5 @@ extension Scene {
         if sensor == .sentinel2, bands[name]?.sample.isInteger == true, bands[name]?.nodata.zero == nil {
             bands[name]?.nodata.zero = .dark
         }
-    }
-}
-
-extension BandSample {
-    /// The sample with 0 where the file has no data.
-    fileprivate func without(_ isNodata: (Double) -> Bool) -> BandSample {
-        BandSample(columns: columns, rows: rows, values: values.map { isNodata($0) ? 0 : $0 })
     }
 }

@@ -98,7 +98,7 @@ struct PixelCheck {
     private static func numbers(of band: Band, from sources: any SourceOpener) -> [Double] {
         let sample = try? sources.sampled(band.file).sparseSample(
             band: band.number, side: Self.side, rest: .nan)
-        return (sample?.values ?? []).filter { band.reflectance(of: $0) != nil }.sorted()
+        return sample?.sortedValues(validIn: band) ?? []
     }
 
     private func ratioWarning(_ name: String, comparedWith limit: Double, isIndex: Bool) -> String? {
