@@ -47,6 +47,24 @@ import Testing
         }
     }
 
+    /// The options of all groups share one set of names, and a repeated name would end the process.
+    @Test func commandsWithARequestParseWithoutTheirGroups() throws {
+        let flags = RequestOption.all.map { "--\($0.flagName)" }
+        let commands = Arbutus.configuration.subcommands.filter { "\($0)".hasPrefix("WithRequest") }
+        #expect(commands.count == 7)
+        for command in commands {
+            let children = DeclaredFlags.limited(to: flags) { Mirror(reflecting: command.init()).children }
+            #expect(
+                children.count > 50 && !children.contains { "\(type(of: $0.value))".hasPrefix("OptionGroup") }
+            )
+        }
+        let line = [
+            "A", "--out", "x", "--threads", "3", "--store", "s", "--bbox", "1,2,3,4", "--index", "nbr",
+        ]
+        let ungrouped = try DeclaredFlags.limited(to: line) { try WithRequest<RunCommand>.parseAsRoot(line) }
+        #expect(try values(of: ungrouped) == values(of: Arbutus.parseAsRoot(["run"] + line)))
+    }
+
     @Test func shortFormsMeanTheLongOnes() throws {
         #expect(
             try request("A", "-o", "x", "--crs", "32633", "--resolution", "10m", "--each", "day")

@@ -56,6 +56,8 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
 enum DeclaredFlags {
     @TaskLocal private static var keys: Set<String>?
 
+    static var areLimited: Bool { keys != nil }
+
     fileprivate static func contains(_ key: String) -> Bool { keys?.contains(key) ?? true }
 
     /// Runs `parse` with only the flags whose names occur in the arguments.
