@@ -21,7 +21,8 @@ class Pytest:
     def _call(self, words: list[str]) -> Exit:
         python = str(ROOT / ".build-python/bin/python")
         command = [python, "-m", "pytest", "-c", str(ROOT / "pytest.ini"), "--tb=short", "-q", *words]
-        return processes.call(command, "--events")
+        # Only the programs that the tests start need to have their freed memory overwritten.
+        return processes.call(command, "--events", {"MALLOC_PERTURB_": "0"})
 
     def list_tests(self) -> list[Test]:
         end = self._call(["--collect-only", self.folder])
