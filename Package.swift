@@ -409,7 +409,10 @@ for target in package.targets where target.type == .test { target.dependencies.a
 // scripts/build turns warnings into errors with the compiler and the systems that we test.
 if Context.environment["ARBUTUS_WARNINGS"] == "error" {
     for target in package.targets where [.regular, .executable, .test].contains(target.type) {
-        target.swiftSettings = (target.swiftSettings ?? []) + [.treatAllWarnings(as: .error)]
+        // An expression whose types take several seconds to infer is an error too. The limit counts steps.
+        target.swiftSettings? += [
+            .treatAllWarnings(as: .error), .unsafeFlags(["-Xfrontend", "-solver-scope-threshold=200000"]),
+        ]
         target.cSettings = (target.cSettings ?? []) + [.treatAllWarnings(as: .error)]
     }
 }

@@ -32,7 +32,9 @@ import Testing
         for index in 0...1 { #expect(try outcome.scenes(of: index) == [1, 2, 3]) }
         #expect(try outcome.values("truecolor", band: 2) == [1100, 1201, 1302])
         #expect(try outcome.values("truecolor", band: 3) == [500, 510, 520])
-        let water = [1100.0, 1201, 1302].map { Float(($0 - 4000) / ($0 + 4000)) }
+        let water = [1100, 1201, 1302].map { (green: Double) -> Float in
+            Float((green - 4000) / (green + 4000))
+        }
         #expect(equal(try outcome.values("ndwi"), water))
         #expect(
             try String(decoding: outcome.bytes("mosaic.json"), as: UTF8.self).contains("max:ndvi: the scene"))

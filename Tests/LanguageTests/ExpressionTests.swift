@@ -64,12 +64,15 @@ import Testing
         #expect(try program("- -nir").value([2]) == 2)
     }
 
-    /// Powers bind as in Python, R and mathematics.
-    @Test(arguments: [
+    static let (third, twentySeventh): (Float, Float) = (1 / 3, 1 / 27)
+    static let valuesOfPowers: [(String, Float)] = [
         ("nir^2", 9), ("nir**2", 9), ("nir²", 9), ("nir³", 27), ("pow(nir, 2)", 9), ("-nir^2", -9),
-        ("(-nir)^2", 9), ("2^nir^2", 512), ("2*nir**2/6", 3), ("nir^-1", 1 / 3), ("nir^-nir", 1 / 27),
+        ("(-nir)^2", 9), ("2^nir^2", 512), ("2*nir**2/6", 3), ("nir^-1", third), ("nir^-nir", twentySeventh),
         ("(nir+1)^0.5", 2), ("(nir+1)^1.5", 8), ("nir ** 2 ** 0", 3), ("(nir-3)^0", 1), ("(1-nir)^3", -8),
-    ])
+    ]
+
+    /// Powers bind as in Python, R and mathematics.
+    @Test(arguments: valuesOfPowers)
     func powers(text: String, value: Float) throws {
         #expect(try program(text).value([3]) == value)
     }

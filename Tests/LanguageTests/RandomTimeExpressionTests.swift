@@ -53,8 +53,11 @@ import Testing
             let above = zip(t, y).map { ($0 - meanT) * ($1 - meanY) }.reduce(0, +)
             return n < 3 ? .nan : Float(above / t.map { ($0 - meanT) * ($0 - meanT) }.reduce(0, +))
         case "sen":
-            let slopes = y.indices.flatMap { b in
-                (0..<b).map { a in Float(y[b] - y[a]) * Float(1 / (t[b] - t[a])) }
+            let slopes = y.indices.flatMap { (b: Int) -> [Float] in
+                (0..<b).map { (a: Int) -> Float in
+                    let (rise, run) = (y[b] - y[a], t[b] - t[a])
+                    return Float(rise) * Float(1 / run)
+                }
             }
             return n < 3 ? .nan : percentile(slopes, 50)
         default: return percentile(known.map(\.1), Int(name.dropFirst()) ?? 50)

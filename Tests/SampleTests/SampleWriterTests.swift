@@ -61,7 +61,7 @@ import Testing
             }
             let data = try #require(FileManager.default.contents(atPath: "\(path)/labels.json"))
             let labels = try JSONDecoder().decode(GranuleLabels.self, from: data)
-            #expect(labels.sclPixels.reduce(0, +) == 100 * 100)
+            #expect(labels.sclPixels.reduce(0, +) == 10_000)
             #expect(labels.ndvi.validPixels > 0 && abs(labels.ndvi.mean) <= 1)
             let name = (path as NSString).lastPathComponent
             let item = try #require(FileManager.default.contents(atPath: "\(path)/\(name).json"))

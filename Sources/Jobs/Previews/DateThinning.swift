@@ -38,7 +38,10 @@ struct DateThinning {
     private func keeping(_ count: Int) -> [Int] {
         groups.flatMap { dates -> [Int] in
             guard dates.count > count, !keepsFirst else { return Array(dates.prefix(count).joined()) }
-            return (0..<count).flatMap { dates[(2 * $0 + 1) * dates.count / (2 * count)] }
+            return (0..<count).flatMap { (part: Int) -> [Int] in
+                let middle: Int = (2 * part + 1) * dates.count / (2 * count)
+                return dates[middle]
+            }
         }.sorted()
     }
 }

@@ -89,7 +89,9 @@ public final class MapTilePainter {
     /// Returns a bounding box in Web Mercator metres, cut off at the latitudes where that CRS ends.
     package static func webMercatorBounds(of area: Area) -> Bounds {
         func height(_ latitude: Double) -> Double {
-            log(tan(.pi / 4 + max(-85.06, min(85.06, latitude)) * .pi / 360)) / .pi * halfWorld
+            let limited = max(-85.06, min(85.06, latitude))
+            let angle: Double = Double.pi / 4 + limited * Double.pi / 360
+            return log(tan(angle)) / Double.pi * halfWorld
         }
         return Bounds(
             left: area.west / 180 * halfWorld, bottom: height(area.south),

@@ -109,8 +109,8 @@ struct InspectCommand: RequestCommand {
         }.filter { $0.north - $0.south < 20 && (!$0.crossesAntimeridian || scene.footprint == nil) }
         if let ring = scene.footprint?.rings.first {
             func mean(from first: Int) -> Double {
-                stride(from: first, to: ring.count, by: 2).map { ring[$0] }.reduce(0, +)
-                    / Double(ring.count / 2)
+                let values: [Double] = stride(from: first, to: ring.count, by: 2).map { ring[$0] }
+                return values.reduce(0, +) / Double(ring.count / 2)
             }
             let (x, y) = (mean(from: 0), mean(from: 1))
             areas.append(

@@ -100,7 +100,8 @@ import Testing
             note(machine.persisted(header, plan: nil, now: at(Double(number))))
             note(machine.advance(now: at(Double(number)), using: &generator))
         }
-        #expect(planned == (0..<8).map { job(UInt64(20 - $0)) })
+        let numbers: [UInt64] = [20, 19, 18, 17, 16, 15, 14, 13]
+        #expect(planned == numbers.map { job($0) })
         note(machine.planFailed(planned[0], run: .first, reason: "no scene", now: at(30)))
         note(machine.advance(now: at(30), using: &generator))
         #expect(planned.last == job(12))

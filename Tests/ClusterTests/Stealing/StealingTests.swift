@@ -444,8 +444,8 @@ import Testing
     }
 
     @Test func memoryAdmitsTasksAndALargeOneRunsAlone() {
-        let tasks = (0..<3).map {
-            PlannedTask(key: digest(1), cost: Double(3 - $0), memory: $0 == 0 ? 60 : 50)
+        let tasks = zip([3.0, 2.0, 1.0], [60, 50, 50]).map {
+            PlannedTask(key: digest(1), cost: $0, memory: $1)
         }
         let plan = JobPlan(digest: digest(2), fingerprint: engine, tasks: tasks)
         var worker = Worker(of: node(1), slots: 4, memory: 100)

@@ -32,7 +32,7 @@ import Testing
         for y in stride(from: 0, to: 600, by: 50) {
             for x in stride(from: 0, to: 600, by: 50) {
                 let part = try mask.plane(PixelWindow(x: x, y: y, width: 50, height: 50))
-                let rows = (y..<y + 50).flatMap { whole[$0 * 600 + x..<$0 * 600 + x + 50] }
+                let rows = (y..<y + 50).flatMap { (row: Int) in whole.dropFirst(row * 600 + x).prefix(50) }
                 #expect(part == rows, "\(x), \(y)")
             }
         }

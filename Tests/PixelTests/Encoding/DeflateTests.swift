@@ -65,7 +65,7 @@ import Testing
     /// The literals that are counted (eight of each 32, in a large block) look nothing like the others.
     @Test func aMisleadingSampleCostsBytesAndNothingElse() throws {
         var numbers = TestRandom(state: 31)
-        let data = (0..<1 << 17).map { place in
+        let data = (0..<131_072).map { (place: Int) -> UInt8 in
             place % 32 < 8 ? UInt8(place % 2) : UInt8(truncatingIfNeeded: numbers.next())
         }
         let ours = compressed(data)

@@ -28,11 +28,14 @@ import Testing
         var frequencies: [UInt32] = [1, 1]
         while frequencies.count < 30 { frequencies.append(frequencies.suffix(2).reduce(0, +)) }
         let free = HuffmanCode(frequencies: frequencies, limit: 29)
-        #expect(free.lengths == [29] + (1...29).reversed().map { UInt8($0) })
+        let descending = [UInt8]((1...29).reversed())
+        #expect(free.lengths == [29] + descending)
         for limit in [5, 7, 14] {
             let lengths = HuffmanCode(frequencies: frequencies, limit: limit).lengths
             #expect(lengths.max() == UInt8(limit))
-            #expect(lengths.reduce(0) { $0 + 1 << (limit - Int($1)) } == 1 << limit, "the code is complete")
+            let shares: [Int] = lengths.map { 1 << (limit - Int($0)) }
+            let whole: Int = 1 << limit
+            #expect(shares.reduce(0, +) == whole, "the code is complete")
             #expect(zip(lengths, lengths.dropFirst()).allSatisfy { $0 >= $1 }, "what is rarer is longer")
         }
     }

@@ -65,7 +65,8 @@ import Testing
         let dataset = try Dataset(opening: path)
         var transform = [Double](repeating: 0, count: 6)
         #expect(GDALGetGeoTransform(dataset.handle, &transform) == CE_None)
-        #expect(transform == [170.25, 1.0 / 1024, 0, -41.5, 0, -1.0 / 512])
+        let (width, height): (Double, Double) = (1 / 1024, 1 / 512)
+        #expect(transform == [170.25, width, 0, -41.5, 0, -height])
         let expected = OSRNewSpatialReference(try GeoKeys.wkt(of: grid.crs))
         defer { OSRRelease(expected) }
         OSRSetAxisMappingStrategy(expected, OAMS_TRADITIONAL_GIS_ORDER)

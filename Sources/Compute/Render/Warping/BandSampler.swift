@@ -39,13 +39,13 @@ final class BandSampler {
             return .aligned(window.offset(x: offset.x, y: offset.y))
         }
         if sourceGrid.crs == outputGrid.crs {
-            let x = (window.x..<window.endX).map { column in
-                (outputGrid.originX + (Double(column) + 0.5) * outputGrid.pixelWidth - sourceGrid.originX)
-                    / sourceGrid.pixelWidth
+            let x = (window.x..<window.endX).map { column -> Double in
+                let distance = (Double(column) + 0.5) * outputGrid.pixelWidth
+                return (outputGrid.originX + distance - sourceGrid.originX) / sourceGrid.pixelWidth
             }
-            let y = (window.y..<window.endY).map { row in
-                (sourceGrid.originY - outputGrid.originY + (Double(row) + 0.5) * outputGrid.pixelHeight)
-                    / sourceGrid.pixelHeight
+            let y = (window.y..<window.endY).map { row -> Double in
+                let distance = (Double(row) + 0.5) * outputGrid.pixelHeight
+                return (sourceGrid.originY - outputGrid.originY + distance) / sourceGrid.pixelHeight
             }
             return .separable(x: x, y: y)
         }

@@ -44,12 +44,8 @@ struct SceneDescriber: Sendable {
             local: { try describeHere($0, by: $1) },
             batch: { drafts in
                 var batch = PlanningBatch(.describe(CompactList(drafts), rules), of: assembler.request)
-                batch.request.found =
-                    found.isEmpty
-                    ? nil
-                    : Set(drafts.flatMap { [$0.address] + $0.parts.map(\.address) }).flatMap {
-                        found[$0] ?? []
-                    }
+                let addresses: [String] = drafts.flatMap { [$0.address] + $0.parts.map(\.address) }
+                batch.request.found = found.isEmpty ? nil : Set(addresses).flatMap { found[$0] ?? [] }
                 batch.signed = registry.signedPaths(of: drafts.lazy.flatMap(\.addresses))
                 return batch
             },

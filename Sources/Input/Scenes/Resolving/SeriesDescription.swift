@@ -122,8 +122,9 @@ extension SceneResolver {
         }
         series.index = hasIndex ? "ndvi" : readable.max { rank($0.1) < rank($1.1) }?.0.name
         let usableDrafts = drafts.filter { hasIndex || $0.has(series.index ?? "") }
+        let usable: [String] = usableDrafts.flatMap { [$0.address] + $0.sources.values.map(\.address) }
         let knownPaths = Set(
-            usableDrafts.flatMap { [$0.address] + $0.sources.values.map(\.address) }.flatMap {
+            usable.flatMap {
                 sequence(first: $0) { $0.count > 1 ? SourceAddress.folder(of: $0) : nil }
             })
         series.lacking = try request.scenes.filter {

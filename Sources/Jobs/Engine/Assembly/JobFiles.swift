@@ -10,13 +10,11 @@ extension RenderPlan {
         let kinds =
             [".tif", ".qml"]
             + ["", ".3857"].flatMap { kind in [".png", ".pgw", ".png.aux.xml"].map { kind + $0 } }
-        return plan.outputs.flatMap { layer in kinds.map { layer.name + $0 } }
-            + Set(plan.variables.map(\.name) + plan.tableNames).sorted().flatMap {
-                ["\($0).csv", "\($0).csvt"]
-            } + [
-                "mosaic.json", "provenance.json",
-            ]
-            + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.period(ofMosaic: $0)) }
+        let tables = Set(plan.variables.map(\.name) + plan.tableNames).sorted()
+        var names = plan.outputs.flatMap { layer in kinds.map { layer.name + $0 } }
+        names += tables.flatMap { ["\($0).csv", "\($0).csvt"] }
+        names += ["mosaic.json", "provenance.json"]
+        return names + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.period(ofMosaic: $0)) }
     }
 
     /// The known input files: the scenes' bands and the files that the request names.

@@ -7,10 +7,12 @@ extension MosaicPlan {
         let names = usedBands
         // The outline of a scene is cheap to decode. A mask's `parts` are further masks, maybe in cubes.
         let cubes = scenes.filter { $0.outline.allBands.contains { $0.chunks != nil || $0.parts != nil } }
-        return cubes.flatMap { scene in
-            (names.map { scene.bands[$0] } + [scene.classification] + (scene.classification?.parts ?? []))
-                .compactMap { $0?.chunks == nil ? nil : $0 }
-        } + auxiliaryBands.filter { $0.chunks != nil }
+        let bands = cubes.flatMap { scene -> [Band] in
+            var bands = names.compactMap { scene.bands[$0] }
+            if let mask = scene.classification { bands += [mask] + (mask.parts ?? []) }
+            return bands
+        }
+        return (bands + auxiliaryBands).filter { $0.chunks != nil }
     }
 
     /// Whether chunks hold many dates of a small area. Tasks are then small and ordered by location.

@@ -64,7 +64,8 @@ public struct JobGrid: Sendable {
             var y = bounds.flatMap { [$0.top, $0.top, $0.bottom, $0.bottom] }
             try CoordinateTransform(from: crs, to: .wgs84).transform(x: &x, y: &y)
             for (index, task) in tasks.enumerated() {
-                let corners = (0..<4).flatMap { [x[index * 4 + $0], y[index * 4 + $0]] }
+                let first = index * 4
+                let corners: [Double] = (first..<first + 4).flatMap { [x[$0], y[$0]] }
                 guard !corners.contains(where: \.isNaN) else { continue }
                 outlines[task.number] = corners.map { ($0 * 1e6).rounded() / 1e6 }
             }

@@ -103,13 +103,17 @@ public struct JobPlan: Sendable {
     }
 
     private static func groupsByCostPerByte(_ cost: [Double], _ input: [Int]) -> [TaskSet] {
-        let ratios = zip(zip(cost, cost.dropFirst()), zip(input, input.dropFirst())).map { cost, input in
-            (cost.1 - cost.0) / Double(max(1, input.1 - input.0))
+        let ratios = cost.indices.dropFirst().map { (end: Int) -> Double in
+            let bytes = input[end] - input[end - 1]
+            return (cost[end] - cost[end - 1]) / Double(max(1, bytes))
         }
         guard let least = ratios.min(), least > 0 else { return [TaskSet(0, ratios.count)] }
         // Half of the binary exponent is the logarithm to base 4. The factor 1.01 keeps equal tasks in one
         // group despite rounding errors.
-        let groups = Dictionary(grouping: ratios.indices) { Int((ratios[$0] / least * 1.01).exponent) / 2 }
+        let groups = Dictionary(grouping: ratios.indices) { (index: Int) -> Int in
+            let ratio: Double = ratios[index] / least * 1.01
+            return ratio.exponent / 2
+        }
         return groups.sorted { $0.key < $1.key }.map { TaskSet($0.value.map { TaskID($0) }) }
     }
 

@@ -119,7 +119,8 @@ extension Node {
 
 extension JobRequirements {
     init(of plan: JobPlan) {
-        let groups = Set(plan.inputs.map { Array($0.readers.sorted().prefix(Self.maxReaders)) }).sorted {
+        let readers: [[NodeID]] = plan.inputs.map { Array($0.readers.sorted().prefix(Self.maxReaders)) }
+        let groups = Set(readers).sorted {
             $0.count == $1.count ? $0.lexicographicallyPrecedes($1) : $0.count < $1.count
         }
         self.init(

@@ -133,7 +133,10 @@ public struct NodeKeyFile: Sendable {
                 description: "the node key \(path) is damaged; restore it from a backup, or remove it: the "
                     + "node then gets a new identity")
         }
-        let seed = stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) }
+        let seed = stride(from: 0, to: digits.count, by: 2).map { (index: Int) -> UInt8 in
+            let (high, low) = (digits[index], digits[index + 1])
+            return UInt8(high << 4 | low)
+        }
         return (seed, String(field("machine") ?? ""))
     }
 

@@ -95,8 +95,11 @@ public struct DateRange: Codable, Hashable, Sendable {
 
     /// Whether the two ranges overlap.
     public func overlaps(_ other: DateRange) -> Bool {
-        (other.start ?? -.infinity) < (end ?? .infinity) + 1
-            && (start ?? -.infinity) < (other.end ?? .infinity) + 1
+        func startsBeforeEnd(_ first: DateRange, _ second: DateRange) -> Bool {
+            guard let start = first.start, let end = second.end else { return true }
+            return start < end + 1
+        }
+        return startsBeforeEnd(self, other) && startsBeforeEnd(other, self)
     }
 
     /// `2024-07-01T00:00:00Z/2024-07-31T23:59:59Z`: a form that every STAC API takes.
