@@ -7,7 +7,7 @@ let hasShare = Context.environment["ARBUTUS_SHARE"] != "no"
 // ARBUTUS_TESTS=PixelTests,EngineTests builds these test targets alone.
 let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").map(String.init)
 
-let optimized: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debug))]
+let optimized: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .debug))]
 
 // The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
 // long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
@@ -389,19 +389,18 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
         ]
 }
 
-// Optimising a module takes about five times as long as compiling it without. Debug builds optimise only the
-// modules in which the tests spend their time, and release builds all but those in which no job spends any.
+// Optimising a module takes about five times as long as compiling it without, and a sixth less with -Osize.
+// Debug builds optimise only the hot modules. Release builds optimise these for speed, and the others for
+// size, except for the cold modules, in which no job spends any time.
 let hotModules = [
     "Basics", "Blobs", "Formats", "Gazetteer", "MapTiles", "Models", "Platform", "Projection", "Render",
     "Sample", "StyleTests", "Threads", "Writers",
 ]
-let coldModules = ["Client", "DataShare", "Entries", "Services", "ShareNode", "ShareWeb", "Web", "arbutus"]
-let unoptimized: [SwiftSetting] = [
-    .unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))
-]
+let coldModules = ["Client", "DataShare", "ShareNode", "ShareWeb", "arbutus"]
 for target in package.targets {
-    if hotModules.contains(target.name) { target.swiftSettings? += optimized }
-    if coldModules.contains(target.name) { target.swiftSettings? += unoptimized }
+    let flags = coldModules.contains(target.name) ? ["-Onone", "-assert-config", "Release"] : ["-Osize"]
+    target.swiftSettings? +=
+        hotModules.contains(target.name) ? optimized : [.unsafeFlags(flags, .when(configuration: .release))]
 }
 
 for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
