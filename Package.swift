@@ -7,12 +7,10 @@ let hasShare = Context.environment["ARBUTUS_SHARE"] != "no"
 // ARBUTUS_TESTS=PixelTests,EngineTests builds these test targets alone.
 let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").map(String.init)
 
-let optimized: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .debug))]
-
 // The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
 // long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
 let isSimulatorBuild = chosenTests == ["SimulatorTests"]
-let simulated = isSimulatorBuild ? optimized : []
+let simulated: [SwiftSetting] = isSimulatorBuild ? [.unsafeFlags(["-O"])] : []
 
 let package = Package(
     name: "arbutus",
@@ -390,17 +388,17 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
 }
 
 // Optimising a module takes about five times as long as compiling it without, and a sixth less with -Osize.
-// Debug builds optimise only the hot modules. Release builds optimise these for speed, and the others for
-// size, except for the cold modules, in which no job spends any time.
+// Debug builds optimise only the hot modules. Release builds optimise these and the protocol for speed, and
+// the others for size, except for the cold modules, in which no job spends any time.
 let hotModules = [
-    "Basics", "Blobs", "Formats", "Gazetteer", "MapTiles", "Models", "Platform", "Projection", "Render",
-    "Sample", "StyleTests", "Threads", "Writers",
+    "Basics", "Blobs", "Formats", "Gazetteer", "MapTiles", "Models", "Platform", "Products", "Projection",
+    "Render", "Sample", "StyleTests", "Threads", "Writers",
 ]
 let coldModules = ["Client", "DataShare", "ShareNode", "ShareWeb", "arbutus"]
-for target in package.targets {
+for target in package.targets where target.name != "Cluster" {
     let flags = coldModules.contains(target.name) ? ["-Onone", "-assert-config", "Release"] : ["-Osize"]
-    target.swiftSettings? +=
-        hotModules.contains(target.name) ? optimized : [.unsafeFlags(flags, .when(configuration: .release))]
+    let configuration: BuildConfiguration = hotModules.contains(target.name) ? .debug : .release
+    target.swiftSettings? += [.unsafeFlags(flags, .when(configuration: configuration))]
 }
 
 for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
