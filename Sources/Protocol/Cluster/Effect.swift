@@ -101,7 +101,7 @@ public enum Input: Equatable, Sendable {
     case persisted(UInt64)
     case persistFailed(UInt64)
     case keys(KeyRequest)
-    indirect case job(JobEvent)
+    case job(JobEvent)
     case permit(PermitEvent)
     case name(NameEvent)
     /// An operator says that this dead member will not come back.

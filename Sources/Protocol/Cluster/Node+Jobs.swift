@@ -2,7 +2,7 @@
 /// Messages to a peer without a link are queued briefly while the peer is dialled.
 struct JobLayer: Sendable {
     /// The job state is created with the first job event, so a node without jobs pays nothing for it.
-    var jobs: NodeJobs?
+    @Indirect var jobs: NodeJobs?
     var generator: SeededGenerator
     var rumours = JobGossip()
     var nextGossip = Instant.never
@@ -43,7 +43,7 @@ struct JobLayer: Sendable {
 
     /// Fires the jobs' timers.
     mutating func advance(_ now: Instant) -> [JobAction] {
-        let outcome = jobs?.advanceWithDeadline(now: now, using: &generator)
+        let outcome = _jobs.wrappedValue?.advanceWithDeadline(now: now, using: &generator)
         firstPendingEvent = nil
         due = outcome?.deadline ?? .never
         return outcome?.actions ?? []

@@ -13,7 +13,7 @@
 public struct Node: Sendable {
     public internal(set) var membership: Membership
     var jobLayer: JobLayer
-    var nameLayer = NameLayer()
+    @Indirect var nameLayer = NameLayer()
     private var permitLayer: PermitLayer
     private var lastStep: Instant?
     /// The time at which the timer became or becomes due.

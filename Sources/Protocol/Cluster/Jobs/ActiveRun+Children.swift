@@ -19,8 +19,8 @@ extension ActiveRun {
             children = ChildAssigner(plan, of: record, jobTable, view)
             results.staysInPlace = isPartitioned
         }
-        let assembledBefore = assembledTasks
-        children?.update(from: jobTable, of: record.header, givenUp: scheduler.failures.poison, view)
+        let (assembledBefore, givenUp) = (assembledTasks, scheduler.failures.poison)
+        children?.update(from: jobTable, of: record.header, givenUp: givenUp, view)
         var actions =
             switch children?.kind {
             case .sheet?: awaitSheets(&record, view, now: now)
@@ -42,10 +42,10 @@ extension ActiveRun {
         _ jobTable: JobTable, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         var deaths = record.header.termState.deaths
+        let (results, givenUp) = (results, scheduler.failures.poison)
         let orders =
             children?.assign(
-                of: record.header, jobTable, results, givenUp: scheduler.failures.poison, deaths: &deaths,
-                view, now: now) ?? []
+                of: record.header, jobTable, results, givenUp: givenUp, deaths: &deaths, view, now: now) ?? []
         return record.change { $0.termState.deaths = deaths }
             + orders.map { record.send(.order($0.order), to: $0.home) }
     }

@@ -21,8 +21,8 @@ struct ActiveRun: Sendable {
     }
 
     var stage: Stage
-    var results: PlanResults
-    var scheduler: Scheduler
+    @Indirect var results: PlanResults
+    @Indirect var scheduler: Scheduler
     var publication = Publication()
     /// The inputs of the assembly that is in progress.
     var assembly: Assembly?

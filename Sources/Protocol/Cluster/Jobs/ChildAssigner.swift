@@ -60,7 +60,7 @@ struct ChildAssigner: Sendable {
     }
 
     let kind: Kind
-    let plan: JobPlan
+    @Indirect private(set) var plan: JobPlan
     /// The children in the order of the plan.
     var children: [Child]
     /// The bytes of replicas that each node was chosen to store in this run.

@@ -10,7 +10,7 @@ struct InheritedState: Sendable {
     /// Whether an earlier coordinator or run used the plan, so that nodes may still be working on it.
     var isInherited = false
     /// The results so far, if the plan is kept and available on this node.
-    var results: PlanResults?
+    @Indirect var results: PlanResults?
     var speeds = Speeds()
     /// The plan of the previous, partial run, as a fallback if planning fails.
     var formerPlan: FormerPlan?

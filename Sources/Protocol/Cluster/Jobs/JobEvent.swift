@@ -6,7 +6,7 @@ extension JobPlan: Equatable {
 }
 
 /// One event about jobs. Each case feeds the method of the same name of `NodeJobs`.
-public enum JobEvent: Equatable, Sendable {
+public indirect enum JobEvent: Equatable, Sendable {
     case submit(JobID, title: String, request: Digest, owner: String = "", inputs: [JobID] = [])
     case request(UserRequest, JobID, RunID, number: UInt64)
     case delete(JobID, forced: Bool, number: UInt64)

@@ -20,7 +20,7 @@ public struct JobMessage: Equatable, Sendable {
     public static let resultLimit = 500
 
     /// The payloads, grouped by recipient. Checks apply to a whole group, so a new message cannot miss them.
-    public indirect enum Body: Equatable, Sendable {
+    public enum Body: Equatable, Sendable {
         /// A report, which only the coordinator handles.
         case report(Report)
         /// A command, which is ignored if its term is outdated (Invariants.md, S8).
@@ -30,7 +30,7 @@ public struct JobMessage: Equatable, Sendable {
     }
 
     /// A report to the coordinator. The comment of each case begins with the sender.
-    public enum Report: Equatable, Sendable {
+    public indirect enum Report: Equatable, Sendable {
         /// Record replica: I have stored this revision of the header, this plan and these results.
         case kept(Term, revision: UInt32, plan: Digest?, done: TaskSet, checksum: UInt64)
         /// Record replica or candidate: I do not store the job's record.
@@ -53,7 +53,7 @@ public struct JobMessage: Equatable, Sendable {
 
     /// A command. The comment of each case begins with the receiver, and names the sender if that is not the
     /// coordinator. In work stealing, an idle node (thief) takes tasks from a busy one (victim).
-    public enum Order: Equatable, Sendable {
+    public indirect enum Order: Equatable, Sendable {
         /// Record replica or candidate: store the header, request and plan. The last two are fetched by
         /// digest.
         case keep(JobHeader)
@@ -82,7 +82,7 @@ public struct JobMessage: Equatable, Sendable {
     }
 
     /// A message between nodes in any role. The comment of each case begins with sender → receiver.
-    public enum PeerMessage: Equatable, Sendable {
+    public indirect enum PeerMessage: Equatable, Sendable {
         /// Any node → any node: my copy of the header. It corrects an outdated term or announces a takeover.
         case header(JobHeader)
         /// Record replica → relay: does the coordinator answer you? The relay forwards this to the

@@ -20,7 +20,7 @@ struct JobRecord: Sendable {
     /// Other nodes to ask for the request and plan if the first one lacks them.
     var sources: [NodeID] = []
     /// The plan's content.
-    var plan: JobPlan?
+    @Indirect var plan: JobPlan?
     /// The results that this node knows as a replica node or former coordinator.
     var done: DoneLog?
     /// Blobs on this node's disk.
@@ -30,7 +30,7 @@ struct JobRecord: Sendable {
     /// The outputs on this node's disk, of all runs.
     private(set) var outputs: [Digest] = []
     /// The best run whose outputs are among them.
-    private(set) var published: PublishedRun?
+    @Indirect private(set) var published: PublishedRun?
     /// Whether the runtime is deleting a surplus replica. No new one is stored meanwhile.
     var isTrimming = false
     /// The node that the coordinator chose for the replica of a partition.

@@ -39,7 +39,7 @@ public struct JobTable: Sendable {
     /// An action for the caller to perform.
     public enum Action: Equatable, Sendable {
         /// This header is new or changed: store it, watch its coordinator, tell the UI.
-        case changed(JobHeader)
+        indirect case changed(JobHeader)
         /// Put this rumour into gossip.
         case rumour(JobRumour)
         /// Send this message.

@@ -38,11 +38,11 @@ public struct NodeJobs: Sendable {
     /// The latest snapshot of the membership.
     public internal(set) var view: PeerView
     /// All headers.
-    public internal(set) var jobTable = JobTable()
+    @Indirect public internal(set) var jobTable = JobTable()
     /// Jobs that this node coordinates.
     public internal(set) var coordinators: [JobID: Coordinator] = [:]
     /// Runs this node's tasks.
-    public internal(set) var worker: Worker
+    @Indirect public internal(set) var worker: Worker
     /// Monitors the coordinator of each running job that is not coordinated here.
     var takeoverMonitors: [JobID: TakeOver] = [:]
     /// The monitored jobs that may have a deadline. A node has no part in most sheets of a large mosaic, and
@@ -55,7 +55,7 @@ public struct NodeJobs: Sendable {
     /// Jobs whose header changed since the last `advance`.
     var changedJobIDs: Set<JobID> = []
     var records: [JobID: JobRecord] = [:]
-    var reconciler: ReplicaReconciler
+    @Indirect var reconciler: ReplicaReconciler
     var probation: DiskProbation
     /// The jobs whose header offers less than outputs that this node stores.
     var eclipsedJobs: Set<JobID> = []
@@ -81,9 +81,9 @@ public struct NodeJobs: Sendable {
         probation = DiskProbation(afterFault: diskProbation)
         self.hasObjectStore = hasObjectStore
         self.fault = fault
+        worker = Worker(of: view.me, slots: slots, memory: memory)
         jobTable.fault = fault
         thief.fault = fault
-        worker = Worker(of: view.me, slots: slots, memory: memory)
     }
 
     /// This node.

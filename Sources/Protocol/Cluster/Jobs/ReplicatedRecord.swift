@@ -5,13 +5,13 @@ struct ReplicatedRecord: Sendable {
     static let beatEvery = Span.seconds(1)
 
     /// The coordinator's copy of the header, which equals the one in the job table.
-    private(set) var header: JobHeader
+    @Indirect private(set) var header: JobHeader
     let me: NodeID
     let start: UInt64
     let hasObjectStore: Bool
     /// The injected protocol bug, for tests only.
     var fault: DeliberateFault? { didSet { recordReplicas.fault = fault } }
-    private(set) var recordReplicas: RecordReplicas
+    @Indirect private(set) var recordReplicas: RecordReplicas
     private var nextHeartbeat: Instant
     /// After a takeover by a plain worker, the request is missing until a replica node supplies it.
     private var lacksContent: Bool

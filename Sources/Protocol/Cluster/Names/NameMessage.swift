@@ -49,7 +49,7 @@ public struct ScheduledUpdate: Equatable, Sendable {
 }
 
 /// What the runtime reports about names.
-public enum NameEvent: Equatable, Sendable {
+public indirect enum NameEvent: Equatable, Sendable {
     /// This machine's clock shows these seconds since 1970. It is reported at the start, and then regularly.
     case clock(Int)
     /// These records were on the disk at the start.
@@ -67,7 +67,7 @@ public enum NameEvent: Equatable, Sendable {
 }
 
 /// What the runtime has to do for names.
-public enum NameAction: Equatable, Sendable {
+public indirect enum NameAction: Equatable, Sendable {
     /// Store the record and the request of its schedule. This is repeated until `NameEvent.persisted`.
     case persist(NameRecord)
     /// Find the files that the request would read now.

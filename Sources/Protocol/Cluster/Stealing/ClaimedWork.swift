@@ -34,7 +34,7 @@ public struct ClaimedWork: Sendable {
     let run: RunID
     let digest: Digest
     /// The plan, which may arrive after the first grant. No task starts without it.
-    private(set) var plan: JobPlan?
+    @Indirect private(set) var plan: JobPlan?
     /// The tasks that have not started.
     private(set) var queue = TaskSet()
     private(set) var running: [TaskID: Running] = [:]
