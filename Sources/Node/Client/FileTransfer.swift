@@ -163,7 +163,7 @@ enum Multihash {
         }
         defer { close(file) }
         let hash = ContentHasher()
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
+        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 17, alignment: 64)
         defer { buffer.deallocate() }
         while true {
             let count = read(file, buffer.baseAddress!, buffer.count)

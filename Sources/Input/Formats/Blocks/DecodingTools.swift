@@ -6,8 +6,7 @@ final class DecodingTools {
     var tileMemory = arb_jp2_memory()
     private let inflater = Inflater()
     private let bandInflater = BandInflater()
-    private var buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
-
+    private var buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 14, alignment: 64)
     private var chunkBuffer = UnsafeMutableRawBufferPointer(start: nil, count: 0)
 
     deinit {

@@ -16,13 +16,15 @@ public final class FloatBlockCoder {
     private static let pixelCount = side * side
     private let deflater = Deflater(for: .zlibStream)
     private let inflater = Inflater()
-    private let padded = UnsafeMutablePointer<Float>.allocate(capacity: pixelCount)
+    /// A block of rounded values for integer storage, and otherwise one padded row.
+    private let padded: UnsafeMutablePointer<Float>
     private let shuffled = UnsafeMutableRawBufferPointer.allocate(byteCount: pixelCount * 4, alignment: 64)
 
     private let integers: arb_integers?
 
-    /// A coder with its scratch memory (3.6 MB).
+    /// A coder with its scratch memory (up to 3.6 MB).
     public init(storage: IntegerStorage? = nil) {
+        padded = .allocate(capacity: storage == nil ? Self.side : Self.pixelCount)
         integers = storage.map {
             arb_integers(
                 scale: $0.scale, offset: $0.offset, low: Int32($0.numbers.lowerBound),
@@ -74,9 +76,12 @@ public final class FloatBlockCoder {
         } else if columns == side && rows == side {
             arb_predictor3_encode(pixels, stride, side, side, bytes)
         } else {
-            padded.update(repeating: .nan, count: Self.pixelCount)
-            for row in 0..<rows { (padded + row * side).update(from: pixels + row * stride, count: columns) }
-            arb_predictor3_encode(padded, side, side, side, bytes)
+            padded.update(repeating: .nan, count: side)
+            for row in 0..<side {
+                if row < rows { padded.update(from: pixels + row * stride, count: columns) }
+                if row == rows { padded.update(repeating: .nan, count: columns) }
+                arb_predictor3_encode(padded, side, side, 1, bytes + row * rowBytes)
+            }
         }
         return sink.appendFramed { deflater.compress(UnsafeRawBufferPointer(blockBytes), into: sink) }
     }

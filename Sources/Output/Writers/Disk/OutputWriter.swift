@@ -99,7 +99,7 @@ public final class OutputWriter: Sendable {
         try buffers.withLock { buffers in
             if buffers.filled > 0 { try send(&buffers) }
             // Free the buffers now, because the writer may live until the last output of a series is done.
-            buffers = Buffers(byteCount: buffers.byteCount)
+            buffers = Buffers(current: DiskBuffer(bytes: 1), byteCount: buffers.byteCount)
         }
         writeSlot.wait()
         defer { writeSlot.signal() }
