@@ -31,7 +31,8 @@ public struct BandSample: Sendable {
 
     /// Returns the values that are not the band's nodata, in ascending order.
     public func sortedValues(validIn band: Band) -> [Double] {
-        values.filter { band.reflectance(of: $0) != nil }.sorted()
+        let reflectance = band.toReflectance
+        return values.filter { reflectance($0) != nil }.sorted()
     }
 }
 

@@ -74,7 +74,7 @@ struct PixelCheck {
                 continue
             }
             let samples = Self.firstAndMiddle(of: bands).map { (band: $0, numbers: numbers(of: $0)) }
-            let values = samples.flatMap { $0.numbers.compactMap($0.band.reflectance) }.sorted()
+            let values = samples.flatMap { $0.numbers.compactMap($0.band.toReflectance) }.ascending
             let scale = unscaledIndexWarning(
                 name, values, isDeclared: ![.plain, .scaleOption].contains(first.radiometry.origin))
             lines += scale.map { [$0] } ?? limits.map { unreachableThreshold($0, by: name, bands, values) }
@@ -170,8 +170,9 @@ struct PixelCheck {
                 || (32_760...32_768).contains(abs(number)) || (65_528...65_535).contains(number)
                 || band.sample == .uint8 && number >= 248
         }
-        let others = numbers.filter { !isFillValue($0) }
-        guard let low = others.first, let high = others.last, low != 0 || high != 0 else { return nil }
+        guard let low = numbers.first(where: { !isFillValue($0) }),
+            let high = numbers.last(where: { !isFillValue($0) }), low != 0 || high != 0
+        else { return nil }
         let gap = max(high - low, abs(high)) / 2
         let codes = Set(numbers.filter { $0 < low - gap || $0 > high + gap }).sorted()
         guard !codes.isEmpty, codes.count <= 8 else { return nil }

@@ -1,3 +1,4 @@
+import Basics
 import Formats
 import Foundation
 package import Plans
@@ -72,7 +73,7 @@ package enum SampledRange {
     }
 
     private static func range(of sample: [Double]) -> ValueRange {
-        let values = sample.sorted()
+        let values = sample.ascending
         let fallback = ValueRange(low: -1, high: 1)
         guard let lowest = values.first, let highest = values.last else { return fallback }
         let skipped = Int(Double(values.count) * tail)

@@ -182,16 +182,20 @@ public struct Band: Hashable, Sendable {
     }
 
     /// The reflectance of a stored sample; nil for one that is no data.
-    public func reflectance(of stored: Double) -> Double? {
-        let excludesExtremes = sample.isInteger && nodata.includesZero
-        guard stored.isFinite, stored != nodata.value, !excludesExtremes || stored != 0 && stored != 65_535
-        else {
-            return nil
+    public func reflectance(of stored: Double) -> Double? { toReflectance(stored) }
+
+    /// `reflectance(of:)` for many samples. It looks up the band's rules only once.
+    public var toReflectance: (Double) -> Double? {
+        let (excludesExtremes, wraps) = (sample.isInteger && nodata.includesZero, wrapsBelowZero)
+        let (declared, gaps, fill) = (nodata.value ?? .nan, nodata.gaps, assumedFill)
+        let (scale, offset, isSquared) = (radiometry.scale, radiometry.offset, radiometry.isSquared == true)
+        return { stored in
+            guard stored.isFinite, stored != declared, !excludesExtremes || stored != 0 && stored != 65_535
+            else { return nil }
+            let number = wraps && stored > 32_767 ? stored - 65_536 : stored
+            if gaps?.contains(number) ?? false || fill?.contains(number) ?? false { return nil }
+            return scale * (number * (isSquared ? abs(number) : 1) + offset)
         }
-        let number = wrapsBelowZero && stored > 32_767 ? stored - 65_536 : stored
-        guard nodata.gaps?.contains(number) != true, assumedFill?.contains(number) != true else { return nil }
-        return radiometry.scale
-            * (number * (radiometry.isSquared == true ? abs(number) : 1) + radiometry.offset)
     }
 }
 
