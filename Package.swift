@@ -392,7 +392,7 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
 // the others for size, except for the cold modules, in which no job spends any time.
 let hotModules = [
     "Basics", "Blobs", "Formats", "Gazetteer", "MapTiles", "Models", "Platform", "Products", "Projection",
-    "Render", "Sample", "StyleTests", "Threads", "Writers",
+    "Render", "Sample", "StyleTests", "Tables", "Threads", "Writers",
 ]
 let coldModules = ["Client", "DataShare", "ShareNode", "ShareWeb", "arbutus"]
 for target in package.targets where target.name != "Cluster" {
