@@ -1,5 +1,5 @@
-/// The rules for whole modules: pure modules stay pure, and targets import the dependencies that they
-/// declare.
+/// The rules for whole modules: pure modules stay pure, and the imports of targets match the dependencies
+/// that they declare.
 struct ModuleRules {
     /// The libraries that pure modules may import. `Synchronization` guards caches of computed values.
     private static let pureLibraries: Set = ["CExpat", "CISAL", "CKernels", "Foundation", "Synchronization"]
@@ -10,6 +10,11 @@ struct ModuleRules {
         "fopen", "ContinuousClock", "Date", "SuspendingClock", "Timer", "clock_gettime", "nanosleep",
         "usleep", "DispatchQueue", "DispatchTime", "Process", "Thread", "async", "pthread_create",
         "CommandLine", "ProcessInfo", "getenv",
+    ]
+
+    private static let toolchainModules: Set = [
+        "CDispatch", "Dispatch", "Foundation", "FoundationEssentials", "FoundationNetworking", "Glibc",
+        "Synchronization", "Testing",
     ]
 
     private let files: [String: String]
@@ -47,18 +52,41 @@ struct ModuleRules {
 
     /// Finds the targets of `Package.swift` that depend on another of its targets without importing it.
     func unusedDependencies(in manifest: String) -> [String] {
+        let targets = Self.targets(in: manifest)
+        return targets.flatMap { target, names in
+            names.intersection(targets.keys).subtracting(imports(of: target)).map {
+                "\(target) does not import \($0)"
+            }
+        }.sorted()
+    }
+
+    /// Finds imports that a target depends on neither directly nor indirectly. Whether they compile depends
+    /// on the order of the build. SwiftPM's own check would make the next build plan again.
+    func undeclaredImports(in manifest: String) -> [String] {
+        let targets = Self.targets(in: manifest)
+        return targets.keys.flatMap { target in
+            // The manifest adds TestSupport to all test targets.
+            var reached = Self.toolchainModules.union(target.hasSuffix("Tests") ? ["TestSupport"] : [])
+            var open = [target]
+            while let name = open.popLast() {
+                if reached.insert(name).inserted { open += targets[name] ?? [] }
+            }
+            if reached.contains("Hummingbird") { reached.insert("HTTPTypes") }
+            return imports(of: target).subtracting(reached).map { "\(target) does not declare \($0)" }
+        }.sorted()
+    }
+
+    /// Returns the other strings in the declaration of each target, which include its dependencies.
+    private static func targets(in manifest: String) -> [String: Set<String>] {
         let declarations = manifest.split(separator: "swiftLanguageModes")[0]
             .split(separator: /\.(?:target|testTarget|executableTarget|systemLibrary)\(/).dropFirst()
         // The first string of a declaration is the target's name.
         let strings = declarations.map { $0.matches(of: /"([^"]*)"/).map { String($0.1) } }
-        let targets = Set(strings.map { $0[0] })
-        let imported = Dictionary(files.map { (Self.module($0), Self.imports($1)) }) { $0.union($1) }
-        return strings.flatMap { strings in
-            let target = strings[0]
-            let unused = targets.intersection(strings).subtracting([target]).subtracting(
-                imported[target] ?? [])
-            return unused.sorted().map { "\(target) does not import \($0)" }
-        }
+        return Dictionary(uniqueKeysWithValues: strings.map { ($0[0], Set($0).subtracting([$0[0]])) })
+    }
+
+    private func imports(of target: String) -> Set<String> {
+        Set(files.filter { Self.module($0.key) == target }.values.flatMap(Self.imports))
     }
 
     private static func module(_ path: String) -> String {

@@ -17,6 +17,7 @@ import Testing
         #expect(pure.isSuperset(of: ["Basics", "Cluster", "Plans"]))
         #expect(rules.impurities(in: pure) == [])
         #expect(rules.unusedDependencies(in: try text("Package.swift")) == [])
+        #expect(rules.undeclaredImports(in: try text("Package.swift")) == [])
     }
 
     @Test func theOverviewSaysWhichModulesArePure() {
@@ -42,7 +43,7 @@ import Testing
             ])
     }
 
-    @Test func unusedDependenciesAreFound() {
+    @Test func unusedAndUndeclaredDependenciesAreFound() {
         let manifest = """
             targets: [
                 .systemLibrary(name: "C"),
@@ -54,9 +55,11 @@ import Testing
             """
         let rules = ModuleRules([
             "Sources/G/A/One.swift": "public import struct B.Two\n// import C",
-            "Tests/ATests/OneTests.swift": "@testable import A",
+            "Tests/ATests/OneTests.swift": "@testable import A\nimport C\nimport TestSupport",
+            "Sources/G/B/Two.swift": "import A\nimport Foundation\nimport Yams",
         ])
         #expect(
             rules.unusedDependencies(in: manifest) == ["A does not import C", "ATests does not import B"])
+        #expect(rules.undeclaredImports(in: manifest) == ["B does not declare A", "B does not declare Yams"])
     }
 }
