@@ -185,7 +185,7 @@ extension SceneResolver {
                 let pixels = try draft.files.open(bandDescriber.source.address).sparseSample(
                     band: planned.number, side: 256, rest: .nan)
                 let values =
-                    pixels.values.compactMap(planned.reflectance).filter(\.isFinite)
+                    pixels.values.compactMap(planned.toReflectance).filter(\.isFinite)
                     + (band.sample.map { [$0.low, $0.high] } ?? [])
                 if let low = values.min(), let high = values.max() {
                     band.sample = ValueRange(low: low, high: high)

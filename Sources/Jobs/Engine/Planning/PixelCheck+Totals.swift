@@ -63,7 +63,7 @@ extension PixelCheck {
                 + "to compare the stored values, set `resampling=\(name)=nearest`"
         }
         // A mask or a fraction only weights the other factors.
-        if !isPopulation, let highest = numbers(of: band).compactMap(band.reflectance).max(), highest <= 1 {
+        if !isPopulation, let highest = numbers(of: band).compactMap(band.toReflectance).max(), highest <= 1 {
             return nil
         }
         return "\(name) is resampled to pixels of another size, which multiplies its sums by about "
@@ -121,7 +121,7 @@ extension PixelCheck {
                 break
             }
             let sample = try sources.sampled(band.file).sparseSample(band: band.number, side: 32, rest: .nan)
-            let values = sample.values.map { abs(band.reflectance(of: $0) ?? .nan) }
+            let values = sample.values.map(band.toReflectance).map { abs($0 ?? .nan) }
             defer { previous = (scene.acquired ?? 0, values) }
             guard let previous else { continue }
             // Packing rounds each field differently.

@@ -97,13 +97,13 @@ package enum SampledRange {
     private static func values(
         of program: IndexProgram, _ scene: Scene, _ clamp: ClampRule, _ sources: any SourceOpener
     ) -> [Double] {
-        var planes: [(sample: BandSample, band: Band)] = []
+        var planes: [(sample: BandSample, convert: (Double) -> Double?, lowest: Float)] = []
         for name in program.bands {
             guard let band = scene.bands[name] else { return [] }
             do {
                 let sample = try sources.sampled(band.file).sample(
                     band: band.number, side: side, isWhole: false)
-                planes.append((sample, band))
+                planes.append((sample, band.toReflectance, band.radiometry.lowerBound(clamp)))
             } catch {
                 // The tasks will report this error. The range comes from the other scenes.
                 return []
@@ -113,13 +113,11 @@ package enum SampledRange {
         return (0..<first.columns * first.rows).compactMap { pixel in
             let (column, row) = (pixel % first.columns, pixel / first.columns)
             var reflectance: [Float] = []
-            for (sample, band) in planes {
+            for (sample, convert, lowest) in planes {
                 // Bands of one scene differ in size by a sample at most.
                 let (x, y) = (min(column, sample.columns - 1), min(row, sample.rows - 1))
-                guard let value = band.reflectance(of: sample.values[y * sample.columns + x], clamp) else {
-                    return nil
-                }
-                reflectance.append(value)
+                guard let value = convert(sample.values[y * sample.columns + x]) else { return nil }
+                reflectance.append(max(lowest, Float(value)))
             }
             let value = program.value(reflectance)
             return value.isFinite ? Double(value) : nil
@@ -150,12 +148,5 @@ extension IndexFormula {
         case .overTime, .reflectance: false
         case .normalisedDifference: true
         }
-    }
-}
-
-extension Band {
-    /// Returns the clamped reflectance, or nil for nodata.
-    fileprivate func reflectance(of number: Double, _ clamp: ClampRule) -> Float? {
-        reflectance(of: number).map { max(radiometry.lowerBound(clamp), Float($0)) }
     }
 }

@@ -181,10 +181,7 @@ public struct Band: Hashable, Sendable {
             && radiometry.origin == .offsetAlreadyApplied
     }
 
-    /// The reflectance of a stored sample; nil for one that is no data.
-    public func reflectance(of stored: Double) -> Double? { toReflectance(stored) }
-
-    /// `reflectance(of:)` for many samples. It looks up the band's rules only once.
+    /// Converts a stored sample to reflectance, or to nil if it is nodata. Get it once for many samples.
     public var toReflectance: (Double) -> Double? {
         let (excludesExtremes, wraps) = (sample.isInteger && nodata.includesZero, wrapsBelowZero)
         let (declared, gaps, fill) = (nodata.value ?? .nan, nodata.gaps, assumedFill)
