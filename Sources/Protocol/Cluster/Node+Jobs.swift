@@ -1,7 +1,7 @@
 /// Connects a node's job state machines (`NodeJobs`) to the links and gossip of the membership layer.
 /// Messages to a peer without a link are queued briefly while the peer is dialled.
 struct JobLayer: Sendable {
-    /// The job state is created with the first job event, so a node without jobs pays nothing for it.
+    /// The job state is created with the first job event, so a node without jobs has no work for it.
     @Indirect var jobs: NodeJobs?
     var generator: SeededGenerator
     var rumours = JobGossip()
@@ -43,6 +43,7 @@ struct JobLayer: Sendable {
 
     /// Fires the jobs' timers.
     mutating func advance(_ now: Instant) -> [JobAction] {
+        // An access to `jobs` covers all of `self`, so it would overlap with that to `generator`.
         let outcome = _jobs.wrappedValue?.advanceWithDeadline(now: now, using: &generator)
         firstPendingEvent = nil
         due = outcome?.deadline ?? .never
