@@ -182,17 +182,8 @@ public final class BlobStore: Sendable {
 
     private func digest(of file: Int32, _ entry: Entry) -> ContentHash? {
         let hasher = ContentHasher()
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
-        defer { buffer.deallocate() }
-        var offset = 0
-        while offset < entry.length {
-            let wanted = min(buffer.count, entry.length - offset)
-            let found = pread(file, buffer.baseAddress!, wanted, off_t(Entry.headBytes + offset))
-            guard found > 0 else { return nil }
-            hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<found]))
-            offset += found
-        }
-        return hasher.finish()
+        let length = hasher.update(fromFile: file, offset: Entry.headBytes) { _ in }
+        return length == entry.length ? hasher.finish() : nil
     }
 
     private func open(_ path: String, _ flags: Int32, _ mode: mode_t = 0) -> Int32 {

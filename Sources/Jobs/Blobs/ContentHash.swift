@@ -1,4 +1,5 @@
 import CKernels
+import Glibc
 
 /// A BLAKE2b-256 hash (RFC 7693), used as the key of a task and as the checksum of a blob.
 public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
@@ -79,6 +80,28 @@ public final class ContentHasher {
         arb_hash_one(&message, start.assumingMemoryBound(to: UInt8.self), blocks)
         rest.removeAll(keepingCapacity: true)
         rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: more[(blocks * Self.block)...]))
+    }
+
+    /// Adds the bytes of an open file from `offset` to its end, and calls `pace` with the size of each piece.
+    ///
+    /// - Returns: their number, or nil if a read fails. `errno` then says why.
+    public func update(
+        fromFile file: Int32, offset: Int = 0, pace: (Int) throws -> Void
+    ) rethrows -> Int? {
+        // The heap has a buffer of this size at hand. A larger one would be mapped for each file.
+        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 17, alignment: 64)
+        defer { buffer.deallocate() }
+        var total = 0
+        while case let count = pread(file, buffer.baseAddress!, buffer.count, off_t(offset + total)),
+            count != 0
+        {
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { return nil }
+            update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+            total += count
+            try pace(count)
+        }
+        return total
     }
 
     /// Returns the hash. The hasher cannot be used afterwards.

@@ -180,23 +180,13 @@ final class OutputFolder {
         }
         defer { close(file) }
         let hasher = ContentHasher()
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 4096)
-        defer { buffer.deallocate() }
-        var offset = 0
-        while true {
-            let found = pread(file, buffer.baseAddress!, buffer.count, off_t(offset))
-            if found < 0 && errno == EINTR { continue }
-            guard found >= 0 else {
-                throw EngineError(
-                    "cannot read \(path)/\(name) after writing it: \(String(cString: strerror(errno))); "
-                        + "check the disk")
-            }
-            guard found > 0 else { break }
-            hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<found]))
-            offset += found
+        guard let bytes = hasher.update(fromFile: file, pace: { _ in }) else {
+            throw EngineError(
+                "cannot read \(path)/\(name) after writing it: \(String(cString: strerror(errno))); "
+                    + "check the disk")
         }
         try sync(file, name)
-        return WrittenFile(name: name, bytes: offset, digest: hasher.finish())
+        return WrittenFile(name: name, bytes: bytes, digest: hasher.finish())
     }
 
     /// Syncs a file. Network drives may report a full disk only at this point.

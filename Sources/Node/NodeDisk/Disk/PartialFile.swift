@@ -28,14 +28,10 @@ package final class PartialFile {
         disk = OutputDisk(
             OutputFile(descriptor: descriptor, path: path), bypassingCache: bypassingCache && isEmpty)
         memory = DiskBuffer(bytes: bypassingCache ? DiskBuffer.largeBytes : 1 << 18)
-        while !isEmpty {
-            let count = pread(descriptor, buffer.baseAddress!, buffer.count, off_t(length))
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw Self.failure(path) }
-            if count == 0 { return }
-            hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-            length += count
+        guard let received = isEmpty ? 0 : hasher.update(fromFile: descriptor, pace: { _ in }) else {
+            throw Self.failure(path)
         }
+        length = received
     }
 
     deinit {

@@ -34,17 +34,8 @@ extension OutputStore {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return try nilIfLost() }
         defer { close(file) }
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
-        defer { buffer.deallocate() }
         let hasher = ContentHasher()
-        var bytes = 0
-        while case let count = read(file, buffer.baseAddress, buffer.count), count != 0 {
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { return try nilIfLost() }
-            hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-            bytes += count
-            try pace(count)
-        }
+        guard let bytes = try hasher.update(fromFile: file, pace: pace) else { return try nilIfLost() }
         return WrittenFile(name: name, bytes: bytes, digest: "\(hasher.finish())")
     }
 
