@@ -61,7 +61,7 @@ ARB_BODY void sort_network(keys *rows, size_t count, const size_t size) {
     }
 }
 
-ARB_BODY void sort_few(keys *rows, size_t count) {
+ARB_BODY void sort_few_body(keys *rows, size_t count) {
     if (count <= 4) sort_network(rows, count, 4);
     else if (count <= 8) sort_network(rows, count, 8);
     else if (count <= 16) sort_network(rows, count, 16);
@@ -69,7 +69,19 @@ ARB_BODY void sort_few(keys *rows, size_t count) {
     else sort_network(rows, count, FEW);
 }
 
-ARB_BODY void gather(struct series *s, const float *const *planes, size_t count, size_t base, size_t n, void *scratch) {
+// The networks take long to compile, so all statistics share one copy of them for each kind of processor.
+typedef void sorter(keys *rows, size_t count);
+__attribute__((noinline)) static void sort_few_base(keys *rows, size_t count) { sort_few_body(rows, count); }
+__attribute__((noinline)) ARB_AVX2 static void sort_few_avx2(keys *rows, size_t count) { sort_few_body(rows, count); }
+
+// Like ARB_KERNEL, for a body whose first parameter is the sorter.
+#define SORTING_KERNEL(NAME, PARAMETERS, ...)                                            \
+    void NAME##_base PARAMETERS { NAME##_body(sort_few_base, __VA_ARGS__); }             \
+    ARB_AVX2 void NAME##_avx2 PARAMETERS { NAME##_body(sort_few_avx2, __VA_ARGS__); }    \
+    void NAME PARAMETERS { (arb_has_avx2() ? NAME##_avx2 : NAME##_base)(__VA_ARGS__); }
+
+ARB_BODY void gather(sorter *sort_few, struct series *s, const float *const *planes, size_t count, size_t base, size_t n,
+                     void *scratch) {
   keys valid = 0, *rows = (keys *)scratch;
   size_t kept = 0;
   for (size_t p = 0; p < count; p++) {
@@ -140,10 +152,11 @@ ARB_BODY void store(const struct series *s, const floats *values, float *out, si
   memcpy(out + base, &known, (n - base < LANES ? n - base : LANES) * sizeof *out);
 }
 
-ARB_BODY void arb_median_body(const float *const *planes, size_t count, float *out, size_t n, void *scratch) {
+ARB_BODY void arb_median_body(sorter *sort_few, const float *const *planes, size_t count, float *out, size_t n,
+                              void *scratch) {
   for (size_t base = 0; base < n; base += LANES) {
     struct series s;
-    gather(&s, planes, count, base, n, scratch);
+    gather(sort_few, &s, planes, count, base, n, scratch);
     keys rank = (s.valid - 1) / 2, key, next;
     select_key(&s, &rank, &key);
     next_key(&s, &rank, &key, &next);
@@ -151,30 +164,29 @@ ARB_BODY void arb_median_body(const float *const *planes, size_t count, float *o
     store(&s, &middle, out, base, n);
   }
 }
-ARB_KERNEL(void, arb_median,
-      (const float *const *planes, size_t count, float *out, size_t n, void *scratch),
-      (planes, count, out, n, scratch))
+SORTING_KERNEL(arb_median, (const float *const *planes, size_t count, float *out, size_t n, void *scratch),
+               planes, count, out, n, scratch)
 
-ARB_BODY void arb_quartile_body(const float *const *planes, size_t count, float *out, size_t n, void *scratch) {
+ARB_BODY void arb_quartile_body(sorter *sort_few, const float *const *planes, size_t count, float *out, size_t n,
+                                void *scratch) {
   for (size_t base = 0; base < n; base += LANES) {
     struct series s;
-    gather(&s, planes, count, base, n, scratch);
+    gather(sort_few, &s, planes, count, base, n, scratch);
     keys rank = s.valid / 4, key;
     select_key(&s, &rank, &key);
     floats value = (floats)ORDERED(key);
     store(&s, &value, out, base, n);
   }
 }
-ARB_KERNEL(void, arb_quartile,
-      (const float *const *planes, size_t count, float *out, size_t n, void *scratch),
-      (planes, count, out, n, scratch))
+SORTING_KERNEL(arb_quartile, (const float *const *planes, size_t count, float *out, size_t n, void *scratch),
+               planes, count, out, n, scratch)
 
-ARB_BODY void arb_select_percentile_body(const float *const *planes, size_t count, int percent, float *out, size_t n,
-                                         void *scratch) {
+ARB_BODY void arb_select_percentile_body(sorter *sort_few, const float *const *planes, size_t count, int percent,
+                                         float *out, size_t n, void *scratch) {
   typedef double doubles __attribute__((ext_vector_type(LANES)));
   for (size_t base = 0; base < n; base += LANES) {
     struct series s;
-    gather(&s, planes, count, base, n, scratch);
+    gather(sort_few, &s, planes, count, base, n, scratch);
     keys place = (s.valid - 1) * percent, rank = place / 100, rest = place % 100, key, next;
     select_key(&s, &rank, &key);
     next_key(&s, &rank, &key, &next);
@@ -185,9 +197,9 @@ ARB_BODY void arb_select_percentile_body(const float *const *planes, size_t coun
     store(&s, &value, out, base, n);
   }
 }
-ARB_KERNEL(void, arb_select_percentile,
-      (const float *const *planes, size_t count, int percent, float *out, size_t n, void *scratch),
-      (planes, count, percent, out, n, scratch))
+SORTING_KERNEL(arb_select_percentile,
+               (const float *const *planes, size_t count, int percent, float *out, size_t n, void *scratch),
+               planes, count, percent, out, n, scratch)
 
 // Added and taken away again, it leaves the nearest whole number of 0 ... 2^22; larger ones stay about as they are.
 #define WHOLE 12582912.0f
