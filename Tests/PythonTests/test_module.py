@@ -183,7 +183,8 @@ class ThisMachine(unittest.TestCase):
         shutil.copytree(ROOT / "docs", copy / "docs")
         shutil.copy(ROOT / "LICENSE", copy)
         (copy / "scripts").mkdir()
-        shutil.copy(ROOT / "scripts/build", copy / "scripts")
+        for script in "build", "fast-allocator":
+            shutil.copy(ROOT / "scripts" / script, copy / "scripts")
         tools.mkdir()
         (tools / "swift").write_text(
             '#!/bin/sh\n[ "$1" = --version ] && exec echo "Swift version $VERSION"\n'
