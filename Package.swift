@@ -172,7 +172,7 @@ let package = Package(
             dependencies: [
                 "API", "Basics", "Blobs", "Cluster", "Engine", "Files", "Formats", "Functions", "Journals",
                 "NodeDisk", "NodeScenes", "NodeState", "Plans", "Platform", "Products", "Render", "Requests",
-                "Scenes", "Sodium", "Threads", "Transfers", "Transport", "Vectors", "Wire",
+                "Scenes", "Sodium", "Threads", "Transfers", "Transport", "Vectors", "Wire", "Writers",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .target(

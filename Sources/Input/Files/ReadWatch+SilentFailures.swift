@@ -44,11 +44,11 @@ extension ReadWatch.Fault {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return RasterError(code: errno, at: path) }
         defer { close(descriptor) }
-        var buffer = [UInt8](repeating: 0, count: 1 << 20)
+        var buffer = [UInt8](repeating: 0, count: 1 << 17)
         var status = stat()
         var done = 0
         while fstat(descriptor, &status) == 0, done < status.st_size {
-            let count = read(descriptor, &buffer, 1 << 20)
+            let count = read(descriptor, &buffer, 1 << 17)
             guard count > 0 else { return count < 0 ? RasterError(code: errno, at: path) : nil }
             done += count
         }

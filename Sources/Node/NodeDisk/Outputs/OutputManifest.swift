@@ -7,6 +7,7 @@ package struct OutputManifest: Codable, Equatable {
     /// An internal file that lists a job's partitions (groups of files assembled on different nodes). It
     /// makes the digest differ from that of the same files without partitions.
     package static let partitionList = "partitions.json"
+    private static let nameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
     package var files: [WrittenFile]
     /// For each file that a partition stores, the digest of that partition's outputs.
@@ -52,7 +53,7 @@ package struct OutputManifest: Codable, Equatable {
         files.allSatisfy { file in
             ContentHash(hexadecimal: file.digest) != nil && file.bytes >= 0 && !file.name.hasPrefix(".")
                 && (1...255).contains(file.name.utf8.count)
-                && file.name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+                && strspn(file.name, Self.nameCharacters) == file.name.utf8.count
         }
     }
 }

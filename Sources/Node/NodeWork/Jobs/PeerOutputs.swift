@@ -6,6 +6,7 @@ package import NodeDisk
 import NodeState
 package import Transfers
 import Wire
+import Writers
 
 /// Reads the manifest or single files of a finished job from the nodes that store them.
 package struct PeerOutputs: Sendable {
@@ -63,7 +64,7 @@ package struct PeerOutputs: Sendable {
         guard let hash = ContentHash(hexadecimal: file.digest) else {
             throw RuntimeError("output \(file.name) has no checksum")
         }
-        let part = try PartialFile(path, bypassingCache: true)
+        let part = try PartialFile(path, bypassingCache: file.bytes >= DiskBuffer.largeBytes)
         if part.length < file.bytes {
             let output = BulkRequest.output(Digest(hash))
             try peers.copy(

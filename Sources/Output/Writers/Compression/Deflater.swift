@@ -1,5 +1,6 @@
 import CISAL
 import CKernels
+import Glibc
 import Platform
 
 /// A deflate compressor (RFC 1951) for noisy pixels after TIFF prediction or PNG filtering. It reuses its
@@ -25,13 +26,22 @@ final class Deflater {
     private static let sampledBytes = 1 << 16
     /// The maximum size of an uncompressed block (RFC 1951, 3.2.4).
     private static let storedBytes = 65_535
+    private static let runBytes = (blockBytes / Int(ARB_SHORTEST_RUN) + 1) * MemoryLayout<arb_run>.stride
 
     private let purpose: Purpose
-    private var runs = UnsafeMutableBufferPointer<arb_run>.allocate(capacity: 0)
+    /// Room for the most runs that a block can have. It is mapped, so only the pages in use cost time.
+    private let runs: UnsafeMutablePointer<arb_run>
 
-    init(for purpose: Purpose) { self.purpose = purpose }
+    init(for purpose: Purpose) {
+        self.purpose = purpose
+        let start = mmap(nil, Self.runBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+        guard let start, start != MAP_FAILED else {
+            preconditionFailure("no memory for \(Self.runBytes) bytes")
+        }
+        runs = start.assumingMemoryBound(to: arb_run.self)
+    }
 
-    deinit { runs.deallocate() }
+    deinit { munmap(runs, Self.runBytes) }
 
     /// Returns the buffer size for compressing `count` bytes, including attempts that expand them. No code
     /// exceeds `ARB_LONGEST_CODE` bits, and no header 350 bytes.
@@ -74,13 +84,7 @@ final class Deflater {
         let bytes = block.baseAddress!.assumingMemoryBound(to: UInt8.self)
         var frequencies = [UInt32](repeating: 0, count: Int(ARB_DEFLATE_SYMBOLS))
         let sampling = block.count < Self.sampledBytes ? 1 : 4
-        let mostRuns = block.count / Int(ARB_SHORTEST_RUN) + 1
-        if runs.count < mostRuns {
-            runs.deallocate()
-            runs = .allocate(capacity: mostRuns)
-        }
-        let runCount = arb_deflate_scan(
-            bytes, block.count, distance, sampling, runs.baseAddress, &frequencies)
+        let runCount = arb_deflate_scan(bytes, block.count, distance, sampling, runs, &frequencies)
         if sampling > 1 {
             // Every literal needs a code, because the sample may have missed it.
             for literal in 0..<256 { frequencies[literal] += 1 }
@@ -89,7 +93,7 @@ final class Deflater {
         let code = HuffmanCode(frequencies: frequencies, limit: Int(ARB_LONGEST_CODE))
         let entries = code.entries()
         DeflateHeader(literals: code, distance: distance).write(isLast: isLast, to: &writer)
-        arb_deflate_emit(bytes, block.count, runs.baseAddress, runCount, entries, &writer)
+        arb_deflate_emit(bytes, block.count, runs, runCount, entries, &writer)
         arb_put(&writer, UInt64(entries[256] >> 8), entries[256] & 0xFF)
         let stored = block.count + 5 * (block.count / Self.storedBytes + 1)
         if writer.next - begin.next > stored {
