@@ -12,10 +12,13 @@ let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").ma
 let isSimulatorBuild = chosenTests == ["SimulatorTests"]
 let simulated: [SwiftSetting] = isSimulatorBuild ? [.unsafeFlags(["-O"])] : []
 
+// A debug build of the program contains the Swift runtime, unless it has a sanitizer.
+let staticRuntime = Context.environment["ARBUTUS_SANITIZER"] == nil ? ["-static-stdlib"] : []
+
 let package = Package(
     name: "arbutus",
     products: [
-        .executable(name: "arbutus", targets: ["arbutus"])
+        .executable(name: "arbutus", targets: ["arbutus", "StaticRuntime"])
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
@@ -42,6 +45,9 @@ let package = Package(
         .target(name: "Plans", dependencies: ["Basics", "CKernels", "Requests"]),
         .target(name: "Models", dependencies: ["Basics", "CKernels", "Requests"]),
         .target(name: "Threads"),
+        .target(
+            name: "StaticRuntime", swiftSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))],
+            linkerSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))]),
         .target(name: "Cluster", swiftSettings: simulated),
         .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
         .target(name: "Figures", dependencies: ["Cluster", "Simulator"], swiftSettings: simulated),
@@ -370,7 +376,7 @@ let groups = [
     "Benchmarks": ["Figures", "measure"],
     "Support": [
         "Basics", "CCurl", "CExpat", "CGDAL", "CISAL", "COpenSSL", "CPNG", "CPostgres", "CSQLite", "CSodium",
-        "Cipher", "EmbedFiles", "HTTP", "Platform", "Sodium", "Threads",
+        "Cipher", "EmbedFiles", "HTTP", "Platform", "Sodium", "StaticRuntime", "Threads",
     ],
 ]
 for target in package.targets {
