@@ -18,8 +18,6 @@ from cluster import Cluster, until
 from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose
 
-pytestmark = pytest.mark.short
-
 PRIVATE = ["--web-token-file", "web.token", "--web-private"]
 
 

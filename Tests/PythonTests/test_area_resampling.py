@@ -13,8 +13,6 @@ from numpy.testing import assert_allclose, assert_array_equal
 from rasterio.warp import Resampling, reproject, transform
 from small_jobs import LEFT, TOP, read, refusal, run, write
 
-pytestmark = pytest.mark.short
-
 
 @pytest.fixture(autouse=True)
 def chance(tmp_path, monkeypatch):

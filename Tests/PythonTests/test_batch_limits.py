@@ -4,12 +4,9 @@ import tempfile
 import threading
 from pathlib import Path
 
-import pytest
 from cluster import PATIENCE
 from harness import PROGRAM
 from server_case import Case, Server
-
-pytestmark = pytest.mark.short
 
 
 class BatchLimits(Case):

@@ -30,7 +30,7 @@ def band(path, number):
 
 @pytest.fixture(scope="module")
 def disk(work_folder):
-    """Writes the folder `lab`, which has the same content as the bucket."""
+    """Writes the folder `lab`, which has the same content as the buckets."""
     for name, nir in SCENES.items():
         band(f"lab/scenes/{name}/red.tif", 1000)
         band(f"lab/scenes/{name}/nir.tif", nir)
@@ -48,14 +48,14 @@ def disk(work_folder):
 
 @pytest.fixture(scope="module", params=servers.STORES)
 def store(request, disk):
-    """Yields a client of a server with the private bucket `lab` and the public bucket `open`."""
+    """Yields a client of a server with the private buckets `lab` and `long`, and the public one `open`."""
     with servers.object_store(request.param) as url:
         config = botocore.config.Config(request_checksum_calculation="when_required")
         client = botocore.session.get_session().create_client(
             "s3", "us-east-1", endpoint_url=url, config=config, **{k.lower(): v for k, v in KEYS.items()}
         )
         files = [path for path in Path("lab").rglob("*") if path.is_file()]
-        for bucket in "lab", "open":
+        for bucket in "lab", "long", "open":
             client.create_bucket(Bucket=bucket)
             # A console writes such a marker for each folder that a user creates.
             client.put_object(Bucket=bucket, Key="scenes/empty/")
@@ -63,8 +63,9 @@ def store(request, disk):
         def put(bucket, path):
             client.put_object(Bucket=bucket, Key=str(path.relative_to("lab")), Body=path.read_bytes())
 
+        # The mock reads all keys of a bucket for each listing, so the long folder has its own bucket.
         with ThreadPoolExecutor(2) as pool:
-            list(pool.map(lambda path: put("lab", path), files))
+            list(pool.map(lambda path: put("long" if path.parts[1] == "long" else "lab", path), files))
             list(pool.map(lambda path: put("open", path), [p for p in files if p.parts[1] != "long"]))
         rule = {"Effect": "Allow", "Principal": "*", "Action": ["s3:GetObject", "s3:ListBucket"]}
         rule["Resource"] = ["arn:aws:s3:::open", "arn:aws:s3:::open/*"]
@@ -126,7 +127,8 @@ def test_a_result_is_an_input(bucket):
 
 @pytest.mark.parametrize("how", ["variables", "profile"])
 def test_a_listing_has_several_pages(store, how, monkeypatch, tmp_path):
-    run(f"{log_in(how, monkeypatch, tmp_path)}/long --index rain --no-png")
+    log_in(how, monkeypatch, tmp_path)
+    run("s3://long/long --index rain --no-png")
     assert np.nanmean(read("rain")) == 5
 
 

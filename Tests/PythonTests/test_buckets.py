@@ -8,15 +8,12 @@ from xml.sax.saxutils import escape
 
 import geopandas
 import pandas
-import pytest
 import shapely
 from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from harness import IS_WHEEL
 from server_case import KEYS, Case, Server
-
-pytestmark = pytest.mark.short
 
 AWS_KEYS = {"AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret"}
 

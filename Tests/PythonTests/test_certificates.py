@@ -17,8 +17,6 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from harness import PROGRAM
 
-pytestmark = pytest.mark.short
-
 MANUAL = Path(__file__).parents[2] / "docs/how-to/RunningACluster.md"
 
 

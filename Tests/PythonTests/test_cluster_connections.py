@@ -4,11 +4,8 @@ import json
 import threading
 import time
 
-import pytest
 from rain_jobs import RAIN, Nodes, call, empty, write_rain
 from server_case import Server
-
-pytestmark = pytest.mark.short
 
 
 class Archive(Server):

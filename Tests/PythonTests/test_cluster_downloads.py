@@ -10,8 +10,6 @@ from cluster import until
 from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, write_rain
 from server_case import Server
 
-pytestmark = pytest.mark.short
-
 
 def write_scene(folder):
     """Writes four blocks without overviews. Planning reads so small a raster completely."""

@@ -11,8 +11,6 @@ import pytest
 from administration import attempt, succeed, token_options, wait_for_members, write_scene
 from cluster import Cluster, until
 
-pytestmark = pytest.mark.short
-
 LOGINS = {
     "bearer": {"GDAL_HTTP_AUTH": "BEARER", "GDAL_HTTP_BEARER": "secret"},
     "password": {"GDAL_HTTP_USERPWD": "lab:secret"},

@@ -5,7 +5,6 @@ import re
 import threading
 
 import numpy as np
-import pytest
 import rasterio
 from cluster import PATIENCE
 from cube_case import cube, netcdf, store
@@ -13,8 +12,6 @@ from harness import WORK
 from numpy.testing import assert_allclose
 from rasterio.transform import from_origin
 from server_case import Case, Server, fresh
-
-pytestmark = pytest.mark.short
 
 
 def is_late_chunk(ask, path):

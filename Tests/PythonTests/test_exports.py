@@ -9,8 +9,6 @@ from harness import ROOT
 from small_jobs import run, write
 from xarray.testing import assert_allclose
 
-pytestmark = pytest.mark.short
-
 
 @pytest.mark.parametrize("kind", ["float32", "int16"])
 def test_the_exported_cubes_can_be_read_again(kind, tmp_path, monkeypatch):

@@ -10,8 +10,6 @@ from harness import ROOT
 from previews import post
 from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, silent_server, write_rain
 
-pytestmark = pytest.mark.short
-
 
 @pytest.fixture
 def hung_disk(tmp_path):

@@ -47,8 +47,7 @@ def test_any_node_uses_the_catalogue_of_one(tmp_path):
 
 
 def test_a_job_counts_the_cpu_time_of_its_tasks(tmp_path):
-    scenes = write_rain(tmp_path / "scenes", 4, 256, places=2)
-    formula = "+".join(f"log(rain + {n}) ^ 1.{n}" for n in range(1, 6))
+    scenes, formula = write_rain(tmp_path / "scenes", 4, 128, places=2), "log(rain) ^ 1.1"
     with Nodes(tmp_path, 1, scenes) as nodes:
         job = nodes.submit(scenes, "--expression", f"slow = {formula}", "--range", "0,1", "--select", "mean")
         usage = nodes.usage(job)

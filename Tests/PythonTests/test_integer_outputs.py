@@ -13,8 +13,6 @@ from PIL import Image
 from rain_jobs import Nodes, assert_same_files
 from small_jobs import LEFT, TOP, read, refusal, run, write
 
-pytestmark = pytest.mark.short
-
 
 @pytest.fixture(autouse=True)
 def ndvi(tmp_path, monkeypatch):

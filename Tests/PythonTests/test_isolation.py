@@ -8,8 +8,6 @@ import pytest
 from cluster import until
 from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, write_rain
 
-pytestmark = pytest.mark.short
-
 
 def held_process(hold):
     """Returns the next process that has reached the phase."""

@@ -23,7 +23,6 @@ from series import box, catalogue, land
 from server_case import Server
 from small_jobs import write
 
-pytestmark = pytest.mark.short
 VALUES = np.random.default_rng(110).random((120, 200), "float32")
 
 

@@ -15,8 +15,6 @@ from numpy.testing import assert_allclose, assert_array_equal
 from odc.geo.xr import assign_crs
 from small_jobs import LEFT, TOP, granule, read, refusal, run, write
 
-pytestmark = pytest.mark.short
-
 
 @pytest.fixture(autouse=True)
 def chance(tmp_path, monkeypatch):

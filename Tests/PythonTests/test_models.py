@@ -9,7 +9,6 @@ import geopandas
 import numpy as np
 import pandas
 import pyproj
-import pytest
 import rasterio
 import series
 import shapely
@@ -22,8 +21,6 @@ from scipy import stats
 from series import LEFT, TOP, read
 from sklearn import cluster, decomposition, ensemble, linear_model, neural_network, preprocessing
 from sklearn.pipeline import make_pipeline
-
-pytestmark = pytest.mark.short
 
 NAMES = np.array(["beech", "larch, old", "spruce"])
 FEATURES = {

@@ -9,7 +9,6 @@ import arbutus_eo as ab
 import geopandas
 import numpy as np
 import pandas
-import pytest
 import rasterio
 import shapely
 import xarray
@@ -17,8 +16,6 @@ from cluster import Cluster
 from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose, assert_array_equal
 from rasterio.transform import from_origin
-
-pytestmark = pytest.mark.short
 
 STEPS = np.arange(10_000).reshape(100, 100)
 SQUARE = shapely.box(15.01, 47.01, 15.05, 47.05)

@@ -19,8 +19,6 @@ from sklearn.tree import DecisionTreeClassifier
 from small_jobs import LEFT, TOP, attempt, granule, read, refusal, run, write
 from tile_catalogue import TileCatalogue
 
-pytestmark = pytest.mark.short
-
 # Each row has a request, a part of its message, the remedy in that message, and an output with its mean.
 # The remedy replaces the text in «», or else is appended. An arrow shows how its placeholders are filled.
 REMEDIES = """

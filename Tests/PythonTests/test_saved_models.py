@@ -14,8 +14,6 @@ from sklearn import ensemble, linear_model, pipeline, preprocessing, svm
 from small_jobs import LEFT, TOP, granule, read, refusal, run, write
 from xgboost import XGBClassifier, XGBRegressor, XGBRFClassifier
 
-pytestmark = pytest.mark.short
-
 APPLY = "--model m=m.onnx --expression 'x = m()'"
 FEW = {"n_estimators": 9, "n_jobs": 1}
 LIGHT = FEW | {"verbose": -1}

@@ -8,8 +8,6 @@ import rasterio
 from numpy.testing import assert_allclose, assert_array_equal
 from small_jobs import LEFT, TOP, read, run, write
 
-pytestmark = pytest.mark.short
-
 
 @pytest.fixture(autouse=True)
 def chance(tmp_path, monkeypatch):

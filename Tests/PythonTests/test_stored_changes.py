@@ -12,8 +12,6 @@ import pytest
 from administration import attempt, succeed, token_options, wait_for_members, write_scene
 from cluster import Cluster, until
 
-pytestmark = pytest.mark.short
-
 
 def new_key(path):
     path.touch(0o600)

@@ -9,8 +9,6 @@ import shapely
 from pandas.testing import assert_frame_equal
 from small_jobs import LEFT, TOP, granule, refusal, run
 
-pytestmark = pytest.mark.short
-
 
 @pytest.fixture(autouse=True)
 def inputs(tmp_path, monkeypatch):

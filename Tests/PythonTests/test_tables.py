@@ -12,14 +12,11 @@ from pathlib import Path
 import arbutus_eo as ab
 import geopandas
 import numpy as np
-import pytest
 import rasterio
 from cluster import Cluster
 from harness import PROGRAM, WORK
 from rasterio.transform import from_origin
 from shapely.geometry import MultiPoint, Point, box
-
-pytestmark = pytest.mark.short
 
 # System, upper left corner, pixel and day. `east` and `west` overlap at 12° E; `coarse` lies in `home`.
 PLACES = {

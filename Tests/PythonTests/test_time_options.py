@@ -14,8 +14,6 @@ from numpy.testing import assert_allclose
 from small_jobs import attempt, granule, read, run, write
 from time_reference import Term, results
 
-pytestmark = pytest.mark.short
-
 CHOICES = {
     "each": [None, "month", "season", "year", "month-of-year"],
     "step": [None, None, None, "10-days", "month", "season", "year"],

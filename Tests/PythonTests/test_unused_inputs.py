@@ -9,8 +9,6 @@ import pytest
 from harness import PROGRAM
 from small_jobs import LEFT, TOP, attempt, granule, read, run, write
 
-pytestmark = pytest.mark.short
-
 
 @pytest.fixture(autouse=True)
 def chance(tmp_path, monkeypatch):

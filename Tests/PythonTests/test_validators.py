@@ -15,8 +15,6 @@ from harness import WORK
 from rain_jobs import Nodes
 from small_jobs import granule, run, write
 
-pytestmark = pytest.mark.short
-
 # No package has the schemas of these extensions. Each of them demands one of its fields.
 UNPUBLISHED = re.compile(r"/(eo/v2|raster/v2|processing|alternate-assets)")
 PREFIXES = {"projection": "proj", "alternate-assets": "alternate"}

@@ -9,7 +9,6 @@ import netCDF4
 import numpy as np
 import pandas
 import pyproj
-import pytest
 import rasterio
 import zarr
 from cube_case import Case, cube, fresh, in_month, netcdf, projected, store
@@ -18,8 +17,6 @@ from numpy.testing import assert_allclose
 from rasterio.transform import from_origin
 from server_case import Server
 from small_jobs import read, refusal, run
-
-pytestmark = pytest.mark.short
 
 
 def message(

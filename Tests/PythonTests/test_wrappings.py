@@ -23,8 +23,6 @@ from rasterio.transform import from_origin
 from rasterio.warp import transform, transform_bounds
 from series import Answers, read
 
-pytestmark = pytest.mark.short
-
 BANDS = ["rain", "heat"]
 PLACES = [
     ("EPSG:32633", 500_000, 5_200_000, 1),

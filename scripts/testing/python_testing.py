@@ -1,28 +1,46 @@
 """Lists and runs the tests that pytest finds below a folder. Tests/conftest.py writes the events."""
 
 import json
-import math
+import os
+import socket
+import subprocess
 import sys
-from dataclasses import dataclass
+from collections.abc import Callable
 from pathlib import Path
+from typing import BinaryIO
 
 from . import processes
 from .results import Exit, Result, Test, Verdict
 
 ROOT = Path(__file__).resolve().parents[2]
-# So many files with the tag `short` share a process, and with it their imports.
-SHORT_FILES_PER_BATCH = 3
 
 
-@dataclass(frozen=True)
 class Pytest:
-    folder: str
+    def __init__(self, folder: str) -> None:
+        self.folder = folder
+        python = f"{ROOT}/.build-python/bin/python"
+        self._requests, theirs = socket.socketpair()
+        with theirs:
+            self._server = subprocess.Popen(
+                [python, "-P", f"{ROOT}/scripts/testing/pytest_server.py", folder],
+                stdin=theirs.fileno(),
+                # Only the programs that the tests start need to have their freed memory overwritten.
+                env=os.environ | {"MALLOC_PERTURB_": "0"},
+                start_new_session=True,
+            )
 
     def _call(self, words: list[str]) -> Exit:
-        python = str(ROOT / ".build-python/bin/python")
-        command = [python, "-m", "pytest", "-c", str(ROOT / "pytest.ini"), "--tb=short", "-q", *words]
-        # Only the programs that the tests start need to have their freed memory overwritten.
-        return processes.call(command, "--events", {"MALLOC_PERTURB_": "0"})
+        def start(log: BinaryIO, events: str) -> tuple[int, Callable[[], int]]:
+            with theirs:
+                socket.send_fds(self._requests, [b"."], [theirs.fileno(), log.fileno()])
+            session = int(answers.readline())
+            options = ["-c", str(ROOT / "pytest.ini"), "--tb=short", "-q", "--events", events]
+            ours.sendall(json.dumps([*words, *options]).encode() + b"\n")
+            return session, lambda: int(answers.readline())
+
+        ours, theirs = socket.socketpair()
+        with ours, ours.makefile() as answers:
+            return processes.run(start)
 
     def list_tests(self) -> list[Test]:
         end = self._call(["--collect-only", self.folder])
@@ -35,17 +53,13 @@ class Pytest:
         return tests
 
     def batches(self, tests: list[Test]) -> list[list[Test]]:
-        """The tests of a file share imports and fixtures, so they share a process.
+        """The tests of a file share fixtures, so they share a process.
 
         Long batches come first, because a core would be idle while the last of them runs alone. The size of
         their files stands in for their duration.
         """
-        short = sorted({_file(test.id) for test in tests if "short" in test.tags})
-        count = math.ceil(len(short) / SHORT_FILES_PER_BATCH)
-        batches = [short[first::count] for first in range(count)]
-        batches += [[file] for file in sorted({_file(test.id) for test in tests}.difference(short))]
-        batches.sort(key=lambda files: sum((ROOT / file).stat().st_size for file in files), reverse=True)
-        return [[test for test in tests if _file(test.id) in files] for files in batches]
+        files = sorted({_file(test.id) for test in tests}, key=lambda file: -(ROOT / file).stat().st_size)
+        return [[test for test in tests if _file(test.id) == file] for file in files]
 
     def run(self, tests: list[Test]) -> tuple[Exit, list[Result]]:
         end = self._call([f"{ROOT}/{test.id}" for test in tests])
