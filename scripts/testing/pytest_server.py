@@ -22,8 +22,8 @@ def import_libraries(folder: Path) -> None:
     # Tests/conftest.py says why.
     sys.modules["boto3"] = None  # type: ignore[assignment]
     names = ["pytest"]
+    # Errors are ignored here, because the pytest that lists the tests meets them again and reports them.
     for path in sorted(folder.glob("*.py")):
-        # The process that lists the tests reports what cannot be parsed or imported.
         with contextlib.suppress(SyntaxError):
             for statement in ast.parse(path.read_bytes()).body:
                 if isinstance(statement, ast.Import):
@@ -32,7 +32,7 @@ def import_libraries(folder: Path) -> None:
                     names.append(statement.module)
     gc.disable()
     for name in dict.fromkeys(names):
-        with contextlib.suppress(ImportError):
+        with contextlib.suppress(Exception):
             importlib.import_module(name)
     # The garbage collector of each fork would otherwise copy the pages of all these objects.
     gc.freeze()
