@@ -238,20 +238,16 @@ def described(folder):
 @pytest.mark.parametrize(
     ("seed", "each", "sheets"), [(0, "year", None), (1, None, None), (2, "month-of-year", 512)]
 )
-def test_every_kind_of_output_is_read_back_as_what_it_is(cube, nodes, seed, each, sheets, tmp_path):
+def test_every_kind_of_output_is_read_back_as_what_it_is(nodes, seed, each, sheets, tmp_path):
     random = np.random.default_rng(seed)
-    # These jobs have dozens of outputs, so only the job in sheets is wider than one block.
-    scenes, values = WORK / f"kinds{seed}", cube[..., : 600 if sheets else 100].astype("float32")
-    for month, plane in zip(MONTHS, values):
-        write_raster(scenes / f"v_{month}-15.tif", plane)
-    land = write_raster(WORK / f"land{seed}.tif", random.integers(1, 6, values.shape[1:]).astype("float32"))
+    land = write_raster(WORK / f"land{seed}.tif", random.integers(1, 6, (40, 1100)).astype("float32"))
     tree = DecisionTreeClassifier().fit([[7], [10], [13]], ["bare; dry", "maize", "winter wheat"])
     formulas = {name: formula.format(random.integers(8, 12)) for name, formula in KINDS.items()}
     if each:
         # A period has too few dates for a slope.
         del formulas["trend"]
     job = ab.Client(nodes.address(0)).submit(
-        scenes, expression=formulas, model={"tree": tree}, layer={"land": land}, each=each, sheets=sheets
+        SCENES, expression=formulas, model={"tree": tree}, layer={"land": land}, each=each, sheets=sheets
     )
     first = fetched(nodes, job.id, tmp_path / "first")
     expected = described(first)
