@@ -50,16 +50,16 @@ def free_ports():
 
 def until(what, condition, timeout=PATIENCE):
     """Waits for a condition and returns its value. A node that does not answer yet is asked again."""
-    end = time.monotonic() + timeout
+    began = time.monotonic()
     failure = None
-    while (start := time.monotonic()) < end:
+    while (start := time.monotonic()) < began + timeout:
         try:
             if value := condition():
                 return value
         except OSError as error:
             failure = error
-        # A condition that starts a process is asked less often, so that it leaves the cores to the nodes.
-        time.sleep(min(max(0.1, 2 * (time.monotonic() - start)), 1))
+        # A costly condition and a long wait are polled less often, so that they leave the cores to the nodes.
+        time.sleep(min(max(0.1, 2 * (time.monotonic() - start), (start - began) / 10), 1))
     raise AssertionError(f"not within {timeout} s: {what}") from failure
 
 
