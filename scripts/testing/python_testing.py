@@ -1,5 +1,6 @@
 """Lists and runs the tests that pytest finds below a folder. Tests/conftest.py writes the events."""
 
+import contextlib
 import json
 import os
 import socket
@@ -30,13 +31,18 @@ class Pytest:
             )
 
     def _call(self, words: list[str]) -> Exit:
+        def read_number() -> int:
+            if not (line := answers.readline()):
+                sys.exit(f"run-tests: the process that starts pytest for {self.folder} has ended")
+            return int(line)
+
         def start(log: BinaryIO, events: str) -> tuple[int, Callable[[], int]]:
-            with theirs:
+            with theirs, contextlib.suppress(ConnectionError):
                 socket.send_fds(self._requests, [b"."], [theirs.fileno(), log.fileno()])
-            session = int(answers.readline())
+            session = read_number()
             options = ["-c", str(ROOT / "pytest.ini"), "--tb=short", "-q", "--events", events]
             ours.sendall(json.dumps([*words, *options]).encode() + b"\n")
-            return session, lambda: int(answers.readline())
+            return session, read_number
 
         ours, theirs = socket.socketpair()
         with ours, ours.makefile() as answers:
