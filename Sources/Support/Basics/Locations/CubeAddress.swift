@@ -1,5 +1,3 @@
-import Basics
-
 /// Recognises NetCDF files and Zarr stores by their paths or URLs.
 public enum CubeAddress {
     private static let endings = [".nc", ".nc4", ".cdf"]
@@ -22,5 +20,4 @@ public enum CubeAddress {
         let bytes = Array(address.utf8).prefix { $0 != UInt8(ascii: "?") }
         return String(decoding: bytes.map { (65...90).contains($0) ? $0 + 32 : $0 }, as: UTF8.self)
     }
-
 }
