@@ -12,9 +12,9 @@ public struct ControlGroups: Sendable {
         let controllers: [Substring]
 
         init?(_ line: Substring) {
-            let halves = line.split(separator: " - ", maxSplits: 1)
+            let halves = line.split(separator: " " as Character).split(separator: "-", maxSplits: 1)
             guard halves.count == 2 else { return nil }
-            let (fields, kind) = (halves[0].split(separator: " "), halves[1].split(separator: " "))
+            let (fields, kind) = (Array(halves[0]), Array(halves[1]))
             guard fields.count > 4, kind.count > 2, kind[0] == "cgroup" || kind[0] == "cgroup2" else {
                 return nil
             }

@@ -65,6 +65,7 @@ struct ServiceSettings: Equatable {
 
     /// Merges environment variables such as `ARBUTUS_SOURCES_EARTH_SEARCH_URL`, overriding earlier values.
     mutating func merge(environment: [String: String]) throws {
+        guard environment.keys.contains(where: { $0.hasPrefix("ARBUTUS_SOURCES_") }) else { return }
         for name in services.map(\.name) {
             for key in Self.known.keys.sorted() {
                 let variable = Self.variable(name, key)

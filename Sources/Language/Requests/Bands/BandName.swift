@@ -16,7 +16,13 @@ public enum BandName {
     /// Returns the sorted common names that a band name or code can mean, depending on the sensor. The build
     /// takes the codes from the profiles of Sentinel-2 and Landsat 8.
     static func meanings(of word: String) -> [String] {
-        let codes = embeddedCodes.filter { $0.names.contains(word.uppercased()) }.map(\.band)
-        return Set(codes + [word.lowercased()]).filter(common.contains).sorted()
+        meaningsByWord[word.uppercased()] ?? []
     }
+
+    private static let meaningsByWord = Dictionary(
+        common.map { ($0.uppercased(), [$0]) }
+            + embeddedCodes.filter { common.contains($0.band) }.flatMap { code in
+                code.names.map { ($0, [code.band]) }
+            }
+    ) { Set($0 + $1).sorted() }
 }

@@ -28,7 +28,9 @@ struct ExpressionScanner {
 
     /// Consumes these bytes if they come next.
     mutating func take(_ marks: some Collection<UInt8>) -> Bool {
-        guard peek() != nil, bytes[position...].starts(with: marks) else { return false }
+        guard let next = peek(), next == marks.first, bytes[position...].starts(with: marks) else {
+            return false
+        }
         position += marks.count
         return true
     }
