@@ -37,10 +37,6 @@ def disk(work_folder):
         write(f"lab/scenes/{name}/cloud.tif", np.full((32, 32), nir == 9000, "uint8"))
     Path("lab/scenes/README.md").write_text("Three scenes.\n")
     shutil.copytree("lab/scenes/2024-07-10", "lab/odd/[1] 2024-07-10")
-    # These names fill the first page of the listing.
-    Path("lab/long").mkdir()
-    for number in range(1001):
-        Path(f"lab/long/0{number}.txt").touch()
     band("lab/long/rain_2024-07-01.tif", 5)
     Path("plots.csv").write_text("name,lat,lon\na,46.952,15.002\n")
     run("lab/scenes --select median --index ndvi --no-png", "lab/result")
@@ -67,6 +63,9 @@ def store(request, disk):
         with ThreadPoolExecutor(2) as pool:
             list(pool.map(lambda path: put("long" if path.parts[1] == "long" else "lab", path), files))
             list(pool.map(lambda path: put("open", path), [p for p in files if p.parts[1] != "long"]))
+        # These names fill the first page of the listing.
+        for number in range(servers.KEYS_IN_A_PAGE[request.param]):
+            client.put_object(Bucket="long", Key=f"long/0{number}.txt")
         rule = {"Effect": "Allow", "Principal": "*", "Action": ["s3:GetObject", "s3:ListBucket"]}
         rule["Resource"] = ["arn:aws:s3:::open", "arn:aws:s3:::open/*"]
         client.put_bucket_policy(
@@ -127,6 +126,7 @@ def test_a_result_is_an_input(bucket):
 
 @pytest.mark.parametrize("how", ["variables", "profile"])
 def test_a_listing_has_several_pages(store, how, monkeypatch, tmp_path):
+    assert store.list_objects_v2(Bucket="long", Prefix="long/")["Contents"][-1]["Key"].endswith(".txt")
     log_in(how, monkeypatch, tmp_path)
     run("s3://long/long --index rain --no-png")
     assert np.nanmean(read("rain")) == 5

@@ -32,6 +32,8 @@ def _nightly(name):
 
 CATALOGUES = ["mock", "rustac", _nightly("pgstac")]
 STORES = ["mock", _nightly("minio")]
+# The mock is slow to take an object, so the pages of its listings are shorter than Amazon's.
+KEYS_IN_A_PAGE = {"mock": 100, "minio": 1000}
 
 
 @contextlib.contextmanager
@@ -121,7 +123,9 @@ def object_store(kind):
     with tempfile.TemporaryDirectory(prefix="arbutus-store.") as folder:
         if kind == "mock":
             command = [sys.executable, ROOT / "Tests/python/object_store.py", "s3", folder]
-            with _running(command, lambda: True, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+            env = os.environ | {"MOTO_S3_DEFAULT_MAX_KEYS": str(KEYS_IN_A_PAGE[kind])}
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+            with _running(command, lambda: True, env=env, **pipes) as process:
                 yield f"http://127.0.0.1:{int(process.stdout.readline())}"
             return
         address = f"127.0.0.1:{free_port()}"
