@@ -30,6 +30,9 @@ def import_libraries(folder: Path) -> None:
                     names += [alias.name for alias in statement.names]
                 elif isinstance(statement, ast.ImportFrom) and statement.module:
                     names.append(statement.module)
+    if "arbutus_eo" in names:
+        # Our module imports this library when it first opens a result.
+        names.append("odc.stac")
     gc.disable()
     for name in dict.fromkeys(names):
         with contextlib.suppress(Exception):
