@@ -47,8 +47,9 @@ extension WebServer {
         }
     }
 
-    /// Preloads the coastlines, because a map shows them first.
-    func prepareMaps() async {
+    /// Warns if the coastlines are missing. Otherwise they are loaded when the first map asks for them.
+    func checkMaps() async {
+        guard !FileManager.default.isReadableFile(atPath: Coastline.defaultPath) else { return }
         do { _ = try await coastline() } catch { logger.warning("the web UI's maps are empty: \(error)") }
     }
 

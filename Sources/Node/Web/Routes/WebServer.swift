@@ -88,7 +88,7 @@ public struct WebServer: Sendable {
                 let port = channel.localAddress?.port ?? 0
                 node.serveWeb(at: host, port: port, isEncrypted: tls != nil)
                 await listening(port)
-                await prepareMaps()
+                await checkMaps()
             }, logger: logger)
         let watching = Task { try await tls?.watch(for: node) }
         defer { watching.cancel() }
