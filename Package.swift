@@ -10,12 +10,7 @@ let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").ma
 // The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
 // long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
 let isSimulatorBuild = chosenTests == ["SimulatorTests"]
-// These passes take a tenth of the compiler's time, and gain little in code without long loops.
-let skippedPasses = [
-    "arc-sequence-opts", "function-signature-opts", "late-release-hoisting", "loop-invariant-code-motion",
-    "loop-unroll", "release-hoisting", "retain-sinking",
-].flatMap { ["-Xllvm", "-sil-disable-pass=\($0)"] }
-let simulated: [SwiftSetting] = isSimulatorBuild ? [.unsafeFlags(["-O"] + skippedPasses)] : []
+let simulated: [SwiftSetting] = isSimulatorBuild ? [.unsafeFlags(["-O"])] : []
 
 // A debug build of the program contains the Swift runtime, unless it has a sanitizer.
 let staticRuntime = Context.environment["ARBUTUS_SANITIZER"] == nil ? ["-static-stdlib"] : []
