@@ -38,7 +38,8 @@ struct WithRequest<Command: RequestCommand>: ParsableCommand, CustomReflectable 
             }
         }
         let children = options(of: command)
-        let labels = children.map { $0.label?.trimmingPrefix("_") }
+        // The help shows all options, so it is enough to check them there.
+        let labels = DeclaredFlags.areLimited ? [] : children.map { $0.label?.trimmingPrefix("_") }
         precondition(Set(labels).count == labels.count, "\(Command.self) repeats the name of an option")
         return Mirror(self, children: children)
     }

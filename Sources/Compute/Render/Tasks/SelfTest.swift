@@ -27,9 +27,13 @@ public enum SelfTest {
             (.bilinear, 10), (.cubic, 10), (.nearest, 10), (.bilinear, 20),
         ]
         let cache = BlockCache(limit: 1 << 22)
+        var previous: TaskRenderer?
         return try cases.flatMap { resampling, pixel in
             let plan = try plan(name, resampling, pixel: pixel)
             let renderer = try TaskRenderer(plan: plan, cache: cache)
+            // Every process runs this test, and a new coder has to touch a megabyte of fresh memory.
+            if let previous { renderer.coders = previous.coders }
+            previous = renderer
             guard let result = renderer.render(plan.tasks[0]), result.failures.isEmpty else {
                 throw RasterError("the engine's self-test failed; reinstall GDAL with JPEG 2000 (libgdal32)")
             }

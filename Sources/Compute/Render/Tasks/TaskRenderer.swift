@@ -37,7 +37,7 @@ public final class TaskRenderer {
     private var zone: Int?
     private(set) var blocks: BlockRenderer
     var plan: MosaicPlan { planContext.jobPlan }
-    private var coders: [IntegerStorage?: FloatBlockCoder] = [:]
+    var coders: [IntegerStorage?: FloatBlockCoder] = [:]
     private lazy var colourCoder = ColourBlockCoder()
     let planeCoder = PlaneCoder()
     let sink = ByteSink()
