@@ -11,6 +11,8 @@ let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").ma
 // long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
 let isSimulatorBuild = chosenTests == ["SimulatorTests"]
 let simulated: [SwiftSetting] = isSimulatorBuild ? [.unsafeFlags(["-O"])] : []
+// Only the protocol needs the checks of exclusive access at run time, which slow the optimiser too.
+let simulating = simulated + (isSimulatorBuild ? [.unsafeFlags(["-enforce-exclusivity=unchecked"])] : [])
 
 // A debug build of the program contains the Swift runtime, unless it has a sanitizer.
 let staticRuntime = Context.environment["ARBUTUS_SANITIZER"] == nil ? ["-static-stdlib"] : []
@@ -49,8 +51,8 @@ let package = Package(
             name: "StaticRuntime", swiftSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))],
             linkerSettings: [.unsafeFlags(staticRuntime, .when(configuration: .debug))]),
         .target(name: "Cluster", swiftSettings: simulated),
-        .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
-        .target(name: "Figures", dependencies: ["Cluster", "Simulator"], swiftSettings: simulated),
+        .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulating),
+        .target(name: "Figures", dependencies: ["Cluster", "Simulator"], swiftSettings: simulating),
         .target(
             name: "Files",
             dependencies: [
