@@ -10,7 +10,7 @@ let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").ma
 // The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
 // long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
 let isSimulatorBuild = chosenTests == ["SimulatorTests"]
-// Without these passes, it compiles a fifth faster and runs a quarter slower, which is a gain for one run.
+// Without these passes, it compiles a sixth faster and runs a quarter slower, which is a gain for one run.
 let skippedPasses = [
     "arc-sequence-opts", "function-signature-opts", "late-release-hoisting", "loop-invariant-code-motion",
     "loop-unroll", "release-hoisting", "retain-sinking",
