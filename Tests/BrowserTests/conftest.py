@@ -25,6 +25,8 @@ FEW_PROCESSES = [
 ]
 # Chromium draws on the CPU, so the window is small and nothing pulses. The layout is still a desktop's.
 CONTEXT_OPTIONS = {"viewport": {"width": 1024, "height": 640}, "locale": "en-US", "reduced_motion": "reduce"}
+if "ARBUTUS_SCREENSHOTS" not in os.environ:
+    CONTEXT_OPTIONS["device_scale_factor"] = 0.5
 # Painting the base map takes about half of a page's CPU time. With this script, its data never arrives.
 NO_BASEMAP = """{
   const send = fetch;
