@@ -72,6 +72,12 @@ def work_folder():
     shutil.rmtree(WORK)
 
 
+@pytest.fixture
+def default_heap(monkeypatch):
+    """Gives programs the heap that they have outside the tests, for tests that measure or limit memory."""
+    monkeypatch.delenv("GLIBC_TUNABLES")
+
+
 class EventLog:
     """Writes what scripts/testing/python_testing.py reads."""
 

@@ -4,11 +4,13 @@ import tempfile
 import threading
 from pathlib import Path
 
+import pytest
 from cluster import PATIENCE
 from harness import PROGRAM
 from server_case import Case, Server
 
 
+@pytest.mark.usefixtures("default_heap")
 class BatchLimits(Case):
     def test_many_reading_threads_fit_a_small_address_space(self):
         self.draw(28)

@@ -50,7 +50,7 @@ def test_the_third_coordinator_uses_a_child_process(tmp_path, phase):
     assert_same_files(tmp_path / "alone", tmp_path / "out")
 
 
-def test_partitions_move_into_child_processes_after_two_deaths(tmp_path):
+def test_partitions_move_into_child_processes_after_two_deaths(tmp_path, default_heap):
     # This is just large enough for three partitions.
     words = [write_rain(tmp_path / "scenes", 6, 1856, cell=64), *RAIN, "--each", "date"]
     call("run", *words, "--out", tmp_path / "alone")

@@ -18,6 +18,8 @@ from rain_jobs import RAIN, Nodes, call, empty, write_rain
 
 INPUTS = WORK / "in"
 
+pytestmark = pytest.mark.usefixtures("default_heap")
+
 
 def write_forest(path, megabytes, seed=0):
     """Writes a forest of full trees, each of which takes about a megabyte in the file."""

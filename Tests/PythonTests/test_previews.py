@@ -258,14 +258,14 @@ def test_a_view_at_the_edge_of_a_crs_has_an_image(lab, crs, corner, pixel, view)
     assert pixels(answer)[32, 16, 3] == 255
 
 
-def test_a_small_node_previews_the_scenes_of_another_node(lab, tmp_path):
+def test_a_small_node_previews_the_scenes_of_another_node(lab, tmp_path, default_heap):
     (empty := tmp_path / "empty").mkdir()
     with Cluster(tmp_path, 2, [empty, WORK / "scenes"], options=["--memory", "192MB"]) as nodes:
         preview = ab.Client(nodes.address(0)).preview("scenes", select="median", view=PART)
     assert preview.identical(lab.preview("scenes", select="median", view=PART))
 
 
-def test_a_view_that_exceeds_the_memory_gets_larger_pixels(tmp_path):
+def test_a_view_that_exceeds_the_memory_gets_larger_pixels(tmp_path, default_heap):
     write(scene := tmp_path / "rain_2024-07-01.tif", np.full((2800, 2800), 3, "uint8"), tiled=True)
     with Cluster(tmp_path, 1, tmp_path, options=["--memory", "192MB"]) as nodes:
         request = {"scenes": [scene], "indices": ["rain"]}
