@@ -12,10 +12,10 @@ extension TestWorld {
             for other in alive.sorted() where other != id { deliver(.rumour(rumour, from: id, to: other)) }
         case .persist(let header, let source, _): persist(header, source, id)
         case .persistResults(let job, let plan, let results): record(results, job, plan, id)
-        case .plan(let job, let run, _, _) where planningError != nil:
+        case .plan(let job, let run, _, _, _) where planningError != nil:
             let reason = planningError ?? ""
             shell(id, 0.05) { $0.planFailed(job, run: run, reason: reason, now: $1) }
-        case .plan(let job, let run, _, _):
+        case .plan(let job, let run, _, _, _):
             let plan = planned
             disks[id]?.plans.insert(plan.digest)
             shell(id, 0.05) { $0.planned(job, run: run, plan, now: $1) }
@@ -50,7 +50,7 @@ extension TestWorld {
             violations.append("conflict at \(id) in \(job): \(task) \(a) \(b)")
         case .drop(let peer, let reason): violations.append("\(id) drops \(peer): \(reason)")
         case .erase(let header): disks[id]?.headers[header.id] = header
-        case .pin, .stop, .refused, .prepareSheet, .drained, .progress: break
+        case .pin, .stop, .refused, .prepareSheet, .prepareStage, .drained, .progress: break
         }
     }
 

@@ -8,6 +8,16 @@ extension FaultScenarios {
         case .termUsedBeforeDisk, .acknowledgedOnOneDisk, .digestLostInMerge,
             .assembledWithHoles:
             return [job(fault, nodes: 3, tasks: 24)]
+        case .resultsAwaitedForEver:
+            var options = job(fault, nodes: 3, tasks: 24)
+            options.jobs.append(Workload(at: .seconds(6), machine: 1, costs: [1]))
+            options.jobs[1].inputs = [0]
+            options.jobSpan = .seconds(30)
+            return [options]
+        case .stagesOutliveParents:
+            var options = job(fault, nodes: 3, tasks: 3, of: 30, [(8, .ask(job: 0, 1, .cancel))])
+            options.jobs[0].stages = 1
+            return [options]
         case .pullsUnbounded: return [job(fault, nodes: 24, tasks: 240)]
         case .idleNeverAsks:
             // Node 4 is down while the tasks are distributed.

@@ -77,6 +77,8 @@
     /// | `resultsNeverReturn` | a failed run hides the outputs of an earlier one for good | L12 |
     /// | `surplusCopiesStay` | surplus replicas are never deleted | L13 |
     /// | `missingLinkUnnamed` | a job does not say that it has no connection to the nodes it needs | L14 |
+    /// | `resultsAwaitedForEver` | a job that waits for another's result does not notice its end | L15 |
+    /// | `stagesOutliveParents` | a stage continues after its parent was cancelled | L15 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
         case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -94,7 +96,7 @@
         case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
         case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount, completeWithoutReplica
         case badDisksCount, requirementsIgnored, trimmedUnconfirmed, resultsNeverReturn, surplusCopiesStay
-        case missingLinkUnnamed
+        case missingLinkUnnamed, resultsAwaitedForEver, stagesOutliveParents
     }
 #else
     /// A type without values: no fault can be switched on.

@@ -191,7 +191,7 @@ extension Node {
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble,
             .assemblePartition, .replicateOutputs, .checkOutputs, .removeOutputs, .keepContents,
-            .prepareSheet, .drained, .pin,
+            .prepareSheet, .prepareStage, .drained, .pin,
             .acknowledged, .refused, .answered, .progress, .changed, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))
         }

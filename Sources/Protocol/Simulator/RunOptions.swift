@@ -72,13 +72,21 @@ public struct RunOptions: Sendable {
         return configuration
     }
 
-    /// These options with the guests, sheets and partitions that the fault schedules call for.
+    /// These options with the guests, sheets, partitions and needs that the fault schedules call for.
     var withScheduledSetup: RunOptions {
         var options = self
         var chance = SeededGenerator(seed: seed ^ 0x7368_6565_7473)
         if kinds.contains(.guests) { options.hosts = hosts ?? FaultGenerator.hosts(among: nodes) }
         for number in jobs.indices where kinds.contains(.homes) && !kinds.contains(.sheets) {
             options.jobs[number].periods = min(jobs[number].tasks.count, 1 + chance.below(6))
+        }
+        for number in jobs.indices where kinds.contains(.needs) {
+            options.jobs[number].stages = chance.below(3)
+            options.jobs[number].inputs = (0..<number).filter { _ in chance.chance(0.7) }
+            // Jobs follow each other closely, so that their inputs still run.
+            if number > 0, chance.chance(0.8) {
+                options.jobs[number].at = options.jobs[number - 1].at + .seconds(chance.unit())
+            }
         }
         guard kinds.contains(.sheets) else { return options }
         for number in jobs.indices {

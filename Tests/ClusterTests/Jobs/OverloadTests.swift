@@ -91,7 +91,7 @@ import Testing
         var generator = TestGenerator(1)
         var planned: [JobID] = []
         func note(_ actions: [JobAction]) {
-            planned += actions.compactMap { if case .plan(let id, _, _, _) = $0 { id } else { nil } }
+            planned += actions.compactMap { if case .plan(let id, _, _, _, _) = $0 { id } else { nil } }
         }
         for number in 1...20 {
             let id = job(UInt64(21 - number))

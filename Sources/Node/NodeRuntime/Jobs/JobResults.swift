@@ -50,7 +50,7 @@ public struct JobResults: Sendable {
 
     /// Returns the nodes that store each file of a result, by the file's address.
     ///
-    /// - Throws: `AwaitedJob` if the job runs or a part of it is offline; `RasterError` if it cannot be used.
+    /// - Throws: `RasterError`, which is transient if the job runs or a part of it is offline.
     func replicaNodes(of address: ResultAddress) async throws -> [String: [NodeID]] {
         let job = try await finishedJob(address)
         let files =
@@ -60,10 +60,9 @@ public struct JobResults: Sendable {
         guard !files.isEmpty, files.allSatisfy({ !$0.replicas.isEmpty }),
             parts.allSatisfy({ $0.outputs == nil || !$0.outputReplicas.isEmpty })
         else {
-            throw AwaitedJob(
-                JobReason(
-                    "waiting for \(address.folder), whose files are offline; start a node that stores them, "
-                        + "or run arbutus resume \(job.id)", code: .waitingForJob))
+            throw RasterError(
+                "the files of \(address.folder) are offline; start a node that stores them, or run arbutus "
+                    + "resume \(job.id)", .unreachable)
         }
         return Dictionary(files.map { ("\(address.folder)/\($0.name)", $0.replicas) }) { first, _ in first }
     }
@@ -140,7 +139,7 @@ public struct JobResults: Sendable {
             throw RasterError("the input \(address.folder) was deleted", .absent)
         }
         guard job.state != .running else {
-            throw AwaitedJob(JobReason("waiting for \(address.folder) to finish", code: .waitingForJob))
+            throw RasterError("the input \(address.folder) has not finished", .unreachable)
         }
         if let refusal = address.refusal(state: job.state.rawValue, reason: job.reason) {
             throw RasterError(refusal, .absent)

@@ -145,9 +145,6 @@ public final class ClusterNode: Sendable {
                     $0.jobs?.sheets(withKeys: keys) ?? [:]
                 } ?? [:]
             })
-        calls.stage = { origin, request in
-            node.target?.loop.readStateBlocking { $0.jobs?.stage(origin, request: request) } ?? nil
-        }
         calls.earlierVersion = { job in
             node.target?.loop.readStateBlocking(within: .seconds(10)) { $0.version(before: job) } ?? nil
         }

@@ -13,6 +13,8 @@ package final class JobRegistry: Sendable {
         var run = RunID.first
         /// The number of the latest planning attempt. The results of older attempts are ignored.
         var planning = 0
+        /// The planning that waits for its needs.
+        var suspended: PlanMaker.Planning?
         let stop = StopSignal()
         /// When this node heard that the job runs.
         let since: NodeClock.Instant
@@ -59,12 +61,17 @@ package final class JobRegistry: Sendable {
     /// Returns the signal that is set when the job ends or the node shuts down.
     func stopSignal(of job: JobID) -> StopSignal { edit(job) { $0.stop } }
 
-    /// Returns the number of a new planning attempt.
-    func beginPlanning(_ job: JobID) -> Int {
+    /// Returns the number of a new planning attempt, and hands over the planning that was suspended.
+    func beginPlanning(_ job: JobID) -> (number: Int, suspended: PlanMaker.Planning?) {
         edit(job) { work in
             work.planning += 1
-            return work.planning
+            return (work.planning, work.suspended.take())
         }
+    }
+
+    /// Keeps a job's planning until it continues or the job ends.
+    func suspend(_ planning: PlanMaker.Planning) {
+        running.withLock { $0[planning.job]?.suspended = planning }
     }
 
     /// Stops all jobs.

@@ -83,8 +83,10 @@ package final class JobShell: Sendable {
             note(header)
             records.persist(header, from: source, age: age)
         case .persistResults(let job, let plan, let results): records.persist(results, of: job, plan: plan)
-        case .plan(let job, let run, let fingerprint, let isolated):
-            planner.start(job, run, fingerprint, isolated: isolated)
+        case .plan(let job, let run, let fingerprint, let isolated, let met):
+            planner.start(job, run, fingerprint, isolated: isolated, met: met)
+        case .prepareStage(let id, let origin):
+            contentTransfers.add { [planner] in planner.prepare(stage: origin, as: id) }
         case .fetchPlan(let job, let digest, let nodes): fetchPlan(digest, job, nodes, attempt: 0)
         case .start(let job, let task, let plan, let isolated):
             tasks.start(task, job, plan, isolated: isolated)

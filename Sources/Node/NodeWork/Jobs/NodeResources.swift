@@ -77,17 +77,13 @@ package struct ClusterCalls: Sendable {
     /// Looks up sheets by their keys. It may block, and finds none on a timeout.
     let sheets: @Sendable (Set<Digest>) -> [Digest: SheetVariants]
 
-    /// Looks up a stage with its request. It may block, and returns nil on a timeout.
-    package var stage: @Sendable (ChildOrigin, Digest) -> StageState? = { _, _ in nil }
-
     /// Returns the version of a name that a job is to replace, if any. It may block.
     package var earlierVersion: @Sendable (JobID) -> JobHeader? = { _ in nil }
 
     /// Returns the plans of schedules that may share task results with a deleted job. It may block.
     package var scheduledPlans: @Sendable (JobID) -> [(plan: Digest, job: JobID)] = { _ in [] }
 
-    /// Returns the nodes that store each file of a job's result, by address. It blocks, and throws
-    /// `AwaitedJob` while the result is unavailable.
+    /// Returns the nodes that store each file of a job's result, by address. It may block.
     package var replicaNodes: @Sendable (ResultAddress) throws -> [String: [NodeID]] = { _ in [:] }
 
     package init(

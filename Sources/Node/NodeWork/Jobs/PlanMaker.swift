@@ -41,13 +41,32 @@ package final class PlanMaker: Sendable {
         service = PlanningService(resources.scenes, store: resources.store, limits: resources.limits)
     }
 
-    /// Starts to plan a job, and abandons any earlier attempt.
-    func start(_ job: JobID, _ run: RunID, _ fingerprint: Digest, isolated: Bool) {
-        let number = registry.beginPlanning(job)
-        let planning = Planning(
-            job: job, run: run, fingerprint: fingerprint, number: number, isIsolated: isolated,
-            began: resources.clock.now)
-        threads.start(job) { self.plan(planning) }
+    /// Starts to plan a job, and abandons any earlier attempt, or continues once its needs are met.
+    func start(_ job: JobID, _ run: RunID, _ fingerprint: Digest, isolated: Bool, met: [JobHeader]?) {
+        let (number, suspended) = registry.beginPlanning(job)
+        var next = Planning(job: job, run: run, fingerprint: fingerprint, isIsolated: isolated)
+        if let met, let suspended, suspended.run == run {
+            next = suspended
+            next.met = met
+            // The timeouts of retries do not include a long wait for another job.
+            if resources.clock.now > suspended.waitsExpire ?? resources.clock.now { next.waits = .init() }
+        }
+        next.number = number
+        threads.start(job) { [next] in self.plan(next) }
+    }
+
+    /// Stores the stage that a job needs, so that it can start. Blocks.
+    func prepare(stage origin: ChildOrigin, as id: JobID) {
+        guard let stage = registry[origin.parent]?.suspended?.stage, stage.planned.origin == origin else {
+            return
+        }
+        do {
+            for bytes in stage.contents { _ = try contents.keep(bytes, of: id) }
+            let title = "stage \(origin.number) of job \(origin.parent)"
+            post(.childPrepared(id, origin, title: title, request: stage.planned.request))
+        } catch {
+            if !noteDiskFault(error) { post(.planFailed(origin.parent, origin.run, reason: "\(error)")) }
+        }
     }
 
     func shutDown() {
@@ -56,21 +75,29 @@ package final class PlanMaker: Sendable {
     }
 
     /// The state of a job's planning, which one attempt hands to the next.
-    private struct Planning: Sendable {
+    struct Planning: Sendable {
         let job: JobID
         let run: RunID
         let fingerprint: Digest
-        /// Differs from the registry's number once the plan is no longer needed.
-        let number: Int
         let isIsolated: Bool
-        let began: NodeClock.Instant
+        /// Differs from the registry's number once the plan is no longer needed.
+        var number = 0
         var waits = PlanningWaits()
-        /// Is set once only the area statistics are missing.
-        var stages: StageRunner?
-        var lastReport: NodeClock.Instant?
+        var waitsExpire: NodeClock.Instant?
+        /// The jobs that the last attempt needed, or nil if it had no needs.
+        var met: [JobHeader]?
+        /// The plan, once only area statistics are missing, and the stage that measures the next of them.
+        var draft: JobContent?
+        var stage: PendingStage?
     }
 
-    /// Makes one attempt, and schedules the next if the job has to wait.
+    /// How an attempt ends, unless it fails.
+    private enum Outcome {
+        case planned(JobPlan)
+        case needs([PlanNeed])
+    }
+
+    /// Makes one attempt, and schedules the next after a transient error.
     private func plan(_ state: Planning) {
         var planning = state
         let (job, run) = (state.job, state.run)
@@ -87,20 +114,19 @@ package final class PlanMaker: Sendable {
             isIsolated: state.isIsolated
         ) { !isWanted() }
         do {
-            let loaded = try reporter.observed(job, run) {
+            let outcome = try reporter.observed(job, run) {
                 try MemoryAccount.run(.preparation, isStopped: { !isWanted() }) {
-                    try finishedPlan(&planning, attempt, isWanted, asking: &providers)
+                    try self.outcome(&planning, attempt, isWanted, asking: &providers)
                 }
             }
-            if isWanted() { post(.planned(job, run, loaded.plan)) }
-        } catch let wait as AwaitedJob {
             guard isWanted() else { return }
-            if planning.lastReport.map({ began - $0 >= .seconds(1) }) != false {
-                post(.planWaits(job, run, reason: wait.reason))
-                planning.lastReport = began
+            switch outcome {
+            case .planned(let plan): post(.planned(job, run, plan))
+            case .needs(let needs):
+                planning.waitsExpire = resources.clock.now + .seconds(5)
+                registry.suspend(planning)
+                post(.planNeeds(job, run, needs))
             }
-            planning.waits = PlanningWaits()
-            retry(planning, after: min(.seconds(1), .milliseconds(20) + (began - state.began) / 20))
         } catch let death as ChildDeath where death.isCrash {
             if isWanted() { reporter.report(death, while: "planning") { .childDied(job, run, reason: $0) } }
         } catch let shortage as MemoryShortage where shortage.kind == .tooLarge || !hasPlans(besides: job) {
@@ -116,39 +142,39 @@ package final class PlanMaker: Sendable {
                 )
             else { return post(.planFailed(job, run, reason: "\(error)")) }
             post(.planWaits(job, run, reason: reason))
-            retry(planning, after: .seconds(2))
+            resources.clock.after(.seconds(2)) { [planning] in
+                self.threads.start(job) { self.plan(planning) }
+            }
         }
     }
 
-    private func retry(_ planning: Planning, after pause: Duration) {
-        resources.clock.after(pause) { self.threads.start(planning.job) { self.plan(planning) } }
-    }
-
-    /// - Throws: `AwaitedJob` while the plan needs the result of another job.
-    private func finishedPlan(
+    private func outcome(
         _ planning: inout Planning, _ attempt: Attempt, _ isWanted: @escaping @Sendable () -> Bool,
         asking providers: inout SceneProviders
-    ) throws -> JobContents.LoadedPlan {
-        let job = planning.job
+    ) throws -> Outcome {
+        let (job, met) = (planning.job, planning.met.take())
         guard planning.fingerprint == Digest(of: Array(resources.fingerprint.utf8)) else {
             throw RuntimeError("this node has a different engine version than the job requires")
         }
         var content: JobContent
-        if let stages = planning.stages {
-            content = stages.content
+        if let draft = planning.draft {
+            content = draft
+            for stage in met ?? [] { try content.record(stage: stage, resources, cluster) }
         } else {
             let request = try request(of: job)
             let delegate = request.sheet == nil ? resources.delegate : nil
+            let inputs = Set(request.resultInputs.compactMap { JobID($0.job) }).sorted()
+            if met == nil, !inputs.isEmpty, request.sheet == nil, delegate == nil {
+                return .needs(inputs.map(PlanNeed.result))
+            }
             content =
                 try delegate?.plan(fingerprint: resources.fingerprint, isWanted: isWanted)
                 ?? self.content(of: request, attempt, asking: &providers)
-            if !content.plan.pendingStages.isEmpty {
-                planning.stages = StageRunner(
-                    content, resources: resources, contents: contents, cluster: cluster, post: post)
-            }
         }
-        if let reason = try planning.stages?.advance(job, attempt.run) { throw AwaitedJob(reason) }
-        content = planning.stages?.content ?? content
+        if let stage = try PendingStage(of: content, job, attempt.run) {
+            (planning.draft, planning.stage) = (content, stage)
+            return .needs([.stage(stage.planned)])
+        }
         if resources.delegate == nil, content.cut == nil {
             content = try sheets.cutIfNeeded(content) { formerContent(of: job)?.request }
         }
@@ -156,7 +182,7 @@ package final class PlanMaker: Sendable {
             content.cachedResults = cachedResults(of: content.job, after: earlier)
         }
         if !planning.isIsolated { TaskHold.wait(in: "planning") }
-        return try contents.keep(content, of: job, compacts: true)
+        return .planned(try contents.keep(content, of: job, compacts: true).plan)
     }
 
     /// Finds the task results that an update can take from an earlier version.
@@ -245,7 +271,6 @@ package final class PlanMaker: Sendable {
         }
         var replicaNodes: [String: [NodeID]] = [:]
         for input in request.resultInputs { replicaNodes.merge(try cluster.replicaNodes(input)) { $1 } }
-        if !replicaNodes.isEmpty { post(.planWaits(job, attempt.run, reason: .none)) }
         let python = try request.function.flatMap { _ in
             try resources.functions?.environment(
                 for: request, names: resources.scenes.cluster()?.names ?? [:])

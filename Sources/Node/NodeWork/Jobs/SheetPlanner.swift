@@ -96,7 +96,7 @@ struct SheetPlanner: Sendable {
             request.title = SheetPosition.title(
                 column: position.column, row: position.row, in: request.jobTitle)
             let digest = try contents.keep(try request.jobContent(), of: job)
-            post(.sheetPrepared(job, sheet, title: request.jobTitle, request: digest))
+            post(.childPrepared(job, sheet, title: request.jobTitle, request: digest))
         } catch {
             guard !resources.disks.noteJournalFailure(error) else { return }
             resources.logger.warning(

@@ -1,5 +1,5 @@
 import Basics
-package import Cluster
+import Cluster
 import Foundation
 import Journals
 import Threads
@@ -54,15 +54,6 @@ struct PlanningWaits {
             "waiting \(name)until \(limit.text) UTC: \(absent)", code: .waitingForNodes, nodes: absent.awaited
         )
     }
-}
-
-/// Planning has to wait for another job, without a timeout.
-package struct AwaitedJob: Error, CustomStringConvertible {
-    let reason: JobReason
-
-    package init(_ reason: JobReason) { self.reason = reason }
-
-    package var description: String { reason.text }
 }
 
 /// A transient error: a search of the nodes' disks would miss scenes, because some lists are incomplete.

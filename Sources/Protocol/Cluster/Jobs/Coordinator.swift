@@ -13,8 +13,8 @@ public struct Coordinator: Sendable {
         /// The job waits for a replica, a matching engine, disk space, or its request or plan. → planning,
         /// working
         indirect case accepted(InheritedState)
-        /// The runtime is planning the job for this engine fingerprint. → working, accepted
-        indirect case planning(InheritedState, engine: Digest)
+        /// The runtime plans the job for this engine fingerprint, or has needs. → working, accepted
+        indirect case planning(InheritedState, engine: Digest, awaited: AwaitedNeeds? = nil)
         /// The plan is here: tasks are granted and outputs made. → ended
         case working(ActiveRun)
         /// The run has ended, and the next may begin. → accepted
@@ -23,7 +23,7 @@ public struct Coordinator: Sendable {
         /// The state that the next phase, or the next run, begins with.
         var inherited: InheritedState {
             switch self {
-            case .storing(let inherited), .accepted(let inherited), .planning(let inherited, _): inherited
+            case .storing(let inherited), .accepted(let inherited), .planning(let inherited, _, _): inherited
             case .ended(let inherited, _): inherited
             case .working(let work): InheritedState(of: work)
             }
@@ -81,7 +81,7 @@ public struct Coordinator: Sendable {
         let phaseDeadline: Instant? =
             switch phase {
             case .storing, .ended: nil
-            case .accepted, .planning: record.nextDeadline
+            case .accepted, .planning: min(record.nextDeadline, awaited?.preparing?.again ?? .never)
             case .working(let work): min(record.nextDeadline, work.nextDeadline ?? .never)
             }
         return [phaseDeadline, record.storeAgain].compactMap { $0 }.min()
@@ -340,7 +340,7 @@ public struct Coordinator: Sendable {
 
     /// Returns whether this is the requested plan, and not a late answer to an outdated request.
     func awaits(_ plan: JobPlan, of run: RunID) -> Bool {
-        guard case .planning(_, let fingerprint) = phase else { return false }
+        guard case .planning(_, let fingerprint, _) = phase else { return false }
         return plan.fingerprint == fingerprint && run == header.state.run
     }
 
@@ -352,7 +352,7 @@ public struct Coordinator: Sendable {
 
     /// Handles a planning failure by falling back on the previous run's plan, if there is one.
     mutating func planFailed(_ reason: String, run: RunID) -> [JobAction] {
-        guard case .planning(var inherited, _) = phase, run == header.state.run else { return [] }
+        guard case .planning(var inherited, _, _) = phase, run == header.state.run else { return [] }
         guard let former = inherited.formerPlan else { return fail(JobReason(reason)) }
         inherited.formerPlan = nil
         inherited.isInherited = true

@@ -14,10 +14,12 @@ public enum JobAction: Equatable, Sendable {
     indirect case persist(JobHeader, contentFrom: NodeID?, finishedFor: Span = .zero)
     /// Append to the result log on disk. No event follows.
     case persistResults(JobID, plan: Digest, [TaskResult])
-    /// Plan the job's request for this engine; then `planned` or `planFailed`, and `planWaits` before it is
-    /// tried again. If the request's content is not here, it is asked of the others for a quarter of an hour
-    /// first.
-    case plan(JobID, RunID, fingerprint: Digest, isolated: Bool = false)
+    /// Plan the job's request for this engine; then `planned`, `planFailed` or `planNeeds`, and `planWaits`
+    /// before it is tried again. If the request's content is not here, it is asked of the others for a
+    /// quarter of an hour first. With `met`, it answers `planNeeds` with the headers of the needed jobs.
+    case plan(JobID, RunID, fingerprint: Digest, isolated: Bool = false, met: [JobHeader]? = nil)
+    /// Store the request and plan of a needed stage under this id; then `childPrepared`. It is repeated.
+    case prepareStage(JobID, ChildOrigin)
     /// Fetch a plan, preferably from these nodes, retrying until the job ends; then `planKnown`.
     case fetchPlan(JobID, Digest, from: [NodeID])
     /// Run a task; then `finished` or `failed`, and `progressed` meanwhile.
@@ -44,7 +46,7 @@ public enum JobAction: Equatable, Sendable {
     /// go beside the outputs, if any, to outlive the journal. Then `contentsKept`, always.
     indirect case keepContents(JobHeader, from: [NodeID])
     /// Derive a sheet's request from the parent job's plan, which that node or another has; then
-    /// `sheetPrepared`. A failure is not reported, since another node is then asked.
+    /// `childPrepared`. A failure is not reported, since another node is then asked.
     case prepareSheet(JobID, ChildOrigin, plan: Digest, from: NodeID)
     /// The drain is over: shut down with `Farewell.left`. `isWhole` is false if the drain was forced before
     /// everything was handed over.

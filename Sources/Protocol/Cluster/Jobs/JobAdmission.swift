@@ -61,8 +61,7 @@ extension Coordinator {
         switch phase {
         case .storing, .ended: return false
         case .accepted: return hasTurn
-        case .planning:
-            return !header.termState.reason.blocksWork && header.termState.reason.code != .measuringArea
+        case .planning: return !awaitsNeeds && !header.termState.reason.blocksWork
         case .working(let work): return work.stage != .children
         }
     }

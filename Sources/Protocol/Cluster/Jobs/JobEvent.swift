@@ -23,6 +23,7 @@ public indirect enum JobEvent: Equatable, Sendable {
     /// Planning or assembly reports its progress, or what it waits for.
     case planWaits(JobID, RunID, reason: JobReason)
     case planFailed(JobID, RunID, reason: String)
+    case planNeeds(JobID, RunID, [PlanNeed])
     /// Planning needs a node with this much `EngineState.memory`.
     case planNeedsMemory(JobID, RunID, bytes: Int, reason: String)
     /// The child process that planned or assembled the job has died.
@@ -50,7 +51,7 @@ public indirect enum JobEvent: Equatable, Sendable {
     case cacheLost
     case dated(JobID, JobDates)
     case contentsKept(JobID, RunFiles, missing: [Digest])
-    case sheetPrepared(JobID, ChildOrigin, title: String, request: Digest)
+    case childPrepared(JobID, ChildOrigin, title: String, request: Digest)
     case saturated(Bool)
     /// Reports the recently measured speed of transfers to this node.
     case linkMeasured(LinkMeasure)
@@ -76,11 +77,11 @@ public indirect enum JobEvent: Equatable, Sendable {
             .planKnown(let id, _, _), .progressed(let id, _, _), .finished(let id, _, _),
             .failed(let id, _, _, _), .foundNoRoom(let id, _), .pulled(let id, _, _, _, _),
             .lostBlob(let id, _, _), .assembled(let id, _, _, _), .assemblyFailed(let id, _, _),
-            .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _),
+            .outputsStored(let id, _), .contentsKept(let id, _, _), .childPrepared(let id, _, _, _),
             .outputsLost(let id, _), .dated(let id, _), .taskWaits(let id, _, _),
             .planNeedsMemory(let id, _, _, _), .childDied(let id, _, _), .outputsNotStored(let id, _, _),
             .outputsFound(let id, _, _), .outputsChecked(let id, _), .outputsRemoved(let id),
-            .resultSized(let id, _, _, _):
+            .resultSized(let id, _, _, _), .planNeeds(let id, _, _):
             id
         case .persisted(let header, _), .persistFailed(let header, _): header.id
         }

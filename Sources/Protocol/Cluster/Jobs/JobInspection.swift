@@ -77,7 +77,7 @@ extension Coordinator {
     var results: PlanResults? {
         switch phase {
         case .working(let work): work.results
-        case .storing(let inherited), .accepted(let inherited), .planning(let inherited, _),
+        case .storing(let inherited), .accepted(let inherited), .planning(let inherited, _, _),
             .ended(let inherited, _):
             inherited.results
         }

@@ -32,7 +32,8 @@ extension NodeJobs {
             case .send, .exchange, .rumour, .persist, .persistResults, .fetchPlan, .start, .stop,
                 .pull, .discard, .assemble, .assemblePartition, .replicateOutputs, .checkOutputs,
                 .removeOutputs, .keepContents,
-                .prepareSheet, .drained, .acknowledged, .refused, .answered, .progress, .erase, .conflict,
+                .prepareSheet, .prepareStage, .drained, .acknowledged, .refused, .answered, .progress, .erase,
+                .conflict,
                 .drop:
                 result += deliverLocally([action], now)
             }

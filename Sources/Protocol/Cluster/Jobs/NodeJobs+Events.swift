@@ -25,6 +25,7 @@ extension NodeJobs {
     }
 
     private mutating func headerChanged(_ header: JobHeader, _ now: Instant) -> [JobAction] {
+        hasNewsForNeeds = true
         if header.isDeleted { return discardDeletedJob(header, now) }
         let id = header.id
         changedJobIDs.insert(id)

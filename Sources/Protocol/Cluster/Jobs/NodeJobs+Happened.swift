@@ -24,6 +24,7 @@ extension NodeJobs {
             return planWaits(id, run: run, reason: reason, now: now)
         case .planFailed(let id, let run, let reason):
             return planFailed(id, run: run, reason: reason, now: now)
+        case .planNeeds(let id, let run, let needs): return planNeeds(id, run: run, needs, now: now)
         case .planKnown(let id, let plan, let blobs): return planKnown(id, plan, blobs: blobs, now: now)
         case .progressed(let id, let task, let progress): progressed(id, task, to: progress, now: now)
         case .taskWaits(let id, let task, let reason):
@@ -59,8 +60,8 @@ extension NodeJobs {
         case .dated(let id, let dates): return dated(id, dates, now: now)
         case .contentsKept(let id, let files, let missing):
             return contentsKept(id, files, missing: missing, now: now)
-        case .sheetPrepared(let id, let sheet, let title, let request):
-            return sheetPrepared(id, sheet, title: title, request: request, now: now)
+        case .childPrepared(let id, let sheet, let title, let request):
+            return childPrepared(id, sheet, title: title, request: request, now: now)
         case .saturated(let isSaturated): saturated(isSaturated)
         case .linkMeasured(let link): measured = (link, now)
         case .linkRated(let peer, let link): view.linkRates.measured(peer, link, now: now)

@@ -4,7 +4,7 @@
 
 extension NodeJobs {
     /// Starts coordinating an assigned sheet or a stage, once the runtime has prepared its request.
-    public mutating func sheetPrepared(
+    public mutating func childPrepared(
         _ id: JobID, _ sheet: ChildOrigin, title: String, request: Digest, now: Instant
     ) -> [JobAction] {
         guard jobTable[id] == nil, coordinators[id] == nil, !jobTable.isFull,
@@ -87,6 +87,7 @@ extension NodeJobs {
         guard header.isLive, header.state.run == .first, let sheet = header.origin, !sheet.isLegacySheet,
             let parent = jobTable[sheet.parent]
         else { return false }
+        if fault.isInjected.stagesOutliveParents { return false }
         return parent.state.run > sheet.run || parent.state.run == sheet.run && !parent.isLive
     }
 

@@ -54,6 +54,8 @@ public struct NodeJobs: Sendable {
     private var isViewNew = false
     /// Jobs whose header changed since the last `advance`.
     var changedJobIDs: Set<JobID> = []
+    /// Whether a header or the membership has changed since the needs of jobs were last reviewed.
+    var hasNewsForNeeds = false
     var records: [JobID: JobRecord] = [:]
     @Indirect var reconciler: ReplicaReconciler
     var probation: DiskProbation
@@ -187,7 +189,7 @@ public struct NodeJobs: Sendable {
             isViewNew || changedJobs.contains($0) || isDue(watchDeadline($0), now)
         }
         for id in watched.sorted() { actions += watch(id, now) }
-        actions += reviewChildren(changed: changedJobs, now)
+        actions += reviewChildren(changed: changedJobs, now) + reviewNeeds(now)
         if isDue(headerRelay.nextDeadline, now) { actions += relayHeaders(now) }
         actions += admitWaitingJobs(now)
         actions += repeatRequests(now)
@@ -206,7 +208,7 @@ public struct NodeJobs: Sendable {
     public mutating func viewChanged(_ new: PeerView, now: Instant) -> [JobAction] {
         precondition(new.me == me, "the view of \(me) became the view of \(new.me)")
         view = new.keepingMessageTimes(of: view)
-        isViewNew = true
+        (isViewNew, hasNewsForNeeds) = (true, true)
         let local = new.localPeer
         probation.note(local, now: now)
         var actions = applyWorkerActions(

@@ -243,9 +243,9 @@ extension Checks {
         case .finished(let id, _, let result): recordTaskEnd(id, result.task, machine, time, isDone: true)
         case .failed(let id, _, let task, _): recordTaskEnd(id, task, machine, time)
         case .foundNoRoom(let id, let task): recordTaskEnd(id, task, machine, time)
-        case .submit, .request(.resume, _, _, _), .keepEnded, .drain, .contentsKept, .sheetPrepared, .restore,
+        case .submit, .request(.resume, _, _, _), .keepEnded, .drain, .contentsKept, .childPrepared, .restore,
             .died, .persistFailed, .planned,
-            .planWaits, .taskWaits, .planNeedsMemory, .childDied,
+            .planWaits, .taskWaits, .planNeeds, .planNeedsMemory, .childDied,
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
             .partitionAssembled, .partitionFailed,
             .outputsStored, .outputsNotStored, .outputsFound, .outputsChecked, .outputsRemoved, .outputsLost,

@@ -14,6 +14,7 @@ extension Checks {
         }
         sweepLeaders(world)
         checkProgress(world)
+        if options.jobs.contains(where: { $0.stages > 0 }) { checkStages(world) }
         checkOpenReplicas(world)
         checkRecords(world)
         checkOutputReplicas(world)

@@ -47,9 +47,10 @@ extension Checks {
             }
             if coordinators.count > 1 { return ("L2", "\(coordinators) all coordinate job \(id)") }
             if let (node, header) = live {
+                if waitsForOfflineResult(header, running) { continue }
                 let phase = header.termState.phase
                 return (
-                    "L3",
+                    running.contains { $0.node.jobs?.coordinators[id]?.awaitsNeeds == true } ? "L15" : "L3",
                     "node \(node): job \(id) has not ended: \(phase)" + describeCoordinators(of: id, world)
                 )
             }

@@ -111,6 +111,8 @@ struct JobObserver {
     var children: [JobID] = []
     /// The keys of the sheets that were complete at some time.
     var completeSheets: Set<Digest> = []
+    /// For how many sweeps each stage has run after the end of its parent.
+    var orphanedStages: [JobID: Int] = [:]
     /// Nodes that have finished draining.
     var drained: Set<NodeID> = []
     /// The time when an undrained disk was last lost, or a replica was damaged.

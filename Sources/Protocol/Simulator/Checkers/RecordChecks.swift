@@ -19,7 +19,8 @@ extension Checks {
         case .drained(let isWhole): if isWhole { checkLeaving(machine, world) }
         case .removeOutputs(let id, let outputs): checkTrim(outputs, of: id, machine, world)
         case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .discard,
-            .replicateOutputs, .checkOutputs, .keepContents, .prepareSheet, .assemblePartition, .pin,
+            .replicateOutputs, .checkOutputs, .keepContents, .prepareSheet, .prepareStage, .assemblePartition,
+            .pin,
             .refused, .answered, .progress, .changed, .erase, .conflict, .drop:
             break
         }
@@ -29,7 +30,7 @@ extension Checks {
     /// live regular node. S10 counts no replicas on guests, so losing all guests at once loses no data.
     private func checkGuest(_ action: JobAction, _ machine: Machine, _ world: World) {
         var needsRegularNode = false
-        if case .plan = action { needsRegularNode = true }
+        if case .plan(_, _, _, _, met: nil) = action { needsRegularNode = true }
         if case .assemblePartition = action { needsRegularNode = true }
         if case .replicateOutputs = action { needsRegularNode = true }
         let rows = machine.node.membership.table.rows

@@ -65,6 +65,8 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case offlineResults
     /// Firewalls, NAT, cuts between two nodes, links that drop large packets, a slow link and a new address.
     case topology
+    /// Jobs have stages, and read the results of other jobs.
+    case needs
 
     /// These kinds are drawn less often: a deleted job escapes the checks, and the others change the whole
     /// run.
@@ -74,7 +76,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     ]
 
     /// These kinds change the setup of the run, which a list of faults cannot express.
-    static let setupKinds: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes, .topology]
+    static let setupKinds: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes, .topology, .needs]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {
@@ -114,7 +116,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .deletions: generator.deletions()
         case .drains: generator.drains()
         case .replacements: generator.replacements()
-        case .sheets, .homes: break  // `RunOptions.withScheduledSetup` splits the jobs.
+        case .sheets, .homes, .needs: break  // `RunOptions.withScheduledSetup` changes the jobs.
         case .guests: generator.guests()
         case .years: generator.years()
         case .deadlyJobs: generator.deadlyJobs()
@@ -126,10 +128,10 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     }
 
     /// Draws the kinds for a seed: at least one, and each common kind with a probability of one third.
-    /// `topology` is never drawn, because it changes what all nodes do and would give each seed another run.
+    /// `topology` and the later kinds are never drawn, because they would give each seed another run.
     static func mixed(seed: UInt64) -> [ScheduleKind] {
         var chance = SeededGenerator(seed: seed ^ 0x6B69_6E64_73)
-        let others = allCases.filter { !rare.contains($0) && $0 != .topology }
+        let others = allCases.prefix { $0 != .topology }.filter { !rare.contains($0) }
         let drawn = others.filter { _ in chance.chance(0.34) }
         let kinds = drawn.isEmpty ? [others[chance.below(others.count)]] : drawn
         return kinds + rare.filter { chance.chance([.badDisks, .offlineResults].contains($0) ? 0.3 : 0.15) }

@@ -20,6 +20,10 @@ public struct Workload: Equatable, Sendable {
     public var sheets = 0
     /// The number of periods, each assembled as a partition. With 1, the COG and the PNG are the partitions.
     public var periods = 0
+    /// The number of stages that precede the plan. Each repeats the first tasks.
+    public var stages = 0
+    /// The indices of the workloads whose results it reads.
+    public var inputs: [Int] = []
     /// The seconds of a core of speed 1 that planning takes, where `DataCosts` are given.
     public var planningSeconds = 0.0
     public var owner = ""
@@ -47,10 +51,12 @@ public struct Workload: Equatable, Sendable {
     func plan(of request: Digest, engine: Digest, inputHolders: [NodeID] = []) -> JobPlan {
         let number = request.words.1
         let sheet = Self.sheet(of: request)
+        let stage = UInt64(sheet > Self.stageMark ? sheet : 0)
         let planned = positions(sheet: sheet).map { position in
             let task = tasks[position]
             return PlannedTask(
-                key: Digest(0x6B_65_79, number, UInt64(position), engine.words.1), cost: task.predicted,
+                key: Digest(0x6B_65_79, number, UInt64(position) | stage << 32, engine.words.1),
+                cost: task.predicted,
                 inputBytes: task.inputBytes, resultBytes: task.resultBytes, memory: memory)
         }
         let plannedSheets = (0..<(sheet == 0 ? sheets : 0)).map {
@@ -65,6 +71,7 @@ public struct Workload: Equatable, Sendable {
             sheets: plannedSheets)
         plan.assemblyMemory = memory
         plan.python = python
+        guard stage == 0 else { return plan }
         if sheets == 0 { plan.sharedBlocks = SharedBlocks(downloads, taskCount: plan.count) }
         plan.partitions = (0..<periods).map { period in
             let periodTasks = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
@@ -85,8 +92,12 @@ public struct Workload: Equatable, Sendable {
     /// The sheet whose plan or request this is; 0 for that of a user's job.
     static func sheet(of content: Digest) -> Int { Int(content.words.3 & 0xFFFF) }
 
-    /// The positions of the tasks of a sheet, or for 0 of the job itself.
+    /// The request and plan of a stage have this plus the stage's number in place of a sheet's number.
+    static let stageMark = 0x8000
+
+    /// The positions of the tasks of a sheet or a stage, or for 0 of the job itself.
     func positions(sheet: Int) -> Range<Int> {
+        guard sheet < Self.stageMark else { return tasks.indices.prefix(3) }
         guard sheets > 0 else { return tasks.indices }
         guard sheet > 0 else { return 0..<1 }
         let count = tasks.count - 1

@@ -31,10 +31,13 @@ extension World {
     func submit(_ number: Int, at machine: Machine) {
         let request = Workload.request(number)
         machine.work.requests.insert(request)
-        let owner = checks.options.jobs.dropFirst(number).first?.owner ?? ""
+        let job = checks.options.jobs.dropFirst(number).first
         deliver(
             machine,
-            .job(.submit(Workload.id(number), title: "job \(number)", request: request, owner: owner)))
+            .job(
+                .submit(
+                    Workload.id(number), title: "job \(number)", request: request, owner: job?.owner ?? "",
+                    inputs: job?.inputs.map(Workload.id) ?? [])))
     }
 
     /// Restores the jobs on the disk into a node that has just started.
@@ -78,8 +81,9 @@ extension World {
             if machine.canWrite(.journal) { machine.work.done[plan, default: []] += results }
             checks.checkDigests(results, of: plan, self)
             chargeCoordinator(machine, forTasks: results.count, of: id)
-        case .plan(let id, let run, let engine, let isolated):
-            plan(id, run, engine, isolated: isolated, machine)
+        case .plan(let id, let run, let engine, let isolated, let met):
+            plan(id, run, engine, isolated: isolated, met: met, machine)
+        case .prepareStage(let id, let origin): prepare(stage: origin, as: id, machine)
         case .fetchPlan(let id, let digest, _): fetch(digest, id, machine)
         case .start(let id, let task, let plan, let isolated):
             start(task, id, plan, isolated: isolated, machine)
@@ -109,7 +113,8 @@ extension World {
 
     /// Plans a job, after trying every 0.5 s for up to 15 minutes to fetch its request from any node.
     private func plan(
-        _ id: JobID, _ run: RunID, _ engine: Digest, isolated: Bool, _ machine: Machine,
+        _ id: JobID, _ run: RunID, _ engine: Digest, isolated: Bool, met: [JobHeader]? = nil,
+        _ machine: Machine,
         retriesLeft: Int = 1800
     ) {
         guard let request = machine.node.jobs?.jobTable[id]?.request else { return }
@@ -143,6 +148,9 @@ extension World {
                 .childDied(id, run, reason: "planning crashed"))
             {
                 return
+            }
+            if let event = world.needs(of: id, run, job, engine, met: met, machine) {
+                return world.deliver(machine, .job(event))
             }
             let providers = job.inputsAt.map { [world.machines[$0 % world.machines.count].identity.id] } ?? []
             let plan = job.plan(of: request, engine: engine, inputHolders: providers)

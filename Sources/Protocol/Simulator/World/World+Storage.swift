@@ -32,7 +32,7 @@ extension World {
             guard hasPlan, machine.canWrite(.journal), !machine.work.isDeleted(sheet.parent) else { return }
             let request = Workload.request(Workload.number(of: plan), sheet: sheet.number, as: id)
             machine.work.requests.insert(request)
-            world.deliver(machine, .job(.sheetPrepared(id, sheet, title: "sheet", request: request)))
+            world.deliver(machine, .job(.childPrepared(id, sheet, title: "sheet", request: request)))
         }
     }
 
