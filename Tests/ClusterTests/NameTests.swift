@@ -31,7 +31,7 @@ import Testing
     private let complete = RunOutcome.complete(outputs: digest(5))
     private let failed = RunOutcome.partial(done: 0, outputs: nil)
 
-    @Test func mergingDoesNotDependOnTheOrder() {
+    @Test(arguments: [false, true]) func mergingDoesNotDependOnTheOrder(hasParts: Bool) {
         var generator = SeededGenerator(seed: 111)
         func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &generator) }
         func record() -> NameRecord {
@@ -42,6 +42,13 @@ import Testing
             record.schedule?.revision = pick(2)
             record.schedule?.isPaused = pick(2) == 0
             record.schedule?.interval += pick(2)
+            for part in [\Schedule.Changes.request, \.timing, \.pause] where pick(2) == 0 && hasParts {
+                record.schedule?.note(part)
+            }
+            if hasParts, let parts = record.schedule?.changes {
+                record.schedule?.revision = parts.all.reduce(0, +)
+                record.schedule?.salt = job(UInt64(pick(2)))
+            }
             record.trigger = UpdateTrigger(number: pick(2), time: pick(2))
             record.noteCheck(due: 1000 + pick(3), trigger: pick(2), error: pick(2) == 0 ? nil : "\(pick(2))")
             for _ in 0..<pick(4) {
@@ -59,9 +66,28 @@ import Testing
         }
     }
 
+    @Test func aPauseKeepsARequestThatWasReplacedElsewhere() throws {
+        let first = try #require(scheduled().schedule)
+        var (replaced, paused) = (first, first)
+        replaced.request = digest(9)
+        replaced.note(\.request)
+        (paused.isPaused, paused.interval) = (true, 900)
+        paused.note(\.pause)
+        paused.note(\.timing)
+        let merged = paused.merged(with: replaced)
+        #expect(merged.request == digest(9) && merged.isPaused && merged.interval == 900)
+
+        // Release 0.7.0 drops the counts. It must adopt the merged schedule, and its copies change nothing.
+        for schedule in [replaced, paused, merged] {
+            var relayed = schedule
+            relayed.changes = Schedule.Changes()
+            #expect(relayed.rank <= merged.rank && relayed.merged(with: merged) == merged)
+        }
+    }
+
     @Test func missedTimesCollapseAndAClockThatWasAheadBlocksNothing() {
         var record = scheduled()
-        func due(at time: Int) -> Int? { NameStatus(record, JobTable(), keys).pendingDue(at: time) }
+        func due(at time: Int) -> Int? { NameState(NameStatus(record, JobTable(), keys), at: time).due }
         #expect([990, 1599, 1600, 7100].map(due) == [nil, nil, 1600, 7000])
         record.noteCheck(due: 1_000_000_000, trigger: 0)
         #expect(due(at: 7100) == 7000)
@@ -76,9 +102,9 @@ import Testing
         peer.disks = DiskStates(folderID: 1)
         let alone = PeerView(me: node(1), peers: [peer])
         var turns = UpdateTurns()
-        #expect(turns.begin(status([complete, .running]), at: 9000, alone, now: .zero) == nil)
-        #expect(turns.begin(status([complete, failed]), at: 9000, alone, now: .zero)?.due == 8800)
-        #expect(turns.begin(status([complete, failed]), at: 9700, alone, now: at(1)) == nil)
+        #expect(turns.begin(NameState(status([complete, .running]), at: 9000), alone, now: .zero) == nil)
+        #expect(turns.begin(NameState(status([complete, failed]), at: 9000), alone, now: .zero)?.due == 8800)
+        #expect(turns.begin(NameState(status([complete, failed]), at: 9700), alone, now: at(1)) == nil)
     }
 
     @Test func failuresNeverDisplaceTheLastResult() {

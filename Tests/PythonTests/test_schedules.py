@@ -122,8 +122,7 @@ def test_a_schedule_waits_for_an_input_that_is_due_too(nodes):
     assert value(nodes, "downstream") == 2
 
 
-@pytest.mark.parametrize("outlasts_check", [False, pytest.param(True, marks=pytest.mark.nightly)])
-def test_a_schedule_waits_for_an_input_that_is_running(tmp_path, outlasts_check):
+def test_a_schedule_waits_for_an_input_that_is_running(tmp_path):
     scenes, hold = add_scene(tmp_path / "scenes", "01-01"), tmp_path / "hold"
     with Nodes(tmp_path, 1, scenes, {0: {"ARBUTUS_HOLD": str(hold)}}) as nodes:
         schedule(nodes, "upstream", scenes, *SUM)
@@ -132,20 +131,19 @@ def test_a_schedule_waits_for_an_input_that_is_running(tmp_path, outlasts_check)
         # A paused task would count as hung after two minutes, so the job pauses in its assembly.
         (pause := hold.with_suffix(".assembly")).touch()
         nodes.call("schedule", "run", "upstream")
-        urllib.request.urlopen(nodes.address(0) + "/names/downstream/run", b"").close()
-        until("the check waits", lambda: "the update of downstream waits for upstream" in nodes.log(0))
-        if outlasts_check:
-            until("a job is made", lambda: len(report(nodes, "downstream")["versions"]) == 2, timeout=600)
-            nodes.wait_for_cause(report(nodes, "downstream")["versions"][0]["jobID"], "waitingForJob")
+        assert re.search("downstream +checking .* waits for upstream", nodes.call("schedule", "list"))
         pause.unlink()
-        until("the update is complete", lambda: report(nodes, "downstream")["jobID"] != first)
+        until("the update follows by itself", lambda: report(nodes, "downstream")["jobID"] != first)
         assert value(nodes, "downstream") == 2 and "cannot update" not in nodes.log(0)
-        assert outlasts_check or report(nodes, "downstream")["jobID"] == update(nodes, "downstream")
+        assert report(nodes, "downstream")["jobID"] == update(nodes, "downstream")
 
 
 def test_a_failure_is_shown_and_keeps_the_last_result(nodes):
     scenes = add_scene(WORK / "moving", "01-01", 7)
     good = schedule(nodes, "fragile", scenes, *SUM)
+    schedule(nodes, "reader", "job:fragile", *RAIN)
+    cycle = "submit", "job:reader", *RAIN, "--name", "fragile", "--every", "1d"
+    assert "own result through reader" in attempt(*cycle, node=nodes.address(0), token="").stderr
     scenes.rename(WORK / "moved")
     done = attempt("schedule", "run", "fragile", node=nodes.address(0), token="")
     assert done.returncode == 1 and "moving" in done.stderr
@@ -153,10 +151,41 @@ def test_a_failure_is_shown_and_keeps_the_last_result(nodes):
     metrics = nodes.read("/metrics")
     assert re.search(r'^arbutus_update_failed{name="fragile",error=".+"} 1$', metrics, re.M)
     assert 'arbutus_result_age_seconds{name="fragile"}' in metrics
+    assert re.search(r'^arbutus_schedule_success_timestamp_seconds{name="fragile"} 1', metrics, re.M)
     assert value(nodes, "fragile") == 7
+    assert re.search(r"reader +failed .*its input fragile .*moving", nodes.call("schedule", "list"))
+    once = attempt("submit", "job:fragile", *RAIN, node=nodes.address(0), token="")
+    assert "fragile may be out of date" in once.stderr
 
     (WORK / "moved").rename(scenes)
-    assert update(nodes, "fragile") == good and "error" not in report(nodes, "fragile")
+    assert update(nodes, "fragile") == good and report(nodes, "reader")["state"] == "current"
+
+
+def test_a_version_that_has_lost_scenes_needs_a_second_check(nodes):
+    scenes = WORK / "shrinking"
+    for day in 1, 2, 4, 8:
+        add_scene(scenes, f"01-0{day}", day)
+    whole = schedule(nodes, "shrinking", scenes, *SUM)
+
+    def refusal():
+        return attempt("schedule", "run", "shrinking", node=nodes.address(0), token="").stderr
+
+    (scenes / "rain_2024-01-02.tif").rename(WORK / "aside.tif")
+    assert "held back, because 1 scene of the previous version is gone: rain_2024-01-02" in refusal()
+    (WORK / "aside.tif").rename(scenes / "rain_2024-01-02.tif")
+    (scenes / "rain_2024-01-04.tif").unlink()
+    assert "rain_2024-01-04" in refusal() and report(nodes, "shrinking")["jobID"] == whole
+    update(nodes, "shrinking")
+    assert value(nodes, "shrinking") == 11
+    assert "rain_2024-01-04" in report(nodes, "shrinking")["warning"]
+
+
+def test_a_schedule_follows_the_calendar(nodes):
+    schedule(nodes, "first", add_scene(WORK / "first", "01-01"), *SUM, every="1mo")
+    assert report(nodes, "first")["next"].endswith("-01T00:00:00Z")
+    nodes.call("schedule", "change", "first", "--every", "1d at 06:30 Asia/Kolkata")
+    found = report(nodes, "first", 1)
+    assert found["every"] == "1d at 06:30 Asia/Kolkata" and found["next"].endswith("T01:00:00Z")
 
 
 def test_old_versions_are_deleted(nodes):

@@ -8,16 +8,6 @@ extension FaultScenarios {
         case .termUsedBeforeDisk, .acknowledgedOnOneDisk, .digestLostInMerge,
             .assembledWithHoles:
             return [job(fault, nodes: 3, tasks: 24)]
-        case .resultsAwaitedForEver:
-            var options = job(fault, nodes: 3, tasks: 24)
-            options.jobs.append(Workload(at: .seconds(6), machine: 1, costs: [1]))
-            options.jobs[1].inputs = [0]
-            options.jobSpan = .seconds(30)
-            return [options]
-        case .stagesOutliveParents:
-            var options = job(fault, nodes: 3, tasks: 3, of: 30, [(8, .ask(job: 0, 1, .cancel))])
-            options.jobs[0].stages = 1
-            return [options]
         case .pullsUnbounded: return [job(fault, nodes: 24, tasks: 240)]
         case .idleNeverAsks:
             // Node 4 is down while the tasks are distributed.
@@ -185,6 +175,19 @@ extension FaultScenarios {
     }
 
     /// Returns a run in which machine 0 gets a job after five seconds. Each task takes `seconds`.
+    static func needRuns(for fault: DeliberateFault) -> [Simulation.Options] {
+        guard fault == .resultsAwaitedForEver else {
+            var options = job(fault, nodes: 3, tasks: 3, of: 30, [(8, .ask(job: 0, 1, .cancel))])
+            options.jobs[0].stages = 1
+            return [options]
+        }
+        var options = job(fault, nodes: 3, tasks: 24)
+        options.jobs.append(Workload(at: .seconds(6), machine: 1, costs: [1]))
+        options.jobs[1].inputs = [0]
+        options.jobSpan = .seconds(30)
+        return [options]
+    }
+
     private static func job(
         _ fault: DeliberateFault?, nodes: Int, tasks: Int, of seconds: Double = 1,
         _ extra: [(Double, Fault)] = []

@@ -46,6 +46,9 @@ enum FaultScenarios {
                 ScheduledFault(at: .seconds(55), .start(3)),
             ]
             return [options]
+        case .otherSnapshotAccepted, .namedInputsIgnored, .failedChecksForgotten:
+            return Array(mixed(fault, kinds: [.names]).prefix(10))
+        case .resultsAwaitedForEver, .stagesOutliveParents: return needRuns(for: fault)
         case .deniedLetIn: return mixed(fault, kinds: [.keys, .crashes])
         case .clonesBothStay: return mixed(fault, kinds: [.identities])
         case .rollbackNotNoticed: return mixed(fault, kinds: [.disks])

@@ -195,6 +195,11 @@ struct Samples {
         record.schedule?.isPaused = flag()
         record.trigger = UpdateTrigger(number: 2, time: 7)
         record.check = UpdateCheck(order: 9, due: 8, trigger: 1, failures: 4, error: "no catalogue")
+        (record.check.formerSuccess, record.check.goneCount, record.check.goneSum) = (5, 2, word())
+        if !record.versions.isEmpty { record.versions[0].warning = "2 scenes are gone" }
+        record.schedule?.changes.request = 1
+        record.schedule?.changes.pause = 2
+        record.schedule?.calendar = CalendarRule(minute: 390, zone: "Europe/Vienna", isMonthly: flag())
         let tombstone = NameRecord(name: "snow", isRemoved: true, owner: "")
         return [
             .summary(clock: 1_800_000_000, root: word(), answer: flag()), .digests(some(8) { $0.word() }),

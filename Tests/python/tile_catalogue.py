@@ -34,6 +34,12 @@ class Handler(catalogue.Handler):
         self.server.before_read(self.path)
         super().do_GET()
 
+    def end_headers(self):
+        file = self.server.folder / self.path.partition("?")[0].removeprefix("/files/")
+        if self.server.has_etags and file.is_file():
+            self.send_header("ETag", f'"{hash(file.read_bytes())}"')
+        super().end_headers()
+
     def do_POST(self):
         query = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if "token" not in query:
@@ -46,6 +52,7 @@ class Handler(catalogue.Handler):
 
 class TileCatalogue(http.server.ThreadingHTTPServer):
     request_queue_size = 128
+    has_etags = False
 
     def __init__(self, folder):
         super().__init__(("127.0.0.1", 0), Handler)

@@ -4,8 +4,9 @@ public struct NameReport: Codable, Equatable, Sendable {
     public enum State: String, Codable, Sendable {
         /// The job of a new version is running.
         case updating
-        /// An update is due, and a node is looking for changed inputs.
+        /// An update is due, or a named input is being checked or updated.
         case checking
+        /// The schedule is paused, or that of a named input.
         case paused
         case failed
         /// All versions were deleted.
@@ -35,13 +36,19 @@ public struct NameReport: Codable, Equatable, Sendable {
     /// The newest complete version, and how long ago it ended.
     public var jobID: String?
     public var ageSeconds: Int?
-    /// Says why the last update has failed.
+    /// Says why the last update has failed, or which named input is not up to date.
     public var error: String?
+    /// Says which scenes the current version has lost, or why a paused name is out of date.
+    public var warning: String?
+    /// The named input whose check or update this name waits for.
+    public var waitsFor: String?
     /// The interval, such as `1d`. It and the following fields are absent without a schedule.
     public var every: String?
+    public var intervalSeconds: Int?
     public var paused: Bool?
-    /// The last due time that was checked, and the next one.
+    /// The last due time that was checked, the last whose check succeeded, and the next one.
     public var checked: String?
+    public var succeeded: String?
     public var next: String?
 
     public init(name: String, state: State, versions: [Version]) {

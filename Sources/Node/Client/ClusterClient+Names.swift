@@ -35,6 +35,7 @@ extension ClusterClient {
             throw ClientError.refused(status: 404, detail: "all jobs with the name \(text) were deleted")
         }
         if let error = report.error, id == report.jobID { warn("\(text) is not up to date: \(error)") }
+        if let warning = report.warning, id == report.jobID { warn("\(text): \(warning)") }
         return id
     }
 }

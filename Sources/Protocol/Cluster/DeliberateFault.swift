@@ -79,6 +79,9 @@
     /// | `missingLinkUnnamed` | a job does not say that it has no connection to the nodes it needs | L14 |
     /// | `resultsAwaitedForEver` | a job that waits for another's result does not notice its end | L15 |
     /// | `stagesOutliveParents` | a stage continues after its parent was cancelled | L15 |
+    /// | `otherSnapshotAccepted` | a version stays whose job has read other files than its check | N6 |
+    /// | `namedInputsIgnored` | a name is current although its input has a newer version | N6 |
+    /// | `failedChecksForgotten` | a schedule whose checks fail shows no error | N7 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
         case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -97,6 +100,7 @@
         case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount, completeWithoutReplica
         case badDisksCount, requirementsIgnored, trimmedUnconfirmed, resultsNeverReturn, surplusCopiesStay
         case missingLinkUnnamed, resultsAwaitedForEver, stagesOutliveParents
+        case otherSnapshotAccepted, namedInputsIgnored, failedChecksForgotten
     }
 #else
     /// A type without values: no fault can be switched on.

@@ -189,10 +189,14 @@ extension Node {
             // A header changes after the job's end, too: when the mosaic is copied to another node.
             let age = jobLayer.jobs?.jobTable.age(ofEnded: header.id, now: now) ?? .zero
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
+        case .changed(let header):
+            // The end of a job may move a name, and make the schedules due that read it.
+            if !header.isLive, header.origin == nil { nameLayer.reviewSoon(now) }
+            membership.outbox.append(.job(action))
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble,
             .assemblePartition, .replicateOutputs, .checkOutputs, .removeOutputs, .keepContents,
             .prepareSheet, .prepareStage, .drained, .pin,
-            .acknowledged, .refused, .answered, .progress, .changed, .erase, .conflict, .drop:
+            .acknowledged, .refused, .answered, .progress, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))
         }
     }

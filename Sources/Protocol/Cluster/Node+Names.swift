@@ -7,18 +7,24 @@ struct NameLayer: Sendable {
     var table = NameTable()
     var time = ClusterTime()
     var turns = UpdateTurns()
+    var inputs: [String: NameInputs] = [:]
     /// The names whose record or request is not on disk yet.
     var unsaved: Set<String> = []
     var nextReview = Instant.never
     /// When this process got its first name from its disk or from a peer, unless a user was earlier.
     var firstHeard: Instant?
+
+    /// Brings the next review forward, unless there is nothing to review.
+    mutating func reviewSoon(_ now: Instant) {
+        if !table.isEmpty { nextReview = min(nextReview, now + .milliseconds(100)) }
+    }
 }
 
 extension Node {
     /// The records of all names.
     public var names: NameTable { nameLayer.table }
 
-    /// Returns the state of a name, or nil if it is unknown or removed.
+    /// Returns the status of a name, or nil if it is unknown or removed.
     public func status(ofName name: String) -> NameStatus? {
         guard let record = names[name], !record.isRemoved else { return nil }
         return NameStatus(record, jobTable, membership.keys.table)
@@ -68,8 +74,9 @@ extension Node {
         case .change(let name, let change, let number):
             let answer = apply(change, to: name, now).map { UserAnswer.refused(reason: $0) } ?? .accepted
             membership.outbox.append(.name(.answered(number: number, answer)))
-        case .checked(let update, let inputs, let isStale):
-            checked(update, inputs: inputs, isStale: isStale, now)
+        case .reads(let name, let inputs):
+            if names[name]?.schedule?.request == inputs.request { nameLayer.inputs[name] = inputs }
+        case .checked(let update, let result): checked(update, result, now)
         case .submitted(let update): finish(update, error: nil, now)
         case .failed(let update, let reason): finish(update, error: reason, now)
         }
@@ -85,19 +92,29 @@ extension Node {
         guard record.schedule != nil || change == .remove else {
             return "\(name) has no schedule; to give it one, submit its request again with an interval"
         }
-        if change != .runNow { record.schedule?.revision += 1 }
         switch change {
         case .add: break
-        case .pause: record.schedule?.isPaused = true
+        case .pause:
+            record.schedule?.isPaused = true
+            record.schedule?.note(\.pause)
         case .resume(let token):
             record.schedule?.isPaused = false
-            if let token { record.schedule?.token = token }
-        case .setInterval(let seconds):
+            record.schedule?.note(\.pause)
+            if let token {
+                record.schedule?.token = token
+                record.schedule?.note(\.token)
+            }
+        case .setInterval(let seconds, let calendar):
             record.schedule?.interval = seconds
             record.schedule?.anchor = status.record.check.due
+            record.schedule?.calendar = calendar
+            record.schedule?.note(\.timing)
         case .runNow:
             if status.isRevoked { return "the token of \(name) was revoked; resume it with a new one" }
-            if let job = status.running { return "an update of \(name) is still running, as job \(job.id)" }
+            // A script that updates an input and then its reader must not fail because the reader was faster.
+            if let job = status.running, inputs(ofName: name)?.names.isEmpty != false {
+                return "an update of \(name) is still running, as job \(job.id)"
+            }
             record.trigger = UpdateTrigger(
                 number: max(record.trigger.number, record.check.trigger) + 1,
                 time: clusterTime(now: now) ?? record.check.due)
@@ -119,8 +136,13 @@ extension Node {
         if let refusal = refusal(toAddTo: name, isScheduled: schedule != nil) { return refusal }
         record.add(version)
         if var schedule {
-            schedule.revision = (record.schedule?.revision ?? 0) + 1
-            schedule.isPaused = record.schedule?.isPaused == true
+            schedule.revision = 1
+            if let former = record.schedule {
+                (schedule.revision, schedule.changes) = (former.revision, former.changes)
+                schedule.isPaused = former.isPaused
+                schedule.note(\.request)
+                schedule.note(\.timing)
+            }
             record.schedule = schedule
             record.noteCheck(due: version.due, trigger: record.trigger.number)
         }
@@ -144,7 +166,8 @@ extension Node {
             return false
         }
         nameLayer.unsaved.insert(record.name)
-        nameLayer.nextReview = min(nameLayer.nextReview, now + .milliseconds(100))
+        nameLayer.reviewSoon(now)
+        if merged.schedule == nil { nameLayer.inputs[record.name] = nil }
         membership.outbox.append(.name(.persist(merged)))
         return true
     }

@@ -36,55 +36,73 @@ extension Node {
         }
         guard let time = clusterTime(now: now) else { return }
         let isInformed = nameLayer.firstHeard.map { now - $0 >= Self.scheduleGrace } ?? true
+        let states = states(of: scheduled.map(\.record.name), at: time)
         for status in scheduled {
+            let state = states[status.record.name]
             // A user who has just asked for an update is waiting for it.
             let isAwaited =
                 status.record.trigger.number > status.record.check.trigger && unknown.count < others.count
             guard isInformed || isAwaited else { continue }
-            if let update = nameLayer.turns.begin(status, at: time, view, now: now) {
+            if let state, let update = nameLayer.turns.begin(state, view, now: now) {
                 membership.outbox.append(.name(.check(update)))
             }
             let obsolete = status.obsoleteJobs(view)
-            guard !obsolete.isEmpty, let schedule = status.record.schedule,
-                UpdateTurns.runners(of: schedule, view).first == view.me
-            else { continue }
+            guard !obsolete.isEmpty, UpdateTurns.runners(of: status, view).first == view.me else { continue }
             deleteUnlessInUse(obsolete, now)
         }
     }
 
-    /// Submits the job of an update, unless its inputs are those of the current version.
-    mutating func checked(_ update: ScheduledUpdate, inputs: UInt64, isStale: Bool, _ now: Instant) {
+    /// Submits the job of an update, unless its inputs are those of the current version or have lost scenes.
+    mutating func checked(_ update: ScheduledUpdate, _ result: CheckResult, _ now: Instant) {
         guard let status = status(ofName: update.name), nameLayer.turns.isWanted(update, status),
             status.running == nil || status.running?.id == update.job
         else { return nameLayer.turns.end(update) }
         let known = jobTable[update.job]
-        guard known?.isDeleted != true, isStale || !status.isUpToDate(with: inputs, membership.view) else {
-            return finish(update, error: nil, now)
+        let fault = membership.configuration.fault
+        let isStale = result.isStale && !fault.isInjected.otherSnapshotAccepted
+        guard known?.isDeleted != true, isStale || !status.isUpToDate(with: result.inputs, membership.view)
+        else { return finish(update, error: nil, now) }
+        guard result.gone.isEmpty || confirms(status.record.check, update, gone: result.gone) else {
+            let error =
+                "the update is held back, because \(result.warning). If the next check finds the same, it is "
+                + "published; to check now, run arbutus schedule run \(update.name)"
+            return finish(update, error: error, gone: result.gone, now)
         }
         // The version is listed first, so that a crash leaves no job that nobody would delete.
         var record = status.record
-        record.add(
-            NameVersion(
-                job: update.job, due: update.due, inputs: known == nil ? inputs : 0, isScheduled: true))
+        let inputs = known == nil ? result.inputs : 0
+        var version = NameVersion(job: update.job, due: update.due, inputs: inputs, isScheduled: true)
+        version.warning = result.warning.cut(toBytes: NameVersion.warningLimit)
+        record.add(version)
         publish(record, now)
         if known == nil {
-            membership.outbox.append(.name(.submit(update)))
+            membership.outbox.append(.name(.submit(update, request: result.request)))
         } else {
             finish(update, error: nil, now)
         }
     }
 
+    /// Returns whether an earlier check has missed the same scenes. A retry does not count. As many more may
+    /// be gone since, because a folder may lose its oldest scenes regularly.
+    private func confirms(_ check: UpdateCheck, _ update: ScheduledUpdate, gone: [UInt64]) -> Bool {
+        (check.due, check.trigger) != (update.due, update.trigger) && gone.count <= 2 * check.goneCount
+            && gone.prefix(check.goneCount).reduce(0, &+) == check.goneSum
+    }
+
     /// Records that a due time is served, or that the attempt has failed.
-    mutating func finish(_ update: ScheduledUpdate, error: String?, _ now: Instant) {
+    mutating func finish(_ update: ScheduledUpdate, error: String?, gone: [UInt64] = [], _ now: Instant) {
+        if error != nil, membership.configuration.fault.isInjected.failedChecksForgotten {
+            return nameLayer.turns.end(update)
+        }
         defer { nameLayer.turns.end(update) }
         guard let status = status(ofName: update.name), nameLayer.turns.isWanted(update, status) else {
             return
         }
         var record = status.record
-        record.noteCheck(due: update.due, trigger: update.trigger, error: error)
+        record.noteCheck(due: update.due, trigger: update.trigger, error: error, gone: gone)
         // In a large cluster, a routine check is not worth a link to every node.
         let (view, last) = (membership.view, status.record.check)
         let isRoutine = view.isLarge && last.error == record.check.error && last.trigger == update.trigger
-        publish(record, to: isRoutine ? UpdateTurns.runners(of: update.schedule, view) : nil, now)
+        publish(record, to: isRoutine ? UpdateTurns.runners(of: status, view) : nil, now)
     }
 }

@@ -14,6 +14,8 @@ public struct Node: Sendable {
     public internal(set) var membership: Membership
     var jobLayer: JobLayer
     @Indirect var nameLayer = NameLayer()
+    /// Returns the due times around a time for a schedule with a calendar. Only the runtime knows time zones.
+    public var calendarPeriod: @Sendable (Schedule, Int) -> Range<Int>? = { _, _ in nil }
     private var permitLayer: PermitLayer
     private var lastStep: Instant?
     /// The time at which the timer became or becomes due.

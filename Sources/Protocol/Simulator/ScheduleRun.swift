@@ -1,13 +1,15 @@
 import Cluster
 
-/// Runs a schedule on a simulated cluster through deaths, splits, full restarts and wrong clocks, and checks
-/// N1 to N5 of Invariants.md.
-package struct ScheduleRun {
+/// Runs a chain of schedules on a simulated cluster through deaths, splits, full restarts, wrong clocks and
+/// a catalogue that changes, fails and gives short answers. It checks N1 to N8 of Invariants.md.
+struct ScheduleRun {
+    /// The schedule that searches, and in every third run those that read it and each other.
     private static let name = "weekly"
+    private let readers: [(String, [String])]
     private static let interval = 180
 
     private let simulation: Simulation
-    private let schedules = VirtualSchedules()
+    private let schedules: VirtualSchedules
     private var chance: SeededGenerator
     private var anchor = 0
 
@@ -17,24 +19,30 @@ package struct ScheduleRun {
     /// The last due time by the true clock.
     private var lastDue: Int { time - (time - anchor) % Self.interval }
 
-    /// Returns the first violation, or nil if there is none.
-    package static func violation(seed: UInt64) -> Violation? {
-        var run = ScheduleRun(seed: seed)
+    /// Runs to the end, or to the first violation. Of the options, only seed, nodes and fault count.
+    static func run(_ options: RunOptions) -> Simulation.Report {
+        var run = ScheduleRun(options)
         run.create()
         for _ in 0..<5 { run.disturbOneDueTime() }
         run.checkHealedCluster()
+        run.checkLossAndFailure()
         run.removeDuringFaults()
-        return run.world.checks.violation
+        var report = run.simulation.report()
+        report.options = options
+        return report
     }
 
-    private init(seed: UInt64) {
-        chance = SeededGenerator(seed: seed ^ 0x6E61_6D65)
+    private init(_ given: RunOptions) {
+        chance = SeededGenerator(seed: given.seed ^ 0x6E61_6D65)
         var options = RunOptions()
-        options.seed = seed
-        options.nodes = 3 + Int(seed % 3)
+        (options.seed, options.fault, options.nodes) = (given.seed, given.fault, max(3, given.nodes))
         options.faultSpan = .seconds(20)
         options.jobs = [Workload(at: .seconds(5), machine: 0, costs: [2, 2, 2])]
+        options.jobs[0].stages = given.seed % 6 == 1 ? 1 : 0
         simulation = Simulation(options)
+        readers = given.seed % 3 == 1 ? [("anomaly", [Self.name]), ("report", ["anomaly", Self.name])] : []
+        schedules = VirtualSchedules(seed: chance.next())
+        schedules.reads = Dictionary(uniqueKeysWithValues: readers)
         world.schedules = schedules
     }
 
@@ -44,14 +52,19 @@ package struct ScheduleRun {
             using: &chance)
         simulation.runFaults()
         anchor = time
-        let (job, machine) = (JobID(high: chance.next(), low: chance.next()), world.machines[anyMachine()])
-        schedules.submit(job, due: anchor, at: machine, world)
-        let schedule = Schedule(
-            salt: job, request: Workload.request(0), interval: Self.interval, anchor: anchor, user: "",
-            token: nil)
-        change(
-            .add(NameVersion(job: job, due: anchor, inputs: 0, isScheduled: true), schedule, owner: ""),
-            at: machine)
+        let machine = world.machines[anyMachine()]
+        var jobs: [String: JobID] = [:]
+        // The readers are due far less often than their inputs change.
+        for (name, reads) in [(Self.name, [])] + readers {
+            let job = JobID(high: chance.next(), low: chance.next())
+            schedules.submit(job, reading: reads.compactMap { jobs[$0] }.sorted(), at: machine, world)
+            jobs[name] = job
+            let schedule = Schedule(
+                salt: job, request: Workload.request(0), interval: Self.interval * (reads.isEmpty ? 1 : 7),
+                anchor: anchor, user: "", token: nil)
+            let version = NameVersion(job: job, due: anchor, inputs: 0, isScheduled: true)
+            change(.add(version, schedule, owner: ""), of: name, at: machine)
+        }
         wait(40)
     }
 
@@ -104,12 +117,64 @@ package struct ScheduleRun {
         }
         require("N5", "\(kept) versions are kept") { kept <= NameStatus.keptVersions }
 
-        schedules.findsNewScenes = false
+        // A job may read other files than its check, and a search may miss a scene, until the next check.
+        (schedules.findsNewScenes, schedules.flakiness) = (false, 0.5)
         wait(Self.interval)
+        schedules.flakiness = 0
+        wait(Self.interval)
+        checkCurrentNames()
         let count = schedules.submissions.count
         wait(Self.interval)
         require("N4", "unchanged scenes have led to a job") { schedules.submissions.count == count }
+    }
+
+    /// Checks that all names are current, and were made from their last snapshots and their current inputs.
+    private func checkCurrentNames() {
+        for machine in running {
+            let states = states(at: machine)
+            for (name, reads) in [(Self.name, [])] + readers {
+                let state = states[name]
+                require("N7", "\(name) is \(state.map { "\($0.kind)" } ?? "gone") after the faults") {
+                    state?.kind == .current
+                }
+                guard let status = state?.status, let job = status.currentJob else { continue }
+                require("N6", "\(name) is current, but has read an old version of its input") {
+                    job.inputs == reads.compactMap { states[$0]?.status.target }.sorted()
+                }
+                guard reads.isEmpty else { continue }
+                require("N6", "\(name) is current, but was not made from the snapshot of its last check") {
+                    let snapshots = schedules.snapshots[name]?[status.record.check.due] ?? []
+                    return schedules.made[job.id].map { snapshots.contains($0.inputs) } == true
+                }
+            }
+        }
+    }
+
+    /// Lets every search fail, and then deletes a scene for good.
+    private func checkLossAndFailure() {
+        func state(_ name: String) -> NameState? { states(at: running[0])[name] }
+        let whole = state(Self.name)?.status.target
+        for index in world.machines.indices { schedules.searchFaults[index] = .fails }
+        wait(Self.interval)
+        require("N7", "a schedule that cannot search, or its reader, shows no error") {
+            states(at: running[0]).values.allSatisfy { $0.error != nil }
+        }
+        (schedules.searchFaults, schedules.deletedScenes) = ([:], 1)
+        wait(Self.interval)
+        require("N8", "a version without a scene was not held back") {
+            state(Self.name)?.status.target == whole
+                && states(at: running[0]).values.allSatisfy { $0.kind == .failed }
+        }
+        wait(Self.interval)
+        require("N8", "a deleted scene has led to no version with a warning") {
+            state(Self.name)?.status.target != whole && state(Self.name)?.warning != nil
+        }
+        checkCurrentNames()
         schedules.findsNewScenes = true
+    }
+
+    private func states(at machine: Machine) -> [String: NameState] {
+        machine.node.states(of: machine.node.names.names, at: time)
     }
 
     /// Removes the schedule on one node, while another changes it.
@@ -149,8 +214,8 @@ package struct ScheduleRun {
 
     private mutating func anyMachine() -> Int { Int.random(in: world.machines.indices, using: &chance) }
 
-    private func change(_ change: NameChange, at machine: Machine) {
-        world.deliver(machine, .name(.change(name: Self.name, change, number: 0)))
+    private func change(_ change: NameChange, of name: String = name, at machine: Machine) {
+        world.deliver(machine, .name(.change(name: name, change, number: 0)))
     }
 
     private func wait(_ seconds: Int) { simulation.run(for: .seconds(Double(max(0, seconds)))) }

@@ -46,6 +46,7 @@ public struct Simulation {
 
     /// Runs to the end, or to the first violation.
     public static func run(_ options: Options) -> Report {
+        if options.kinds.contains(.names) { return ScheduleRun.run(options) }
         let simulation = Simulation(options)
         simulation.runFaults()
         simulation.heal()

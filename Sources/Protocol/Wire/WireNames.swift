@@ -57,6 +57,7 @@ extension ProtoNameRecord {
                 $0.inputs = version.inputs
                 $0.scheduled = version.isScheduled
                 $0.wasComplete = version.wasComplete
+                $0.warning = version.warning
             }
         }
         if let known = record.schedule {
@@ -69,6 +70,12 @@ extension ProtoNameRecord {
                 $0.paused = known.isPaused
                 $0.user = known.user
                 if let token = known.token { $0.token = Data(token) }
+                $0.requestChanges = Int64(known.changes.request)
+                $0.tokenChanges = Int64(known.changes.token)
+                $0.timingChanges = Int64(known.changes.timing)
+                $0.pauseChanges = Int64(known.changes.pause)
+                guard let rule = known.calendar else { return }
+                ($0.zone, $0.minute, $0.monthly) = (rule.zone, Int64(rule.minute), rule.isMonthly)
             }
         }
         triggerNumber = Int64(record.trigger.number)
@@ -79,6 +86,8 @@ extension ProtoNameRecord {
             $0.trigger = Int64(record.check.trigger)
             $0.failures = Int64(record.check.failures)
             $0.error = record.check.error
+            $0.formerSuccess = Int64(record.check.formerSuccess)
+            ($0.goneCount, $0.goneSum) = (Int64(record.check.goneCount), record.check.goneSum)
         }
     }
 }
@@ -94,6 +103,7 @@ extension NameRecord {
                     job: try Field.job(version.job, "name.versions.job"), order: Int(version.order),
                     due: Int(version.due),
                     inputs: version.inputs, isScheduled: version.scheduled, wasComplete: version.wasComplete))
+            versions[versions.count - 1].warning = version.warning
         }
         if proto.hasSchedule {
             let stored = proto.schedule
@@ -104,11 +114,21 @@ extension NameRecord {
                 token: try Field.digest(stored.hasToken, stored.token, "schedule.token"))
             schedule?.revision = Int(stored.revision)
             schedule?.isPaused = stored.paused
+            schedule?.changes.request = Int(stored.requestChanges)
+            schedule?.changes.token = Int(stored.tokenChanges)
+            schedule?.changes.timing = Int(stored.timingChanges)
+            schedule?.changes.pause = Int(stored.pauseChanges)
+            if !stored.zone.isEmpty {
+                schedule?.calendar = CalendarRule(
+                    minute: Int(stored.minute), zone: stored.zone, isMonthly: stored.monthly)
+            }
         }
         trigger = UpdateTrigger(number: Int(proto.triggerNumber), time: Int(proto.triggerTime))
         let last = proto.check
         check = UpdateCheck(
             order: Int(last.order), due: Int(last.due), trigger: Int(last.trigger),
             failures: Int(last.failures), error: last.error)
+        check.formerSuccess = Int(last.formerSuccess)
+        (check.goneCount, check.goneSum) = (Int(last.goneCount), last.goneSum)
     }
 }

@@ -169,7 +169,8 @@ class Client:
         Args:
             name: A name for the result, which then stands for the newest complete job of that name.
             every: The interval at which the cluster looks for changed inputs and updates the named result,
-                such as `"6h"`, `"1d"` or `"2w"`. Dates such as `datetime="P30D/now"` move with each update.
+                such as `"6h"`, `"2w"`, `"1mo"` or `"1d at 06:30 Europe/Vienna"`. Dates such as
+                `datetime="P30D/now"` move with each update.
 
         Raises:
             ArbutusError: The request is invalid, or no node accepted the job.

@@ -96,6 +96,8 @@ def job_id(client: Client, text: str) -> str:
     if "jobID" in status:
         if "error" in status:
             warnings.warn(f"{text} is not up to date: {status['error']}", stacklevel=4)
+        if "warning" in status:
+            warnings.warn(f"{text}: {status['warning']}", stacklevel=4)
         return str(status["jobID"])
     if not status["versions"]:
         raise ArbutusError(f"all jobs with the name {text} were deleted")

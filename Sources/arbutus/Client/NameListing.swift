@@ -12,7 +12,7 @@ enum NameListing {
                 name.name, name.state.rawValue, name.jobID.map { String($0.prefix(12)) } ?? "–", age(name),
                 name.every ?? "–",
                 JobListing.time(name.next) ?? "–", name.owner ?? "–",
-                name.error.map(OptionMarkup.withFlags) ?? "")
+                (name.error ?? wait(name) ?? name.warning).map(OptionMarkup.withFlags) ?? "")
         }
         return table.text
     }
@@ -22,7 +22,8 @@ enum NameListing {
         var table = Table([.left, .left])
         let rows: [(String, String?)] = [
             ("name", name.name), ("owner", name.owner), ("state", name.state.rawValue),
-            ("error", name.error.map(OptionMarkup.withFlags)), ("age", age(name)), ("every", name.every),
+            ("error", name.error.map(OptionMarkup.withFlags)), ("warning", name.warning),
+            ("waits for", name.waitsFor), ("age", age(name)), ("every", name.every),
             ("last check", JobListing.time(name.checked)), ("next check", JobListing.time(name.next)),
         ]
         for case (let label, let value?) in rows { table.add(label, value) }
@@ -34,6 +35,8 @@ enum NameListing {
         }
         return table.text
     }
+
+    private static func wait(_ name: NameReport) -> String? { name.waitsFor.map { "waits for \($0)" } }
 
     private static func age(_ name: NameReport) -> String {
         name.ageSeconds.map { DurationText.of(Double($0)) } ?? "–"

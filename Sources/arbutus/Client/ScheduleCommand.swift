@@ -80,19 +80,27 @@ struct ScheduleCommand: ParsableCommand {
                 let before = try await client.name(name)
                 var report = try await client.change(name: name, "run")
                 Terminal.say("arbutus: looking for changed inputs of \(name)")
+                var awaited: String?
                 while report.state == .checking {
+                    if let input = report.waitsFor, input != awaited {
+                        Terminal.say("arbutus: waiting for the update of \(input)")
+                    }
+                    awaited = report.waitsFor
                     try await Task.sleep(for: .milliseconds(300))
                     report = try await client.name(name)
                 }
                 return (before, report)
             }
             let new = after.versions.first.flatMap {
-                $0.jobID == before.versions.first?.jobID ? nil : $0.jobID
+                $0.jobID == before.versions.first?.jobID && after.state != .updating ? nil : $0.jobID
             }
             guard let id = new ?? (after.error == nil ? after.jobID : nil) else {
                 throw RuntimeError("cannot update \(name): \(after.error ?? "its job was deleted")")
             }
             if target.json { try target.print(after) } else { try Terminal.print(id) }
+            if after.state != .updating, let text = after.warning {
+                Terminal.say("arbutus: warning: \(text)")
+            }
             guard new != nil else { return Terminal.say("arbutus: \(name) is up to date") }
             guard watch else { return }
             let printer = WatchPrinter(.automatic(json: false))
@@ -109,7 +117,10 @@ struct ScheduleCommand: ParsableCommand {
             discussion: "To change the request, submit it again with --name and --every.")
         @OptionGroup var target: Target
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
-        @Option(help: ArgumentHelp("New interval, such as 30m, 6h, 1d or 2w.", valueName: "interval"))
+        @Option(
+            help: ArgumentHelp(
+                "New interval, such as 30m, 6h, 2w, 1mo or \"1d at 06:30 Europe/Vienna\".",
+                valueName: "interval"))
         var every: String
 
         mutating func run() throws { try target.change("interval", body: ["every": every], on: cluster) }

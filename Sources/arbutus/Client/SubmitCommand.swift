@@ -29,8 +29,8 @@ struct SubmitCommand: RequestCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Keep the named result up to date: look for changed inputs at this interval, such as 6h, 1d "
-                + "or 2w. See arbutus schedule.", valueName: "interval"))
+            "Keep the named result up to date: look for changed inputs at this interval, such as 6h, 2w, "
+                + "1mo or \"1d at 06:30 Europe/Vienna\". See arbutus schedule.", valueName: "interval"))
     var every: String?
 
     @Flag(help: "Wait for the job to end.")

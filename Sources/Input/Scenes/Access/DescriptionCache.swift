@@ -81,6 +81,11 @@ public final class DescriptionCache: Sendable {
         return info
     }
 
+    /// Returns the cached description of a file without asking whether the file has changed.
+    func anyVersion(of address: String) -> RasterInfo? {
+        state.withLock { ($0.recent[address] ?? $0.older[address])?.info }
+    }
+
     /// Checks a scene's offset against its pixels. A snapshot does that only once.
     func corrected(_ scene: Scene, by check: RadiometryGuard) -> Scene {
         guard snapshotTime != nil else { return check.corrected(scene) }

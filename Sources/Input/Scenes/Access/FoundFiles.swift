@@ -118,11 +118,13 @@ public struct PlanSources: SourceOpener {
 }
 
 extension FoundScene {
-    /// Returns whether any band of the scene is in one of these files, given by their addresses in the plan.
-    public func has(oneOf files: Set<String>) -> Bool {
-        bands.values.contains { band in
-            guard let path = try? SourceAddress.virtualPath(band.href) else { return false }
-            return files.contains(SourceFile(address: path).address)
+    /// The addresses that the files of its bands have in a plan.
+    public var files: [String] {
+        bands.values.compactMap { try? SourceAddress.virtualPath($0.href) }.map {
+            SourceFile(address: $0).address
         }
     }
+
+    /// Returns whether any band of the scene is in one of these files, given by their addresses in the plan.
+    public func has(oneOf files: Set<String>) -> Bool { self.files.contains(where: files.contains) }
 }

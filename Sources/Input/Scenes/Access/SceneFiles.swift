@@ -24,6 +24,8 @@ package final class SceneFiles: Codable, Equatable, Sendable {
             var isFreeOfSideCars: [String: Bool] = [:]
             /// The local addresses that were looked at, if they are recorded.
             var recorded: Set<String>?
+            /// The files on servers that are taken to be unchanged.
+            var trusted: Set<String> = []
             /// The other nodes that have worked on each address, and so have its header in their cache.
             var helpers: [String: String] = [:]
         }
@@ -48,6 +50,8 @@ package final class SceneFiles: Codable, Equatable, Sendable {
             self.allowedFolders = allowedFolders
             self.cache = cache
         }
+
+        func trust(_ addresses: [String]) { state.withLock { $0.trusted = Set(addresses) } }
 
         /// The local files and folders that were looked at.
         var recordedPaths: [String] {
@@ -295,6 +299,8 @@ package final class SceneFiles: Codable, Equatable, Sendable {
     func hasDescribed(_ address: String) -> Bool { rasterInfos.withLock { $0[address] != nil } }
 
     private func described(_ access: SourceAccess) throws -> RasterInfo {
+        let isTrusted = registry.state.withLock { $0.trusted.contains(access.address) }
+        if isTrusted, let known = registry.cache?.anyVersion(of: access.address) { return known }
         if !SourceAddress.isLocal(access.address) { VirtualFile.revalidate(access) }
         let lacksSideCars = lacksSideCars(access.address)
         let describe = { try Dataset(opening: access, mayHaveSideCars: !lacksSideCars).describe() }

@@ -63,6 +63,8 @@ enum FoundDrafts {
 struct SkippedScenes {
     private var names: [String] = []
     private var first: (any Error)?
+    /// The scenes that could not be read, without those that only lack a band.
+    private(set) var unreadable: [String] = []
 
     /// Skips a search result that is permanently unreadable.
     ///
@@ -74,8 +76,9 @@ struct SkippedScenes {
         add(draft.about.id, error)
     }
 
-    mutating func add(_ id: String, _ error: any Error) {
+    mutating func add(_ id: String, _ error: any Error, isUnreadable: Bool = true) {
         names.append(id)
+        if isUnreadable { unreadable.append(id) }
         if first == nil { first = error }
     }
 

@@ -28,6 +28,8 @@ public struct PlanningWork: Sendable {
     /// The nodes that can help, or nil if this process plans alone.
     public var helpers: (any PlanningPeers)?
     public var cache: DescriptionCache?
+    /// Whether the cached headers of a catalogue's files are used without asking their servers.
+    public var trustsItems = false
     /// This callback receives the scenes' files, such as the assets of items, before they are opened.
     public var willRead: (@Sendable ([String]) -> Void)?
 

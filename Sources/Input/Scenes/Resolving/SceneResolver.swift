@@ -40,6 +40,7 @@ public struct SceneResolver: Sendable {
         self.providers = providers
         self.work = work
         registry = SceneFiles.FileRegistry(found: found, within: providers.fence, cache: work.cache)
+        if work.trustsItems { registry.trust((request.found ?? []).flatMap(\.files)) }
     }
 
     /// Where the files of the scenes are, once they were resolved.
@@ -119,8 +120,10 @@ public struct SceneResolver: Sendable {
         let describer = try SceneDescriber(resolved, rules, providers, registry)
         let kept = SceneDuplicates.withoutCopies(try scenes(of: drafts, by: describer, &skipped))
         let scenes = kept.map(\.scene)
+        var unusable = try skipped.warning(besides: scenes.count).map { JobWarning(.scenesUnusable, $0) }
+        unusable?.unreadable = skipped.unreadable
         let notes: [Note] =
-            [(.scenesUnusable, try skipped.warning(besides: scenes.count))] + selectionNotes + [
+            selectionNotes + [
                 (.time, SceneDuplicates.warning(about: scenes)),
                 (.scene, SceneDuplicates.ambiguity(in: scenes)),
                 (.time, rules.groups.flatMap { Self.warning(about: scenes, in: $0) }),
@@ -130,6 +133,7 @@ public struct SceneResolver: Sendable {
         return (
             scenes, resolved,
             searched.map { JobWarning(.search, String($0.prefix(500)).onOneLine) }
+                + [unusable].compactMap(\.self)
                 + notes.compactMap { code, text in text.map { JobWarning(code, $0) } },
             ledger.unused(kept: kept.map(\.draft), scenes: scenes)
         )
@@ -139,7 +143,7 @@ public struct SceneResolver: Sendable {
     typealias Note = (JobWarning.Code, String?)
 
     /// Returns the scenes that pass the request's filters, before their bands are opened.
-    func selectedDrafts(_ readOptions: ReadOptions, _ skipped: inout SkippedScenes) throws -> (
+    private func selectedDrafts(_ readOptions: ReadOptions, _ skipped: inout SkippedScenes) throws -> (
         drafts: [SceneDraft], notes: [Note], ledger: InputLedger
     ) {
         let catalogueDrafts = try FoundDrafts.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
@@ -216,7 +220,7 @@ public struct SceneResolver: Sendable {
                 SceneError(
                     "scene \(draft.about.id.onOneLine) has no band \(band), and neither has any other scene "
                         + "of the same location and date"
-                        + FormulaNames.inspectHint))
+                        + FormulaNames.inspectHint), isUnreadable: false)
             return false
         }
     }

@@ -31,6 +31,8 @@ public struct SceneSearch: Sendable {
     public struct Outcome: Sendable {
         public var request: MosaicRequest
         public var notes: [String]
+        /// The error of a service without which the search has continued.
+        public var failure: String?
     }
 
     /// The most scenes in the plan of a job. Tests and benchmarks lower it, to have small jobs planned sheet

@@ -81,7 +81,7 @@ extension SceneSearch {
             notes.append(note)
             combined.found?[0].warnings = [note]
         }
-        return Outcome(request: combined, notes: notes)
+        return Outcome(request: combined, notes: notes, failure: failure.map { "\($0)" })
     }
 
     private static func note(on fresh: [FoundScene], from name: String) -> String {

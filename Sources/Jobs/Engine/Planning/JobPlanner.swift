@@ -69,16 +69,6 @@ public struct JobPlanner {
         package let request: MosaicRequest
     }
 
-    /// Lists the scenes and files that the job would read now, with their versions.
-    package func inventory(work: PlanningWork) throws -> [String] {
-        try PlanningAttempts.retryUntilStable(key: \.self) {
-            try SceneResolver(
-                request: request, needed: request.neededBands(), providers: providers, found: found,
-                work: work
-            ).inventory()
-        }
-    }
-
     /// Plans without rendering any sample, for a preview.
     package func draft(work: PlanningWork, checkRadiometry: Bool = true) throws -> Draft {
         try stableDraft(checkRadiometry: checkRadiometry, work: work) { draft in

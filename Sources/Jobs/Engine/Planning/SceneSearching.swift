@@ -10,9 +10,12 @@ public struct SearchedRequest: Codable, Sendable {
     public var request: MosaicRequest
     /// Messages for the user about the search results.
     public var notes: [String]
+    /// The error of a catalogue whose scenes are missing, if the search has several.
+    public var failure: String?
 
     /// A request with its scenes.
-    public init(_ request: MosaicRequest, notes: [String] = []) {
+    public init(_ request: MosaicRequest, notes: [String] = [], failure: String? = nil) {
+        self.failure = failure
         self.request = request
         self.notes = notes
     }

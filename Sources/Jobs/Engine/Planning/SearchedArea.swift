@@ -65,6 +65,7 @@ public struct SearchedArea: Equatable, Sendable {
             }
             let notes = combined.notes
             combined.notes += result.notes.filter { !notes.contains($0) }
+            combined.failure = combined.failure ?? result.failure
             merged = combined
         }
         guard var merged else { throw failures[0] }

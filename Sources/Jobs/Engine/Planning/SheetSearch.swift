@@ -10,6 +10,8 @@ public struct SheetSearch: Codable, Hashable, Sendable {
     let area: Area
     /// The longest side of a sampled scene, in pixels of the mosaic.
     let sceneSide: Int
+    /// The number of scenes that the job has counted. It is nil in the plans of release 0.7.0.
+    public let sceneCount: Int?
 }
 
 extension SheetSurvey {
@@ -83,7 +85,8 @@ extension JobContent {
         let sceneSides = plan.extents.map(survey.grid.windowCovering).map { max($0.width, $0.height) }
         cut.search = SheetSearch(
             area: survey.area,
-            sceneSide: min(sceneSides.max() ?? 0, max(survey.grid.columns, survey.grid.rows)))
+            sceneSide: min(sceneSides.max() ?? 0, max(survey.grid.columns, survey.grid.rows)),
+            sceneCount: survey.sceneCount)
         cut.need = SheetCut.Need(
             memory: memory,
             diskBytes: (positions.map(\.window.count).max() ?? 0) * SheetCut.pixelBytes(of: whole.plan))

@@ -1,5 +1,6 @@
 public import Basics
 import Blobs
+import Foundation
 import Plans
 import Projection
 public import Requests
@@ -191,18 +192,26 @@ extension SheetSurvey {
             let next = min(end, start + days * 86_400)
             part.search?.datetime = DateRange(from: start, to: next)
             let found = try find(part, area, bands).request.found ?? []
-            hashes.formUnion(found.filter { $0.acquired.map(timeline.needs) != false }.map(Self.hash(of:)))
+            hashes.formUnion(
+                try found.filter { $0.acquired.map(timeline.needs) != false }.map { try $0.contentHash() })
             if found.count > Self.scenesPerSearch { days = max(days / 2, Self.daysPerSearch.lowerBound) }
             if found.count < Self.scenesPerSearch / 2 { days = min(days * 2, Self.daysPerSearch.upperBound) }
             start = next
         } while start < end
         return hashes.reduce(0, &+)
     }
+}
 
-    private static func hash(of scene: FoundScene) -> UInt64 {
-        // The address of a `SourceFile` has no signature.
-        let files = scene.bands.values.map { SourceFile(address: $0.href).address }.sorted()
-        let text = "\(scene.id) \([scene.acquired, scene.cloudCover, scene.generated]) \(files)"
-        return ContentHash(of: Array(text.utf8)).bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+extension FoundScene {
+    /// Returns a hash of all fields that planning reads, without signatures.
+    package func contentHash() throws -> UInt64 {
+        var item = self
+        (item.warnings, item.nodes) = (nil, nil)
+        for (name, band) in bands { item.bands[name]?.href = SourceFile(address: band.href).address }
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        return ContentHash(of: Array(try encoder.encode(item))).bytes.prefix(8).reduce(0) {
+            $0 << 8 | UInt64($1)
+        }
     }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Cluster
 import Foundation
 import Journals
@@ -31,6 +32,8 @@ final class NameStore: Sendable {
     /// The records that wait on each queue. A hung disk therefore collects only one for each name.
     private let unwritten = Mutex<[String: NameRecord]>([:])
     private let unfetched = Mutex<[String: NameRecord]>([:])
+    /// The request of each schedule whose inputs the protocol knows.
+    private let described = Mutex<[String: Digest]>([:])
 
     init(_ resources: NodeResources, loop: NodeLoop) {
         self.resources = resources
@@ -76,17 +79,29 @@ final class NameStore: Sendable {
         guard let digest = record.schedule?.request,
             try !journal.hasValue(Journal.nameOfScheduledRequest(digest.bytes))
         else {
-            return loop.post(.name(.persisted(name: record.name, digest: record.digest)))
+            return try confirm(record)
         }
         guard unfetched.withLock({ $0.updateValue(record, forKey: record.name) }) == nil else { return }
         fetching.async { [self] in
             // A failure is retried, and the schedule shows it if an update needs the request.
             guard let newest = unfetched.withLock({ $0.removeValue(forKey: record.name) }),
-                let schedule = newest.schedule,
-                (try? keep(requestBytes(schedule.request))) != nil
+                let schedule = newest.schedule, (try? keep(requestBytes(schedule.request))) != nil
             else { return }
-            loop.post(.name(.persisted(name: newest.name, digest: newest.digest)))
+            try? confirm(newest)
         }
+    }
+
+    /// Reports that a record is on disk with its request, and which results that request reads.
+    private func confirm(_ record: NameRecord) throws {
+        if let schedule = record.schedule, described.withLock({ $0[record.name] }) != schedule.request {
+            let reads = Set(try request(of: schedule).resultInputs.map(\.job)).sorted()
+            let inputs = NameInputs(
+                request: schedule.request, names: reads.filter(ResultName.isValid),
+                jobs: reads.filter { !ResultName.isValid($0) })
+            loop.post(.name(.reads(name: record.name, inputs)))
+        }
+        described.withLock { $0[record.name] = record.schedule?.request }
+        loop.post(.name(.persisted(name: record.name, digest: record.digest)))
     }
 
     // MARK: Requests

@@ -1,4 +1,5 @@
 import Cluster
+import NodeWork
 
 extension Node {
     /// Returns the version of a name that a job, or the job of which it is a part, is to replace.
@@ -11,6 +12,25 @@ extension Node {
         }
         let candidates = [record.current].compactMap(\.self) + record.versions
         return candidates.filter { $0.job != root }.compactMap { jobs?.jobTable[$0.job] }.first
+    }
+
+    /// Returns the version whose scenes an update must keep. The first job of a request has none.
+    func version(replacedBy job: JobID) -> ReplacedVersion? {
+        guard let table = jobs?.jobTable else { return nil }
+        let origin = table[job]?.origin
+        let root = origin?.parent ?? job
+        for name in names.names {
+            guard let version = names[name]?.versions.first(where: { $0.job == root }), version.isScheduled,
+                let status = status(ofName: name), status.record.schedule?.salt != root,
+                let current = status.comparableVersion, current.id != root
+            else { continue }
+            let sheets = origin == nil ? [] : table.children(.sheet, of: current.id)
+            return ReplacedVersion(
+                job: origin == nil
+                    ? current : sheets.first { $0.origin?.number == origin?.number && $0.isComplete },
+                isSheet: origin != nil, acceptsLoss: !version.warning.isEmpty)
+        }
+        return nil
     }
 
     /// Returns the plans whose task results the next updates of schedules will reuse.

@@ -1,9 +1,10 @@
 public import API
 import Basics
 public import Cluster
+import Engine
 import Foundation
 import Logging
-import NodeState
+public import NodeState
 import NodeWork
 public import Requests
 import Threads
@@ -25,11 +26,27 @@ public struct ResultNames: Sendable {
     public func reports(only name: String? = nil) async -> [NameReport] {
         let (now, time) = (loop.clock.protocolTime, await time())
         return await loop.readState { node in
-            (name.map { [$0] } ?? node.names.names).compactMap(node.status(ofName:)).map { status in
-                let age = status.record.current.flatMap { node.jobs?.jobTable.age(ofEnded: $0.job, now: now) }
-                return NameReport(status, age: age, time: time)
+            let names = name.map { [$0] } ?? node.names.names
+            let states = node.states(of: names, at: time)
+            return names.compactMap { states[$0] }.map { state in
+                let job = state.status.record.current?.job
+                return NameReport(state, age: job.flatMap { node.jobs?.jobTable.age(ofEnded: $0, now: now) })
             }
         }
+    }
+
+    /// Says which of the names that a request reads are not up to date.
+    public func warnings(aboutInputsOf request: MosaicRequest) async -> [String] {
+        var warnings: [String] = []
+        for name in Set(request.resultInputs.map(\.job)).sorted() where ResultName.isValid(name) {
+            guard let input = await reports(only: name).first, input.jobID != nil else { continue }
+            if let trouble = input.error ?? input.warning {
+                warnings.append("the input \(name) may be out of date: \(trouble)")
+            } else if input.state == .updating {
+                warnings.append("the input \(name) is being updated, and this job reads its former version")
+            }
+        }
+        return warnings
     }
 
     /// Returns the request of a schedule as the user wrote it.
@@ -53,8 +70,13 @@ public struct ResultNames: Sendable {
     /// - Throws: `SubmitError`, `RequestError`, `ChangeNotStored`; `RuntimeError` if the name takes no such
     ///   job.
     public func submit(
-        _ written: MosaicRequest, as name: String, every interval: Int?, id: JobID?, token: Digest?
+        _ written: MosaicRequest, as name: String, every timing: ScheduleTiming?, id: JobID?, token: Digest?
     ) async throws -> Submission {
+        let interval = timing?.interval
+        let reads = written.resultInputs.map(\.job)
+        if interval != nil, let cycle = await loop.readState({ $0.refusal(toLet: name, read: reads) }) {
+            throw RequestError(cycle)
+        }
         if let refusal = await loop.readState({ $0.refusal(toAddTo: name, isScheduled: interval != nil) }) {
             throw RuntimeError(refusal)
         }
@@ -65,14 +87,12 @@ public struct ResultNames: Sendable {
         }
         var template = written
         if interval != nil, template.search != nil { template.found = nil }
-        let request = try await submitter.resolvingDates(of: template, at: Double(due), as: job)
+        var request = try await submitter.resolvingDates(of: template, at: Double(due), as: job)
         try request.validateNew()
         var version = NameVersion(job: job, due: due, inputs: 0, isScheduled: interval != nil)
-        let bytes = try interval.map { _ in try Self.bytes(of: template, firstJob: job, name: name) }
-        if let bytes {
-            version.inputs = await runner.firstHash(
-                of: request, template: Digest(of: bytes), submitter.results)
-        }
+        let bytes = try interval.map { _ in try Self.bytes(of: template, firstJob: job) }
+        var warnings = await warnings(aboutInputsOf: written)
+        if let bytes { version.inputs = try await snapshot(&request, of: job, template: Digest(of: bytes)) }
         let copies = try await submitter.submit(
             request, id: job, owner: user, title: ScheduleRunner.title(of: request, name: name, due: due))
 
@@ -82,6 +102,15 @@ public struct ResultNames: Sendable {
             schedule = Schedule(
                 salt: job, request: Digest(of: bytes), interval: interval, anchor: due, user: user,
                 token: token)
+            schedule?.calendar = timing?.calendar
+            warnings += try await submitter.peerQueries.blocking { [request, submitter] in
+                try submitter.resources.scenes.unsharedPath(of: request).map {
+                    [
+                        "other nodes can update \(name) only if they see \($0) too; to let them read "
+                            + "it from this node, add its folder to work.scene_roots"
+                    ]
+                } ?? []
+            }
         }
         let unconfirmed = try await change(name, .add(version, schedule, owner: user))
         guard let record = await status(name)?.record, record.versions.contains(where: { $0.job == job })
@@ -89,8 +118,8 @@ public struct ResultNames: Sendable {
             throw RuntimeError(
                 "job \(job) runs without its name, because \(name) was just removed or taken on another node")
         }
-        var warnings = interval == nil ? [] : written.scheduleWarnings(at: Double(due))
-        if interval != nil, version.inputs == 0 {
+        if interval != nil { warnings += written.scheduleWarnings(at: Double(due)) }
+        if interval != nil, record.versions.first(where: { $0.job == job })?.inputs == 0 {
             warnings.append(
                 "the scenes could not all be listed just now, so the next check makes a new version even if "
                     + "nothing has changed")
@@ -99,6 +128,23 @@ public struct ResultNames: Sendable {
             warnings.append("the schedule stays paused; to continue it, run arbutus schedule resume \(name)")
         }
         return Submission(job: job, copies: copies, warnings: warnings, unconfirmed: unconfirmed)
+    }
+
+    /// Gives the first job of a schedule the scenes of a snapshot, and returns its digest, or 0 without one.
+    private func snapshot(_ request: inout MosaicRequest, of job: JobID, template: Digest) async throws
+        -> UInt64
+    {
+        // A client repeats its request if the answer is lost, and the job must stay the same.
+        if let known = await submitter.results.directory.job(job) {
+            let first = try await submitter.plans.request(of: known)
+            if request.hasPendingSearch { (request.search, request.found) = (first.search, first.found) }
+            return 0
+        }
+        guard let check = await runner.firstCheck(of: request, template: template, submitter.results) else {
+            return 0
+        }
+        request = try JSONDecoder().decode(MosaicRequest.self, from: Data(check.request))
+        return check.inputs
     }
 
     /// Changes a name, waits until that is on disk, and returns the nodes that lack the change.
@@ -122,13 +168,7 @@ public struct ResultNames: Sendable {
     }
 
     /// - Throws: `RequestError` if the request cannot be that of a schedule.
-    private static func bytes(of template: MosaicRequest, firstJob: JobID, name: String) throws -> [UInt8] {
-        guard !template.resultInputs.contains(where: { $0.job == name }) else {
-            throw RequestError(
-                "the schedule \(name) would read its own result, and so never be up to date; give "
-                    + "it another name"
-            )
-        }
+    private static func bytes(of template: MosaicRequest, firstJob: JobID) throws -> [UInt8] {
         let bytes = try NameStore.bytes(of: template, firstJob: firstJob)
         guard bytes.count <= NameStore.maxRequestBytes else {
             throw RequestError(
@@ -147,7 +187,8 @@ extension NameChange {
             "job \(version.job) added" + (schedule == nil ? "" : " with a schedule")
         case .pause: "paused"
         case .resume: "resumed"
-        case .setInterval(let seconds): "interval set to \(IntervalText.text(seconds))"
+        case .setInterval(let seconds, let calendar):
+            "interval set to \(ScheduleTiming(interval: seconds, calendar: calendar))"
         case .runNow: "update requested"
         case .remove: "removed"
         }

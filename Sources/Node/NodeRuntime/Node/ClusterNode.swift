@@ -100,7 +100,7 @@ public final class ClusterNode: Sendable {
         }
         caches = QueryCaches(resources)
         previewQueue = PreviewQueue(shell)
-        schedules = ScheduleRunner(resources, loop: loop, waiters: waiters) { node.target?.submitter }
+        schedules = ScheduleRunner(shell, loop: loop, waiters: waiters) { node.target?.submitter }
         let queryHandler = try setup.queryHandler(shell, scenes, endpoints, loop, tally)
         self.queryHandler = queryHandler
         items = LocalItems(
@@ -147,6 +147,13 @@ public final class ClusterNode: Sendable {
             })
         calls.earlierVersion = { job in
             node.target?.loop.readStateBlocking(within: .seconds(10)) { $0.version(before: job) } ?? nil
+        }
+        calls.replacedVersion = { job in
+            let answer = node.target?.loop.readStateBlocking(within: .seconds(30)) {
+                $0.version(replacedBy: job)
+            }
+            guard let answer else { throw TransientSearchError("the node is busy") }
+            return answer
         }
         calls.scheduledPlans = { job in
             node.target?.loop.readStateBlocking { $0.scheduledPlans(like: job) } ?? []

@@ -28,7 +28,8 @@ extension JobPreviews {
             var work = PlanningWork(threads: MachineSize.cores)
             work.helpers = PeerPlanning(locator)
             work.cache = cache
-            let (resolved, survey) = try locator.resolveOrSurvey(request.asFunctionInput)
+            let (searched, survey) = try locator.resolveOrSurvey(request.asFunctionInput)
+            let resolved = searched.request
             let (plan, sources) = try JobPlanner(
                 resolved, providers: locator.fileProviders(of: resolved), signer: locator.services,
                 scope: survey?.scope ?? .job

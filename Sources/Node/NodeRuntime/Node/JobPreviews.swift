@@ -87,7 +87,8 @@ public struct JobPreviews: Sendable {
             var work = PlanningWork(threads: MachineSize.cores)
             work.helpers = PeerPlanning(locator)
             work.cache = cache
-            let (resolved, survey) = try locator.resolveOrSurvey(request)
+            let (searched, survey) = try locator.resolveOrSurvey(request)
+            let resolved = searched.request
             let asksNodes = resolved.hasListedScenes || locator.allowedPaths.isSet
             let providers = asksNodes ? try locator.fileProviders(of: resolved) : locator.localProviders
             let plan = try JobPlanner(

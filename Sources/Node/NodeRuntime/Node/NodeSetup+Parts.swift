@@ -169,8 +169,10 @@ extension NodeSetup {
     func node(
         _ id: NodeID, _ start: StartID, at address: Address, _ engine: EngineState, _ persisted: Persisted
     ) -> Node {
-        Node(
+        var node = Node(
             Membership.Identity(id: id, start: start, address: address, engine: engine, name: name),
             persisted: persisted, seeds: seeds, generator: SeededGenerator(seed: RandomBytes.number()))
+        node.calendarPeriod = { ScheduleTiming.period(of: $0, at: $1) }
+        return node
     }
 }

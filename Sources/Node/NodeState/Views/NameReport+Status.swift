@@ -3,19 +3,18 @@ import Basics
 package import Cluster
 
 extension NameReport {
-    /// - Parameters:
-    ///   - age: how long ago the current version ended.
-    ///   - time: the cluster's time in seconds since 1970.
-    package init(_ status: NameStatus, age: Span?, time: Int) {
-        let record = status.record
+    /// - Parameter age: how long ago the current version ended.
+    package init(_ name: NameState, age: Span?) {
+        let (status, record) = (name.status, name.status.record)
         func text(_ seconds: Int) -> String { Timestamp.text(Double(seconds)) }
-        let error = status.error(at: time)
-        let isPaused = record.schedule?.isPaused == true || status.isRevoked
         let state: State =
-            if status.running != nil { .updating } else if status.isChecking(at: time) {
-                .checking
-            } else if isPaused { .paused } else if error != nil { .failed } else {
-                record.current == nil ? .empty : .current
+            switch name.kind {
+            case .updating: .updating
+            case .checking: .checking
+            case .paused: .paused
+            case .failed: .failed
+            case .empty: .empty
+            case .current: .current
             }
         let versions = status.jobs.map {
             Version(jobID: "\($0.job)", time: text($0.due), state: $1.jobState.rawValue)
@@ -24,32 +23,13 @@ extension NameReport {
         owner = record.owner.isEmpty ? nil : record.owner
         jobID = record.current?.job.description
         ageSeconds = age.map { max(0, Int($0.seconds)) }
-        self.error = error
+        (error, warning, waitsFor) = (name.error, name.warning, name.awaitedInput)
         guard let schedule = record.schedule else { return }
-        every = IntervalText.text(schedule.interval)
-        paused = isPaused
+        every = "\(ScheduleTiming(interval: schedule.interval, calendar: schedule.calendar))"
+        intervalSeconds = schedule.interval
+        paused = schedule.isPaused || status.isRevoked
         checked = text(record.check.due)
-        next =
-            isPaused
-            ? nil : text(schedule.due(at: max(time, min(record.check.due, time + 60))) + schedule.interval)
-    }
-}
-
-extension NameStatus {
-    /// Says why the name is not kept up to date.
-    fileprivate func error(at time: Int) -> String? {
-        if isRevoked {
-            return "its token was revoked; with a new one, run arbutus schedule resume \(record.name)"
-        }
-        if record.check.failures > 0 { return record.check.error }
-        if let job = running, pendingDue(at: time) != nil, record.versions.first?.due == record.check.due {
-            return "the next update is due, but job \(job.id) is still running"
-                + (job.reason.isEmpty ? "" : ": \(job.reason.text)")
-        }
-        return failed.map { job in
-            let outcome =
-                job.jobState == .partial ? "has gaps" : job.jobState == .failed ? "failed" : "was cancelled"
-            return "job \(job.id) \(outcome)" + (job.reason.isEmpty ? "" : ": \(job.reason.text)")
-        }
+        succeeded = record.check.lastSuccess.map(text)
+        next = name.next.map(text)
     }
 }

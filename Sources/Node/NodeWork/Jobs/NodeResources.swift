@@ -80,6 +80,9 @@ package struct ClusterCalls: Sendable {
     /// Returns the version of a name that a job is to replace, if any. It may block.
     package var earlierVersion: @Sendable (JobID) -> JobHeader? = { _ in nil }
 
+    /// Returns what the update of a schedule replaces, or nil for other jobs. It may block.
+    package var replacedVersion: @Sendable (JobID) throws -> ReplacedVersion? = { _ in nil }
+
     /// Returns the plans of schedules that may share task results with a deleted job. It may block.
     package var scheduledPlans: @Sendable (JobID) -> [(plan: Digest, job: JobID)] = { _ in [] }
 

@@ -15,12 +15,12 @@ import Threads
 
 /// Plans the jobs that this node coordinates.
 package final class PlanMaker: Sendable {
-    private let resources: NodeResources
+    let resources: NodeResources
     private let registry: JobRegistry
     private let contents: JobContents
     private let sheets: SheetPlanner
     private let reporter: WaitReporter
-    private let cluster: ClusterCalls
+    let cluster: ClusterCalls
     private let post: @Sendable (JobEvent) -> Void
     private let threads: PlanningThreads
     /// Does parts of the planning for other nodes, and caches what is known of scenes.
@@ -170,6 +170,7 @@ package final class PlanMaker: Sendable {
             content =
                 try delegate?.plan(fingerprint: resources.fingerprint, isWanted: isWanted)
                 ?? self.content(of: request, attempt, asking: &providers)
+            if resources.delegate == nil, !content.plan.isStage { try checkIsWhole(content, as: job) }
         }
         if let stage = try PendingStage(of: content, job, attempt.run) {
             (planning.draft, planning.stage) = (content, stage)
@@ -190,7 +191,8 @@ package final class PlanMaker: Sendable {
         .CachedResult]
     {
         let keys = update.keys.map(\.description)
-        let otherKeys = outputs(of: earlier).flatMap(update.keys(withRangesOf:))?.map(\.description) ?? []
+        let otherKeys =
+            (content(of: earlier)?.plan.layers).flatMap(update.keys(withRangesOf:))?.map(\.description) ?? []
         let found = PeerPlanning(resources.scenes).cachedResults(
             of: keys + otherKeys, local: service.cachedDigests(of: keys + otherKeys))
         var results = found.filter { $0.key < keys.count }
@@ -202,10 +204,10 @@ package final class PlanMaker: Sendable {
     }
 
     /// Returns nil if no live node has the job's plan.
-    private func outputs(of job: JobHeader) -> [OutputLayer]? {
+    func content(of job: JobHeader) -> JobContent? {
         let nodes = JobView(job).planProviders.filter(resources.scenes.members().contains)
         return job.termState.plan.flatMap {
-            try? contents.plan($0, of: job.id, from: nodes).content.plan.layers
+            try? contents.planToShow($0, of: job.id, from: nodes).content
         }
     }
 

@@ -87,12 +87,12 @@ package struct SceneLocator: Sendable {
 
     /// Resolves the search as `resolveSearch` does. If it finds too many scenes for one plan, the request
     /// gets those of a survey's sample.
-    package func resolveOrSurvey(_ request: MosaicRequest) throws -> (MosaicRequest, SheetSurvey?) {
-        do { return (try resolveSearch(request).request, nil) } catch let excess as TooManyScenes {
+    package func resolveOrSurvey(_ request: MosaicRequest) throws -> (SearchedRequest, SheetSurvey?) {
+        do { return (try resolveSearch(request), nil) } catch let excess as TooManyScenes {
             let survey = try SheetSurvey(
                 request, excess, providers: fileProviders(of: request), now: clock.unixTime,
                 find: services.find)
-            return (survey.request, survey)
+            return (SearchedRequest(survey.request), survey)
         }
     }
 
@@ -239,6 +239,15 @@ package struct SceneLocator: Sendable {
         do {
             return try checkLists(since: nil).map { "node \($0) is offline" }
         } catch { return ["\(error)"] }
+    }
+
+    /// Returns a path of a request that is on this node's disk, but that other members cannot read from it.
+    package func unsharedPath(of request: MosaicRequest) throws -> String? {
+        guard !members().isEmpty else { return nil }
+        return try SceneProviders.paths(of: request).map(\.file).first { file in
+            HungReads.now.blocker(of: [file]) == nil && sees(file) && allowedPaths.allows(file)
+                && Waits.reading(file) { access(file, F_OK) == 0 && (try? roots.status(file)) == nil }
+        }
     }
 
     /// Logs a warning if other nodes can read some local scenes neither from this node nor from their disks.

@@ -28,6 +28,7 @@ export class NameRow {
   #chip = h('span', {});
   #facts = h('p', { class: 'small soft' });
   #error = h('p', { class: 'error' });
+  #warning = h('p', { class: 'notice small' });
   #outcome = h('p', { class: 'small', role: 'status' });
   #problem = h('p', { class: 'error', role: 'alert' });
   #count = h('summary', {});
@@ -60,7 +61,7 @@ export class NameRow {
       'li',
       { 'aria-label': name },
       h('div', { class: 'row' }, h('a', { href: `#/job/${name}` }, name), this.#chip, this.#actions),
-      [this.#facts, this.#error, this.#outcome, this.#problem],
+      [this.#facts, this.#error, this.#warning, this.#outcome, this.#problem],
       scheduleWarnings.get(name)?.map((text) => h('p', { class: 'notice small' }, sentence(text))),
       h('details', { class: 'small soft' }, this.#count, this.#versions),
     );
@@ -73,13 +74,16 @@ export class NameRow {
    */
   show(report) {
     this.report = report;
-    const { state, every, next, owner, error = '', versions } = report;
+    const { state, every, next, owner, error = '', warning = '', waitsFor, versions } = report;
     const [label, look] = states[state];
     say(this.#chip, label);
     this.#chip.className = `chip ${look}`;
     const schedule = [every ? `Every ${every}` : 'No schedule', next && `Next check: ${day(next)}`];
+    if (waitsFor) schedule.push(`Waits for ${waitsFor}`);
     say(this.#facts, [ageText(report), ...schedule, owner && `Owner: ${owner}`].filter(Boolean).join(' · '));
     say(this.#error, sentence(error));
+    say(this.#warning, sentence(warning));
+    this.#warning.hidden = !warning;
     say(this.#pause, report.paused ? 'Resume updates' : 'Pause');
     this.#run.disabled = state === 'updating';
     this.#actions.hidden = !mayChange(report);

@@ -13,6 +13,8 @@ import { duration } from './dom.js';
  * @property {string} [jobID] the newest complete version
  * @property {number} [ageSeconds]
  * @property {string} [error]
+ * @property {string} [warning]
+ * @property {string} [waitsFor] the named input that is being checked or updated
  * @property {string} [every] is absent without a schedule
  * @property {boolean} [paused]
  * @property {string} [next]
@@ -21,7 +23,7 @@ import { duration } from './dom.js';
 /** The milliseconds between two requests, during an update and otherwise. */
 const pauses = { busy: 2000, calm: 10000 };
 
-export const intervalHint = 'Use minutes, hours, days or weeks, such as 30m, 6h, 1d or 2w.';
+export const intervalHint = 'Write 30m, 6h, 1d, 2w or 1mo, or add a time: 1d at 06:30 Europe/Vienna.';
 
 /**
  * The warnings about the schedules that this tab has submitted, by name. Nodes do not store them.

@@ -1,4 +1,5 @@
 import API
+import Basics
 import Blobs
 import Cluster
 import Foundation
@@ -64,6 +65,15 @@ enum Metrics {
         page.add(
             "arbutus_schedule_paused", .gauge, "Whether a schedule is paused.",
             names.compactMap { name in name.paused.map { ([("name", name.name)], $0 ? 1 : 0) } })
+        page.add(
+            "arbutus_schedule_success_timestamp_seconds", .gauge,
+            "Due time of a schedule's last successful check.",
+            names.compactMap { name in
+                name.succeeded.flatMap(Timestamp.seconds).map { ([("name", name.name)], $0) }
+            })
+        page.add(
+            "arbutus_schedule_interval_seconds", .gauge, "Time between the checks of a schedule.",
+            names.compactMap { name in name.intervalSeconds.map { ([("name", name.name)], Double($0)) } })
         return page.text
     }
 

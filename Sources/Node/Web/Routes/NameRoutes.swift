@@ -43,7 +43,10 @@ extension WebServer {
             guard body.inputs == nil else {
                 throw Problem(.badRequest, "to change the request, send it to POST /names/NAME")
             }
-            return try await self.changeName(context) { _ in .setInterval(try Self.interval(body.every)) }
+            return try await self.changeName(context) { _ in
+                let timing = try ScheduleTiming(body.every)
+                return .setInterval(timing.interval, timing.calendar)
+            }
         }
         router.post("names/:name/pause") { _, context in try await self.changeName(context) { _ in .pause } }
         router.post("names/:name/resume") { _, context in
@@ -93,7 +96,7 @@ extension WebServer {
             try ResultName.check(name)
             return try await submission(body.jobID) { id in
                 let made = try await node.names.submit(
-                    body.inputs, as: name, every: body.every.map(Self.interval), id: id,
+                    body.inputs, as: name, every: body.every.map(ScheduleTiming.init), id: id,
                     token: SessionReport.user?.hash)
                 return Accepted(
                     jobID: "\(made.job)", copies: made.copies, warnings: made.warnings,
@@ -132,15 +135,6 @@ extension WebServer {
     private static func checkOwner(of status: NameStatus) throws {
         let owner = status.record.owner
         try checkOwner(owner.isEmpty ? nil : owner, of: "the name \(status.record.name)", to: "change it")
-    }
-
-    private static func interval(_ text: String) throws -> Int {
-        guard let seconds = IntervalText.seconds(text), Schedule.intervals.contains(seconds) else {
-            throw RequestError(
-                "invalid interval \(RequestError.quoted(text)): use minutes, hours, days or weeks "
-                    + "from 1m to 366d, such as 30m, 6h, 1d or 2w")
-        }
-        return seconds
     }
 
     private static func withNameErrors<Value>(_ work: () async throws -> Value) async throws -> Value {

@@ -170,9 +170,10 @@ public struct WebServer: Sendable {
         let execution = try await jobBody(Execution.self, of: request)
         if execution.inputs.function != nil { try checkFunctionPermission() }
         return try await submission(execution.jobID) { id in
+            let warnings = await node.names.warnings(aboutInputsOf: execution.inputs)
             let (job, copies) = try await node.submit(
                 execution.inputs, id: id, near: await town(of: execution.inputs))
-            return Accepted(jobID: "\(job)", copies: copies)
+            return Accepted(jobID: "\(job)", copies: copies, warnings: warnings.isEmpty ? nil : warnings)
         }
     }
 
@@ -211,8 +212,8 @@ public struct WebServer: Sendable {
         let status = "accepted"
         /// The number of nodes that have stored the job's record.
         let copies: Int
-        /// These two are set only for a job with a name.
         var warnings: [String]?
+        /// This is set only for a job with a name.
         var unconfirmed: [UnconfirmedNode]?
     }
 

@@ -1,51 +1,6 @@
 // An attempt to plan a job may end with a list of other jobs that it needs. The coordinator awaits these, and
 // asks for the plan again. It wakes when headers or members change (Jobs.md, Needs).
 
-/// Another job without which a job cannot be planned.
-public enum PlanNeed: Equatable, Sendable {
-    /// This job must have ended, and its files must be online.
-    case result(JobID)
-    case stage(PlannedStage)
-}
-
-/// A child job that measures numbers for the plan of its parent.
-public struct PlannedStage: Equatable, Sendable {
-    public let origin: ChildOrigin
-    /// The request with which this node would start it.
-    public let request: Digest
-    let taskCount: Int
-    /// The number of the job's last stage.
-    let last: Int
-
-    public init(_ origin: ChildOrigin, request: Digest, taskCount: Int, last: Int) {
-        self.origin = origin
-        self.request = request
-        self.taskCount = taskCount
-        self.last = last
-    }
-
-    /// - Parameter done: the number of finished tasks, which only nodes with the stage's record know.
-    fileprivate func progress(done: Int?) -> JobReason {
-        let text = "measuring the area" + (last > 1 ? " (stage \(origin.number) of \(last))" : "")
-        return JobReason(
-            text + (done.map { ": \($0) of \(taskCount) tasks" } ?? ""), code: .measuringArea,
-            tally: done.map { JobReason.Tally($0, of: taskCount) })
-    }
-}
-
-/// The needs that a coordinator awaits.
-struct AwaitedNeeds: Sendable {
-    /// A stage is prepared again, and its progress is published, at most this often.
-    static let interval = Span.seconds(1)
-
-    let needs: [PlanNeed]
-    var lastReport: Instant?
-    /// The stage that is being prepared, and when that is repeated unless it has started.
-    var preparing: (stage: JobID, again: Instant)?
-
-    var hasStage: Bool { needs.contains { if case .stage = $0 { true } else { false } } }
-}
-
 extension NodeJobs {
     private enum NeedState {
         /// The header is nil if this node does not know the job. Planning then reports that.
@@ -143,37 +98,5 @@ extension NodeJobs {
         return jobTable.children(.stage, of: id).flatMap {
             applyTableActions(jobTable.delete($0.id, now: now), now)
         }
-    }
-}
-
-extension Coordinator {
-    /// The needs that planning waits for, if any.
-    var awaited: AwaitedNeeds? {
-        get { if case .planning(_, _, let awaited) = phase { awaited } else { nil } }
-        set {
-            guard case .planning(let inherited, let engine, _) = phase else { return }
-            phase = .planning(inherited, engine: engine, awaited: newValue)
-        }
-    }
-
-    /// Whether the job waits for other jobs before it can be planned.
-    public var awaitsNeeds: Bool { awaited != nil }
-
-    fileprivate mutating func waits(for reason: JobReason, _ now: Instant) -> [JobAction] {
-        let shown = header.termState.reason
-        let isEarly = awaited?.lastReport.map { now - $0 < AwaitedNeeds.interval } == true
-        guard reason.forHeader != shown, !(isEarly && reason.code.isProgress && shown.code.isProgress) else {
-            return []
-        }
-        awaited?.lastReport = now
-        return planWaits(reason, run: header.state.run)
-    }
-
-    fileprivate mutating func planAgain(with met: [JobHeader]) -> [JobAction] {
-        guard case .planning(_, let engine, let awaited) = phase else { return [] }
-        self.awaited = nil
-        let (run, isIsolated) = (header.state.run, header.termState.deaths.isolates(.planning))
-        return (awaited?.lastReport == nil ? [] : planWaits(.none, run: run))
-            + [.plan(job, run, fingerprint: engine, isolated: isIsolated, met: met)]
     }
 }

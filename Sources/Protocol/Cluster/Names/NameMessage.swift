@@ -28,7 +28,7 @@ public enum NameChange: Equatable, Sendable {
     case pause
     /// A token replaces the schedule's.
     case resume(token: Digest?)
-    case setInterval(Int)
+    case setInterval(Int, CalendarRule? = nil)
     case runNow
     case remove
 }
@@ -41,11 +41,34 @@ public struct ScheduledUpdate: Equatable, Sendable {
     public let due: Int
     /// The id of the job, if one is needed.
     public let job: JobID
+    /// The jobs that the names in the request stand for.
+    public let inputs: [String: JobID]
+    /// The version whose scenes the update must not lose.
+    public let current: JobHeader?
     let trigger: Int
     /// The order of the check that this one follows.
     let lastCheck: Int
     /// Tells this attempt from earlier ones that have timed out.
     let began: Instant
+}
+
+/// What a check has found.
+public struct CheckResult: Equatable, Sendable {
+    /// The value for `NameVersion.inputs`.
+    public let inputs: UInt64
+    /// The encoded request with the scenes of the check's search, which the job must use.
+    public let request: [UInt8]
+    /// Whether the job of the current version has read something else, whatever its own check had found.
+    public var isStale = false
+    /// A hash of each scene that the current version has and that is gone, the oldest first.
+    public var gone: [UInt64] = []
+    /// Names these scenes, or says that they could not be compared.
+    public var warning = ""
+
+    public init(inputs: UInt64, request: [UInt8]) {
+        self.inputs = inputs
+        self.request = request
+    }
 }
 
 /// What the runtime reports about names.
@@ -58,9 +81,9 @@ public indirect enum NameEvent: Equatable, Sendable {
     case persisted(name: String, digest: UInt64)
     /// `NameAction.answered` follows with the same number.
     case change(name: String, NameChange, number: UInt64)
-    /// Answers `NameAction.check` with the value for `NameVersion.inputs`. `isStale` says that the current
-    /// version has left out scenes that can be read now.
-    case checked(ScheduledUpdate, inputs: UInt64, isStale: Bool = false)
+    /// The request of a schedule is here, and reads these results.
+    case reads(name: String, NameInputs)
+    case checked(ScheduledUpdate, CheckResult)
     case submitted(ScheduledUpdate)
     /// The check or the submission has failed.
     case failed(ScheduledUpdate, reason: String)
@@ -70,8 +93,8 @@ public indirect enum NameEvent: Equatable, Sendable {
 public indirect enum NameAction: Equatable, Sendable {
     /// Store the record and the request of its schedule. This is repeated until `NameEvent.persisted`.
     case persist(NameRecord)
-    /// Find the files that the request would read now.
+    /// Take a snapshot of the inputs. Then `checked` or `failed`.
     case check(ScheduledUpdate)
-    case submit(ScheduledUpdate)
+    case submit(ScheduledUpdate, request: [UInt8])
     case answered(number: UInt64, UserAnswer)
 }

@@ -3,17 +3,22 @@
 
 /// A job that was submitted under a name.
 public struct NameVersion: Equatable, Sendable {
+    /// The maximum size of `warning` in bytes.
+    public static let warningLimit = 256
+
     public let job: JobID
     /// Orders the versions. It is the due time, or one more than the previous order if a clock was ahead.
     public var order: Int
     /// The time that `now` meant in its request.
     public var due: Int
-    /// A hash of the request and of the files that it reads, or 0 if that is unknown.
+    /// The digest of the snapshot of its inputs, or 0 if that is unknown.
     public var inputs: UInt64
     /// Whether a schedule made the job, and so may delete it.
     public var isScheduled: Bool
     /// Whether any node has seen the job complete.
     public var wasComplete: Bool
+    /// Says which scenes of the version before it are gone. It is empty if none are.
+    public var warning = ""
 
     public init(
         job: JobID, order: Int = 0, due: Int, inputs: UInt64, isScheduled: Bool, wasComplete: Bool = false
@@ -28,54 +33,12 @@ public struct NameVersion: Equatable, Sendable {
 
     /// Two nodes that saw different inputs cannot know which of them the job has read.
     func merged(with other: NameVersion) -> NameVersion {
-        NameVersion(
+        var result = NameVersion(
             job: job, order: max(order, other.order), due: min(due, other.due),
             inputs: inputs == other.inputs ? inputs : 0, isScheduled: isScheduled && other.isScheduled,
             wasComplete: wasComplete || other.wasComplete)
-    }
-}
-
-/// The request that keeps a name current, and how often it is checked.
-public struct Schedule: Equatable, Sendable {
-    /// The allowed intervals in seconds.
-    public static let intervals = 60...366 * 86_400
-
-    /// Counts the changes. The higher revision wins.
-    public var revision = 0
-    /// The id of the first job of this request, from which the ids of the updates are derived.
-    public var salt: JobID
-    /// The request with its relative dates and its names of other results.
-    public var request: Digest
-    public var interval: Int
-    /// One of the due times.
-    public var anchor: Int
-    public var isPaused = false
-    /// The user whose jobs the updates are, and the hash of that user's token.
-    public var user: String
-    public var token: Digest?
-
-    public init(salt: JobID, request: Digest, interval: Int, anchor: Int, user: String, token: Digest?) {
-        self.salt = salt
-        self.request = request
-        self.interval = interval
-        self.anchor = anchor
-        self.user = user
-        self.token = token
-    }
-
-    /// Returns the latest due time that is not after `time`.
-    public func due(at time: Int) -> Int { time - ((time - anchor) % interval + interval) % interval }
-
-    /// Returns the id of an update, which is the same on all nodes that make it.
-    func jobID(due: Int, trigger: Int) -> JobID {
-        let step = scrambled(scrambled(UInt64(truncatingIfNeeded: due)) ^ UInt64(trigger))
-        return JobID(high: scrambled(salt.high ^ step), low: scrambled(salt.low &+ scrambled(step)))
-    }
-
-    /// Orders concurrent changes. A pause wins over another change.
-    var rank: (Int, Int, UInt64) {
-        let words = [salt.high, salt.low, request.words.0, token?.words.0 ?? 0]
-        return (revision, isPaused ? 1 : 0, NameRecord.hash([interval, anchor], words, user))
+        result.warning = max(warning, other.warning)
+        return result
     }
 }
 
@@ -104,6 +67,11 @@ public struct UpdateCheck: Equatable, Sendable {
     /// The number of failed attempts for this due time, and the last error.
     public var failures: Int
     public var error: String
+    /// After a failure, the due time of the last successful check, or 0 if that is unknown.
+    public var formerSuccess = 0
+    /// If an update is held back, the number of scenes that are gone, and the sum of their hashes.
+    public var goneCount = 0
+    public var goneSum: UInt64 = 0
 
     public init(order: Int = 0, due: Int = 0, trigger: Int = 0, failures: Int = 0, error: String = "") {
         self.order = order
@@ -113,8 +81,16 @@ public struct UpdateCheck: Equatable, Sendable {
         self.error = error
     }
 
+    /// The due time of the last successful check, or nil if that is unknown.
+    public var lastSuccess: Int? { failures == 0 ? due : formerSuccess == 0 ? nil : formerSuccess }
+
     /// Orders concurrent checks. A success wins over a failure.
-    var rank: (Int, Int, Int, Int, String) { (order, trigger, -failures, due, error) }
+    var rank: (Int, Int, Int, Int, String, UInt64) { (order, trigger, -failures, due, error, detailsHash) }
+
+    /// A hash of the fields that release 0.7.0 drops, which is 0 without them.
+    var detailsHash: UInt64 {
+        formerSuccess == 0 && goneCount == 0 ? 0 : NameRecord.hash([formerSuccess, goneCount], [goneSum], "")
+    }
 }
 
 /// A name with its versions and its schedule, or the tombstone of a removed name.
@@ -145,9 +121,7 @@ public struct NameRecord: Equatable, Sendable {
     func merged(with other: NameRecord) -> NameRecord {
         guard !outranks(other), !other.outranks(self) else { return outranks(other) ? self : other }
         var result = self
-        if let theirs = other.schedule, schedule.map({ $0.rank < theirs.rank }) ?? true {
-            result.schedule = theirs
-        }
+        if let theirs = other.schedule { result.schedule = schedule?.merged(with: theirs) ?? theirs }
         if (trigger.number, trigger.time) < (other.trigger.number, other.trigger.time) {
             result.trigger = other.trigger
         }
@@ -174,17 +148,21 @@ public struct NameRecord: Equatable, Sendable {
     mutating func add(_ version: NameVersion) {
         guard versions.first?.job != version.job else { return }
         var newest = versions.first { $0.job == version.job } ?? version
+        newest.warning = max(newest.warning, version.warning)
         newest.order = max(version.due, (versions.first?.order ?? 0) + 1)
         versions = [newest] + versions.filter { $0.job != version.job }
     }
 
     /// Records the outcome of a check, which has failed if there is an error.
-    mutating func noteCheck(due: Int, trigger: Int, error: String? = nil) {
+    mutating func noteCheck(due: Int, trigger: Int, error: String? = nil, gone: [UInt64] = []) {
+        let success = check.lastSuccess ?? 0
         let earlierFailures = (check.due, check.trigger) == (due, trigger) ? check.failures : 0
         check = UpdateCheck(
             order: max(due, check.order + 1), due: due, trigger: trigger,
             failures: error == nil ? 0 : earlierFailures + 1,
             error: error?.cut(toBytes: UpdateCheck.errorLimit) ?? "")
+        guard error != nil else { return }
+        (check.formerSuccess, check.goneCount, check.goneSum) = (success, gone.count, gone.reduce(0, &+))
     }
 
     /// Marks the complete versions, and drops deleted jobs and the oldest. Failures never displace a result.
@@ -215,10 +193,15 @@ public struct NameRecord: Equatable, Sendable {
             numbers += [version.order, version.due, version.isScheduled ? 1 : 0, version.wasComplete ? 1 : 0]
             words += [version.job.high, version.job.low, version.inputs]
         }
+        // The fields that release 0.7.0 drops count only if they are set, so that it has the same digests.
+        let changes = schedule?.changes.all ?? []
+        if changes.contains(where: { $0 > 0 }) { numbers += changes }
+        words += [schedule?.calendarHash ?? 0, check.detailsHash].filter { $0 != 0 }
+        words += versions.filter { !$0.warning.isEmpty }.map { Self.hash([], [$0.job.low], $0.warning) }
         return Self.hash(numbers, words, "\(name) \(owner) \(check.error)")
     }
 
-    fileprivate static func hash(_ numbers: [Int], _ words: [UInt64], _ text: String) -> UInt64 {
+    static func hash(_ numbers: [Int], _ words: [UInt64], _ text: String) -> UInt64 {
         let all = numbers.map { UInt64(truncatingIfNeeded: $0) } + words + text.utf8.map { UInt64($0) }
         return all.reduce(0) { scrambled($0 ^ $1) }
     }
@@ -226,19 +209,19 @@ public struct NameRecord: Equatable, Sendable {
     /// Whether the record is within the limits that a receiver accepts (Invariants.md, S11).
     public var isPlausible: Bool {
         var numbers = [
-            generation, trigger.number, check.order, check.trigger, check.failures, schedule?.revision ?? 0,
+            generation, trigger.number, check.order, check.trigger, check.failures, check.goneCount,
         ]
         numbers += versions.map(\.order)
-        let times = [trigger.time, check.due, schedule?.anchor ?? 0] + versions.map(\.due)
-        return NamedToken.isName(name)
-            && [owner, schedule?.user ?? ""].allSatisfy { $0.isEmpty || NamedToken.isName($0) }
+        let times = [trigger.time, check.due, check.formerSuccess] + versions.map(\.due)
+        return NamedToken.isName(name) && (owner.isEmpty || NamedToken.isName(owner))
             && numbers.allSatisfy((0..<ClusterTime.limit).contains)
             && times.allSatisfy(ClusterTime.isPlausible)
             && versions.count <= 2 * Self.maxVersions && check.error.utf8.count <= UpdateCheck.errorLimit
-            && schedule.map { Schedule.intervals.contains($0.interval) } ?? true
+            && versions.allSatisfy { $0.warning.utf8.count <= NameVersion.warningLimit }
+            && schedule?.isPlausible != false
             && (!isRemoved || schedule == nil && versions.isEmpty)
     }
 
     /// An upper estimate of the encoded size in bytes.
-    var encodedSize: Int { 420 + check.error.utf8.count + 56 * versions.count }
+    var encodedSize: Int { versions.reduce(560 + check.error.utf8.count) { $0 + 60 + $1.warning.utf8.count } }
 }

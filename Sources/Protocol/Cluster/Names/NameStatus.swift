@@ -1,9 +1,7 @@
-/// A name together with the states of its jobs. Schedules decide by it, and users see it.
+/// A name together with the states of its jobs.
 public struct NameStatus: Sendable {
     /// A schedule keeps this many complete versions.
     public static let keptVersions = 5
-    /// A check whose due time is further ahead, in seconds, was made by a wrong clock.
-    private static let clockTolerance = 60
 
     public let record: NameRecord
     /// The versions whose jobs this node knows, the newest first.
@@ -37,27 +35,19 @@ public struct NameStatus: Sendable {
             ? last.header : nil
     }
 
-    /// Returns the due time that has to be served, or nil if there is none. Missed times collapse into the
-    /// last.
-    public func pendingDue(at time: Int) -> Int? {
-        guard let schedule = record.schedule, !isRevoked else { return nil }
-        let check = record.check
-        if record.trigger.number > check.trigger { return record.trigger.time }
-        guard !schedule.isPaused else { return nil }
-        let due = schedule.due(at: time)
-        if due > check.due || check.due > time + Self.clockTolerance { return due }
-        return check.failures > 0 ? check.due : nil
+    /// The job of the current version, if this node knows it.
+    public var currentJob: JobHeader? { jobs.first { $0.version.job == record.current?.job }?.header }
+
+    /// The job of the current version, unless it was made from a request that has been replaced.
+    public var comparableVersion: JobHeader? {
+        guard let current = record.current else { return nil }
+        return record.schedule?.hasMade(current, triggers: record.trigger.number) == true ? currentJob : nil
     }
 
-    /// Returns whether a node is about to look for changes, or has submitted a job that is not known here
-    /// yet.
-    public func isChecking(at time: Int) -> Bool {
-        guard running == nil, !isRevoked else { return false }
-        if record.trigger.number > record.check.trigger { return true }
-        let isOnItsWay = record.versions.first.map {
-            $0.job != jobs.first?.version.job && $0.due == record.check.due
-        }
-        return record.check.failures == 0 && (pendingDue(at: time) != nil || isOnItsWay == true)
+    /// Returns whether the name has a version that is newer than any that a job has read.
+    func hasMoved(since reader: JobHeader) -> Bool {
+        guard let current = record.versions.firstIndex(where: \.wasComplete) else { return false }
+        return !record.versions[...current].contains { reader.inputs.contains($0.job) }
     }
 
     /// Returns whether the current version has read these inputs, and its files can be had.
@@ -65,9 +55,7 @@ public struct NameStatus: Sendable {
         inputs != 0 && record.current?.inputs == inputs && isServed(in: view)
     }
 
-    private func isServed(in view: PeerView) -> Bool {
-        jobs.first { $0.version.job == record.current?.job }?.header.isServed(in: view) == true
-    }
+    private func isServed(in view: PeerView) -> Bool { currentJob?.isServed(in: view) == true }
 
     /// Returns the jobs that the schedule deletes: old results, and all failures but the last. The old
     /// results stay while the current one is offline.

@@ -16,29 +16,31 @@ struct UpdateTurns: Sendable {
     private var waits: [String: (order: Int, since: Instant)] = [:]
     private(set) var attempts: [String: ScheduledUpdate] = [:]
 
-    /// Returns the nodes that check a schedule, in their order. If all nodes have faults, they still try, so
-    /// that the schedule shows an error.
-    static func runners(of schedule: Schedule, _ view: PeerView) -> [NodeID] {
+    /// Returns the nodes that check a schedule, in their order. The coordinator of the current version is
+    /// first, because it can read the inputs and has cached their headers. If all nodes have faults, they
+    /// still try, so that the schedule shows an error.
+    static func runners(of status: NameStatus, _ view: PeerView) -> [NodeID] {
         let alive = view.peers.filter { view.isAlive($0.id) && $0.disks != nil }
         let able = alive.filter(\.canCoordinateAndStore)
+        let (salt, last) = (status.record.schedule?.salt.low ?? 0, status.currentJob?.term.node)
         let scored = (able.isEmpty ? alive : able).map {
-            (scrambled(schedule.salt.low ^ scrambled($0.id.short)), $0.id)
+            ($0.id == last ? 0 : scrambled(salt ^ scrambled($0.id.short)), $0.id)
         }
         return scored.sorted { $0 < $1 }.prefix(runners).map(\.1)
     }
 
     /// Returns the attempt that this node begins now, if it is its turn.
-    mutating func begin(_ status: NameStatus, at time: Int, _ view: PeerView, now: Instant)
-        -> ScheduledUpdate?
-    {
+    mutating func begin(_ state: NameState, _ view: PeerView, now: Instant) -> ScheduledUpdate? {
+        let status = state.status
         let (record, check) = (status.record, status.record.check)
-        guard let schedule = record.schedule, status.running == nil, let due = status.pendingDue(at: time)
+        guard let schedule = record.schedule, status.running == nil, let due = state.due,
+            state.awaitedInput == nil
         else {
             waits[record.name] = nil
             return nil
         }
         if waits[record.name]?.order != check.order { waits[record.name] = (check.order, now) }
-        let runners = Self.runners(of: schedule, view)
+        let runners = Self.runners(of: status, view)
         guard attempts[record.name] == nil, attempts.count < Self.maxAttempts,
             let rank = runners.firstIndex(of: view.me), let since = waits[record.name]?.since
         else { return nil }
@@ -47,10 +49,12 @@ struct UpdateTurns: Sendable {
         let pause = failures == 0 ? Span.zero : failures < Self.runners ? Self.shortRetry : Self.longRetry
         guard now - since >= pause + Self.turn * ((rank + failures) % runners.count) else { return nil }
         // A regular due time has the same job on nodes that have not heard of a trigger.
-        let job = schedule.jobID(due: due, trigger: due == record.trigger.time ? trigger : 0)
+        let job = schedule.jobID(
+            due: due, trigger: due == record.trigger.time ? trigger : 0,
+            check: state.isOutdated ? check.order : 0)
         attempts[record.name] = ScheduledUpdate(
-            name: record.name, schedule: schedule, due: due, job: job, trigger: trigger,
-            lastCheck: check.order, began: now)
+            name: record.name, schedule: schedule, due: due, job: job, inputs: state.inputJobs,
+            current: status.comparableVersion, trigger: trigger, lastCheck: check.order, began: now)
         return attempts[record.name]
     }
 

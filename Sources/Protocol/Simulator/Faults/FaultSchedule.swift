@@ -67,6 +67,8 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case topology
     /// Jobs have stages, and read the results of other jobs.
     case needs
+    /// A chain of schedules runs through faults of its own, which replace all others (`ScheduleRun`).
+    case names
 
     /// These kinds are drawn less often: a deleted job escapes the checks, and the others change the whole
     /// run.
@@ -76,7 +78,9 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     ]
 
     /// These kinds change the setup of the run, which a list of faults cannot express.
-    static let setupKinds: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes, .topology, .needs]
+    static let setupKinds: [ScheduleKind] = [
+        .firstMinutes, .sheets, .guests, .homes, .topology, .needs, .names,
+    ]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {
@@ -113,6 +117,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
             }
         case .requests: generator.requests()
         case .firstMinutes: break  // `Simulation.runFaults` draws the start times.
+        case .names: break
         case .deletions: generator.deletions()
         case .drains: generator.drains()
         case .replacements: generator.replacements()

@@ -14,10 +14,23 @@ final class VirtualSchedules {
     var searchFaults: [Int: SearchFault] = [:]
     /// Is false once no further scenes appear. Until then, each due time finds new ones.
     var findsNewScenes = true
+    /// How likely a search is to miss an old scene, and a job to read another file than its check.
+    var flakiness = 0.0
+    /// The number of old scenes that were deleted for good.
+    var deletedScenes = 0
+    /// The names that each schedule reads. Those that read none search the catalogue.
+    var reads: [String: [String]] = [:]
+    /// The digest of the snapshot that each job has read, and the number of scenes that it lacks.
+    private(set) var made: [JobID: (inputs: UInt64, missing: Int)] = [:]
+    /// The digests that the checks of each name have found, by due time.
+    private(set) var snapshots: [String: [Int: Set<UInt64>]] = [:]
+    private var chance: SeededGenerator
     /// The records on the disk of each machine.
     private(set) var disks: [Int: [String: NameRecord]] = [:]
-    /// The jobs that were submitted for each due time.
+    /// The jobs that were submitted for each due time of the schedule that searches.
     private(set) var submissions: [Int: Set<JobID>] = [:]
+
+    init(seed: UInt64) { chance = SeededGenerator(seed: seed) }
 
     static func trueTime(_ world: World) -> Int { epoch + Int(world.wallClock / 1_000_000_000) }
 
@@ -38,20 +51,22 @@ final class VirtualSchedules {
             world.scheduleWork(machine, after: VirtualDisk.writeSpan) { world, machine in
                 guard machine.canWrite(.journal) else { return }
                 self.disks[machine.index, default: [:]][record.name] = record
+                if let request = record.schedule?.request {
+                    let inputs = NameInputs(request: request, names: self.reads[record.name] ?? [])
+                    world.deliver(machine, .name(.reads(name: record.name, inputs)))
+                }
                 world.deliver(machine, .name(.persisted(name: record.name, digest: record.digest)))
             }
         case .check(let update):
             let fault = searchFaults[machine.index]
             guard fault != .hangs else { return }
-            let inputs = findsNewScenes ? UInt64(truncatingIfNeeded: update.due) : 1
-            world.scheduleWork(machine, after: .seconds(2)) {
-                $0.deliver(
-                    $1,
-                    .name(
-                        fault == nil
-                            ? .checked(update, inputs: inputs) : .failed(update, reason: "no catalogue")))
+            world.scheduleWork(machine, after: .seconds(2)) { world, machine in
+                let event: NameEvent =
+                    fault == nil
+                    ? .checked(update, self.check(update)) : .failed(update, reason: "no catalogue")
+                world.deliver(machine, .name(event))
             }
-        case .submit(let update):
+        case .submit(let update, let request):
             if disks[machine.index]?[update.name]?.isRemoved == true {
                 world.checks.fail(
                     "N3", "node \(machine.identity.id) updates a schedule that it has removed", world.time)
@@ -61,7 +76,11 @@ final class VirtualSchedules {
                     "N4", "node \(machine.identity.id) starts an update beside job \(running.id)", world.time)
             }
             world.scheduleWork(machine, after: .milliseconds(50)) { world, machine in
-                self.submit(update.job, due: update.due, at: machine, world)
+                if update.inputs.isEmpty { self.submissions[update.due, default: []].insert(update.job) }
+                let isOther = self.chance.chance(self.flakiness)
+                let inputs = request.dropFirst().reduce(0) { $0 << 8 | UInt64($1) } &+ (isOther ? 1 : 0)
+                self.made[update.job] = self.made[update.job] ?? (inputs, Int(request[0]))
+                self.submit(update.job, reading: update.inputs.values.sorted(), at: machine, world)
                 world.scheduleWork(machine, after: .milliseconds(300)) {
                     $0.deliver($1, .name(.submitted(update)))
                 }
@@ -70,12 +89,30 @@ final class VirtualSchedules {
         }
     }
 
+    private func check(_ update: ScheduledUpdate) -> CheckResult {
+        let searches = update.inputs.isEmpty
+        let missing = searches ? deletedScenes + (chance.chance(flakiness) ? 1 : 0) : 0
+        let words =
+            searches
+            ? [findsNewScenes ? UInt64(truncatingIfNeeded: update.due) : 1, UInt64(missing)]
+            : update.inputs.values.sorted().map(\.low)
+        let inputs = words.reduce(0x736E_6170) { SeededGenerator.scramble($0 ^ $1) }
+        snapshots[update.name, default: [:]][update.due, default: []].insert(inputs)
+        let bytes = (0..<8).reversed().map { UInt8(truncatingIfNeeded: inputs >> (8 * UInt64($0))) }
+        var result = CheckResult(inputs: inputs, request: [UInt8(missing)] + bytes)
+        guard let current = update.current.flatMap({ made[$0.id] }) else { return result }
+        result.isStale = current.inputs != inputs
+        result.gone = (min(current.missing, missing)..<missing).map { UInt64($0 + 1) }
+        if !result.gone.isEmpty { result.warning = "scenes are gone" }
+        return result
+    }
+
     /// Submits a job with the tasks of the run's first workload.
-    func submit(_ job: JobID, due: Int, at machine: Machine, _ world: World) {
-        submissions[due, default: []].insert(job)
+    func submit(_ job: JobID, reading inputs: [JobID], at machine: Machine, _ world: World) {
         world.checks.observed.deletions.insert(job)
         let request = Workload.request(0, sheet: 0, as: job)
         machine.work.requests.insert(request)
-        world.deliver(machine, .job(.submit(job, title: "update", request: request, owner: "")))
+        world.deliver(
+            machine, .job(.submit(job, title: "update", request: request, owner: "", inputs: inputs)))
     }
 }

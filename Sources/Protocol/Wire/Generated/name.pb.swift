@@ -201,6 +201,9 @@ nonisolated struct ProtoNameVersion: Sendable {
 
   var wasComplete: Bool = false
 
+  /// Says which scenes are gone, in at most 256 bytes.
+  var warning: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -236,6 +239,22 @@ nonisolated struct ProtoSchedule: Sendable {
   /// Clears the value of `token`. Subsequent reads from it will return its default value.
   mutating func clearToken() {self._token = nil}
 
+  /// How often each part was changed. Release 0.7.0 drops these fields and the following ones.
+  var requestChanges: Int64 = 0
+
+  var tokenChanges: Int64 = 0
+
+  var timingChanges: Int64 = 0
+
+  var pauseChanges: Int64 = 0
+
+  /// The IANA time zone, which is empty for a plain interval, and the minutes after midnight.
+  var zone: String = String()
+
+  var minute: Int64 = 0
+
+  var monthly: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -258,6 +277,14 @@ nonisolated struct ProtoUpdateCheck: Sendable {
 
   /// At most 1024 bytes.
   var error: String = String()
+
+  /// After a failure, the due time of the last successful check.
+  var formerSuccess: Int64 = 0
+
+  /// The number of scenes for which an update is held back, and the sum of their hashes.
+  var goneCount: Int64 = 0
+
+  var goneSum: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -580,7 +607,7 @@ nonisolated extension ProtoNameRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoNameVersion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NameVersion"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}order\0\u{1}due\0\u{1}inputs\0\u{1}scheduled\0\u{3}was_complete\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}order\0\u{1}due\0\u{1}inputs\0\u{1}scheduled\0\u{3}was_complete\0\u{1}warning\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -594,6 +621,7 @@ nonisolated extension ProtoNameVersion: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 4: try { try decoder.decodeSingularFixed64Field(value: &self.inputs) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.scheduled) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.wasComplete) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.warning) }()
       default: break
       }
     }
@@ -618,6 +646,9 @@ nonisolated extension ProtoNameVersion: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.wasComplete != false {
       try visitor.visitSingularBoolField(value: self.wasComplete, fieldNumber: 6)
     }
+    if !self.warning.isEmpty {
+      try visitor.visitSingularStringField(value: self.warning, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -628,6 +659,7 @@ nonisolated extension ProtoNameVersion: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.inputs != rhs.inputs {return false}
     if lhs.scheduled != rhs.scheduled {return false}
     if lhs.wasComplete != rhs.wasComplete {return false}
+    if lhs.warning != rhs.warning {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -635,7 +667,7 @@ nonisolated extension ProtoNameVersion: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoSchedule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Schedule"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{1}salt\0\u{1}request\0\u{1}interval\0\u{1}anchor\0\u{1}paused\0\u{1}user\0\u{1}token\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{1}salt\0\u{1}request\0\u{1}interval\0\u{1}anchor\0\u{1}paused\0\u{1}user\0\u{1}token\0\u{3}request_changes\0\u{3}token_changes\0\u{3}timing_changes\0\u{3}pause_changes\0\u{1}zone\0\u{1}minute\0\u{1}monthly\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -651,6 +683,13 @@ nonisolated extension ProtoSchedule: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 6: try { try decoder.decodeSingularBoolField(value: &self.paused) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.user) }()
       case 8: try { try decoder.decodeSingularBytesField(value: &self._token) }()
+      case 9: try { try decoder.decodeSingularInt64Field(value: &self.requestChanges) }()
+      case 10: try { try decoder.decodeSingularInt64Field(value: &self.tokenChanges) }()
+      case 11: try { try decoder.decodeSingularInt64Field(value: &self.timingChanges) }()
+      case 12: try { try decoder.decodeSingularInt64Field(value: &self.pauseChanges) }()
+      case 13: try { try decoder.decodeSingularStringField(value: &self.zone) }()
+      case 14: try { try decoder.decodeSingularInt64Field(value: &self.minute) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.monthly) }()
       default: break
       }
     }
@@ -685,6 +724,27 @@ nonisolated extension ProtoSchedule: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._token {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 8)
     } }()
+    if self.requestChanges != 0 {
+      try visitor.visitSingularInt64Field(value: self.requestChanges, fieldNumber: 9)
+    }
+    if self.tokenChanges != 0 {
+      try visitor.visitSingularInt64Field(value: self.tokenChanges, fieldNumber: 10)
+    }
+    if self.timingChanges != 0 {
+      try visitor.visitSingularInt64Field(value: self.timingChanges, fieldNumber: 11)
+    }
+    if self.pauseChanges != 0 {
+      try visitor.visitSingularInt64Field(value: self.pauseChanges, fieldNumber: 12)
+    }
+    if !self.zone.isEmpty {
+      try visitor.visitSingularStringField(value: self.zone, fieldNumber: 13)
+    }
+    if self.minute != 0 {
+      try visitor.visitSingularInt64Field(value: self.minute, fieldNumber: 14)
+    }
+    if self.monthly != false {
+      try visitor.visitSingularBoolField(value: self.monthly, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -697,6 +757,13 @@ nonisolated extension ProtoSchedule: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.paused != rhs.paused {return false}
     if lhs.user != rhs.user {return false}
     if lhs._token != rhs._token {return false}
+    if lhs.requestChanges != rhs.requestChanges {return false}
+    if lhs.tokenChanges != rhs.tokenChanges {return false}
+    if lhs.timingChanges != rhs.timingChanges {return false}
+    if lhs.pauseChanges != rhs.pauseChanges {return false}
+    if lhs.zone != rhs.zone {return false}
+    if lhs.minute != rhs.minute {return false}
+    if lhs.monthly != rhs.monthly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -704,7 +771,7 @@ nonisolated extension ProtoSchedule: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoUpdateCheck: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".UpdateCheck"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}due\0\u{1}trigger\0\u{1}failures\0\u{1}error\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}due\0\u{1}trigger\0\u{1}failures\0\u{1}error\0\u{3}former_success\0\u{3}gone_count\0\u{3}gone_sum\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -717,6 +784,9 @@ nonisolated extension ProtoUpdateCheck: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.trigger) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.failures) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.error) }()
+      case 6: try { try decoder.decodeSingularSInt64Field(value: &self.formerSuccess) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.goneCount) }()
+      case 8: try { try decoder.decodeSingularFixed64Field(value: &self.goneSum) }()
       default: break
       }
     }
@@ -738,6 +808,15 @@ nonisolated extension ProtoUpdateCheck: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.error.isEmpty {
       try visitor.visitSingularStringField(value: self.error, fieldNumber: 5)
     }
+    if self.formerSuccess != 0 {
+      try visitor.visitSingularSInt64Field(value: self.formerSuccess, fieldNumber: 6)
+    }
+    if self.goneCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.goneCount, fieldNumber: 7)
+    }
+    if self.goneSum != 0 {
+      try visitor.visitSingularFixed64Field(value: self.goneSum, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -747,6 +826,9 @@ nonisolated extension ProtoUpdateCheck: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.trigger != rhs.trigger {return false}
     if lhs.failures != rhs.failures {return false}
     if lhs.error != rhs.error {return false}
+    if lhs.formerSuccess != rhs.formerSuccess {return false}
+    if lhs.goneCount != rhs.goneCount {return false}
+    if lhs.goneSum != rhs.goneSum {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -25,6 +25,9 @@ public struct JobWarning: Codable, Hashable, Sendable {
     /// The IDs of the affected scenes, or none if the warning concerns the whole job.
     public var scenes: [String] = []
 
+    /// The IDs of the search results that could not be read.
+    public var unreadable: [String]?
+
     /// A warning that names no scene yet.
     public init(_ code: Code, _ text: String) {
         self.code = code
