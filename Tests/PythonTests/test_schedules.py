@@ -159,6 +159,8 @@ def test_a_failure_is_shown_and_keeps_the_last_result(nodes):
 
     (WORK / "moved").rename(scenes)
     assert update(nodes, "fragile") == good and report(nodes, "reader")["state"] == "current"
+    for words in ["rm", good], ["schedule", "rm", "fragile"]:
+        assert "schedule reader will fail" in attempt(*words, node=nodes.address(0), token="").stderr
 
 
 def test_a_version_that_has_lost_scenes_needs_a_second_check(nodes):
@@ -233,7 +235,7 @@ def test_a_name_belongs_to_its_owner_and_pauses_with_the_token(tmp_path):
         with pytest.raises(OSError, match="409"):
             urllib.request.urlopen(urllib.request.Request(f"{url}/names/taken", body, headers))
 
-        succeed("token", "revoke", "ada", node=url)
+        assert "schedule own will pause" in attempt("token", "revoke", "ada", node=url).stderr
         assert re.search("paused .* revoked", succeed("schedule", "list", node=url))
         for action in "run", "resume":
             assert "revoked" in attempt("schedule", action, "own", node=url).stderr

@@ -13,9 +13,13 @@ public struct UnconfirmedNode: Codable, Equatable, Sendable {
     }
 }
 
-/// An extra field in the response to a change, which lists the nodes that have not confirmed it.
+/// Extra fields in the response to a change: the nodes that have not confirmed it, and what else it affects.
 package struct ConfirmationReport: Codable, Sendable {
     package let unconfirmed: [UnconfirmedNode]?
+    package let consequences: [String]?
 
-    package init(_ nodes: [UnconfirmedNode]) { unconfirmed = nodes.isEmpty ? nil : nodes }
+    package init(_ nodes: [UnconfirmedNode], consequences: [String] = []) {
+        unconfirmed = nodes.isEmpty ? nil : nodes
+        self.consequences = consequences.isEmpty ? nil : consequences
+    }
 }

@@ -188,6 +188,7 @@ public final class ClusterClient: Sendable {
                     let report = try? JSONDecoder().decode(ConfirmationReport.self, from: body)
                 {
                     for node in report.unconfirmed ?? [] { warn(node.message) }
+                    for text in report.consequences ?? [] { warn(text) }
                 }
                 return (body, answer.node)
             } catch let noResponse as NoResponse {

@@ -106,5 +106,6 @@ def job_id(client: Client, text: str) -> str:
 
 def warn_about(answer: dict[str, Any], stacklevel: int) -> None:
     """Issues the warnings in the response to a change, and one for each node that has not confirmed it."""
-    for text in [*answer.get("warnings", []), *(node["message"] for node in answer.get("unconfirmed", []))]:
+    unconfirmed = [node["message"] for node in answer.get("unconfirmed", [])]
+    for text in [*answer.get("warnings", []), *answer.get("consequences", []), *unconfirmed]:
         warnings.warn(text, stacklevel=stacklevel + 1)

@@ -23,6 +23,7 @@ export function deleteButton(job, done) {
       const deleted = await send(`/jobs/${job.jobID}/delete?forced=${isRunning}`);
       if (deleted.copy) alert(`“${name}” was deleted. Its copy at ${deleted.copy.address} was kept.`);
       if (deleted.unconfirmed) alert(`The job was deleted, but ${deleted.unconfirmed.map((node) => node.message).join('.\n')}.`);
+      if (deleted.consequences) alert(`The job was deleted, and ${deleted.consequences.join('; ')}.`);
       done();
     } catch (error) {
       button.disabled = false;

@@ -130,10 +130,11 @@ export class NameRow {
     say(this.#problem, '');
     say(this.#outcome, '');
     try {
-      /** @type {{ unconfirmed?: { message: string }[] }} */
-      const { unconfirmed } = await send(`/names/${before.name}${action}`, body, method);
+      /** @type {{ unconfirmed?: { message: string }[], consequences?: string[] }} */
+      const { unconfirmed, consequences } = await send(`/names/${before.name}${action}`, body, method);
       // A removed name has no row in which to show this.
       if (unconfirmed?.length) alert(unconfirmed.map(({ message }) => sentence(message)).join('\n'));
+      if (consequences) alert(consequences.map(sentence).join('\n'));
       if (action === '/run') this.#beforeRun = before;
       await this.changed();
     } catch (error) {

@@ -19,8 +19,12 @@ extension WebServer {
     }
 
     /// Returns a JSON object that also names the nodes that lack the change.
-    static func json(_ report: some Encodable, unconfirmed: [UnconfirmedNode]) throws -> Response {
-        try json(Combined(report: report, confirmation: ConfirmationReport(unconfirmed)))
+    static func json(_ report: some Encodable, unconfirmed: [UnconfirmedNode], consequences: [String] = [])
+        throws -> Response
+    {
+        try json(
+            Combined(
+                report: report, confirmation: ConfirmationReport(unconfirmed, consequences: consequences)))
     }
 
     /// Changes the key table, and returns the nodes that lack the change.

@@ -12,8 +12,11 @@ extension WebServer {
             let job = try await self.modifiableJob(context)
             let forced = request.uri.queryParameters["forced"] == "true"
             do {
+                let consequences = await self.node.names.warnings(aboutDeleting: job)
                 let report = try await self.node.delete(job, forced: forced)
-                return try Self.json(report, unconfirmed: await self.node.confirmations.ofDeletion(job))
+                return try Self.json(
+                    report, unconfirmed: await self.node.confirmations.ofDeletion(job),
+                    consequences: consequences)
             } catch let error as RuntimeError {
                 throw Problem(.conflict, "\(error)")
             }

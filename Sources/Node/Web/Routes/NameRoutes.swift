@@ -112,8 +112,12 @@ extension WebServer {
         let name = try context.parameters.require("name")
         let (status, before) = try await (status(name), report(name))
         try Self.checkOwner(of: status)
-        let unconfirmed = try await Self.withNameErrors { try await node.names.change(name, change(status)) }
-        return try Self.json(await nameReports(only: name).first ?? before, unconfirmed: unconfirmed)
+        let change = try await Self.withNameErrors { try await change(status) }
+        let consequences = change == .remove ? await node.names.warnings(aboutRemoving: name) : []
+        let unconfirmed = try await Self.withNameErrors { try await node.names.change(name, change) }
+        return try Self.json(
+            await nameReports(only: name).first ?? before, unconfirmed: unconfirmed,
+            consequences: consequences)
     }
 
     /// Returns the client's token if it has to replace a revoked one. A schedule never gains the rights of

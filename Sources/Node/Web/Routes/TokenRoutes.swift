@@ -16,7 +16,10 @@ extension WebServer {
             let name = try context.parameters.require("name")
             let admin = name == WebToken.adminName ? self.access.token?.asAdmin(isRevoked: true) : nil
             let request = admin.map(KeyRequest.issue) ?? .revoke(name.removingPercentEncoding ?? name)
-            return try await self.tokens(unconfirmed: self.changeKeys(request, refusing: .notFound))
+            let consequences = await self.node.names.warnings(
+                aboutRevoking: name.removingPercentEncoding ?? name)
+            return try await self.tokens(
+                unconfirmed: self.changeKeys(request, refusing: .notFound), consequences: consequences)
         }
         router.get("credential-hosts") { _, _ in try await self.credentialHosts() }
         router.delete("credential-hosts") { request, _ in
@@ -39,14 +42,16 @@ extension WebServer {
         return try Self.json(report, unconfirmed: unconfirmed)
     }
 
-    private func tokens(unconfirmed: [UnconfirmedNode] = []) async throws -> Response {
+    private func tokens(unconfirmed: [UnconfirmedNode] = [], consequences: [String] = []) async throws
+        -> Response
+    {
         let valid = await node.keys.tokens().filter { !$0.isRevoked }.sorted { $0.name < $1.name }
         return try Self.json(
             TokensReport(
                 tokens: valid.map {
                     TokenReport(name: $0.name, role: "\($0.role)", functions: $0.runsFunctions)
                 }),
-            unconfirmed: unconfirmed)
+            unconfirmed: unconfirmed, consequences: consequences)
     }
 
     private func issue(_ request: Request) async throws -> Response {
