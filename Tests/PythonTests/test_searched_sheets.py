@@ -165,6 +165,20 @@ def test_a_contradicting_sheet_fails_and_only_it_is_resumed(server, nodes, tmp_p
     assert_equals_one_plan(nodes.address(0), job, MOSAIC, tmp_path)
 
 
+def test_sheets_wait_for_a_catalogue_that_has_lost_its_items(server, tmp_path):
+    server.fill(20)
+    words, hold, items = (*MOSAIC, "--sheets", 512), tmp_path / "hold", server.items
+    hold.write_text("0")
+    with Nodes(tmp_path, 1, empty(WORK), {0: LIMIT | {"ARBUTUS_HOLD": str(hold)}}, CONFIG) as nodes:
+        job = nodes.submit(*words)
+        nodes.wait_for_cause(job, "makingSheets")
+        server.items = dict(list(items.items())[:1])
+        hold.unlink()
+        until("a sheet waits", lambda: "now lists 1 of the 22" in nodes.read(f"/jobs/{job}/sheets"))
+        server.items = items
+        assert_equals_one_plan(nodes.address(0), job, MOSAIC, tmp_path)
+
+
 def test_finished_sheets_are_on_the_map_and_survive_the_coordinator(server, tmp_path):
     server.fill(18)
     server.add("slow", (1075, 575), "2020-01-05", np.ones((SIDE, SIDE), "uint16"))

@@ -74,6 +74,9 @@ public struct ItemPaging {
             seenIDs.count - otherCollections.values.reduce(0, +), isCountTooHigh ? 0 : reportedCount ?? 0)
     }
 
+    /// Whether `matchCount` is the server's count.
+    public var isCounted: Bool { matchCount == reportedCount }
+
     // MARK: Responses
 
     /// Processes the response with a page, and returns its new items.

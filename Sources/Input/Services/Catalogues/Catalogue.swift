@@ -49,7 +49,8 @@ struct Catalogue: Sendable {
                 while let request = paging.request, count - first < maxPages {
                     guard let page = try await page(request, &paging) else { continue }
                     guard paging.matchCount <= maxItems else {
-                        throw TooManyScenes(count: paging.matchCount, dates: search.dates)
+                        throw TooManyScenes(
+                            count: paging.matchCount, dates: search.dates, isReported: paging.isCounted)
                     }
                     group.addTask { [count] in (count, page.read()) }
                     count += 1

@@ -12,6 +12,30 @@ public struct SheetSearch: Codable, Hashable, Sendable {
     let sceneSide: Int
     /// The number of scenes that the job has counted. It is nil in the plans of release 0.7.0.
     public let sceneCount: Int?
+    let isCountReported: Bool?
+
+    /// Checks that the catalogue still has the job's scenes. Counting them may take a thousand requests, so
+    /// a catalogue that reports no number is only asked whether it has any.
+    ///
+    /// - Throws: `TransientSearchError` if it has clearly fewer.
+    fileprivate func checkCatalogue(for request: MosaicRequest, find: SceneSearching) throws {
+        guard let sceneCount else { return }
+        var whole = request
+        whole.search?.scope = .sample
+        var count =
+            try find(whole, area, request.neededBands()).request.found?.isEmpty == false ? sceneCount : 0
+        if count > 0, isCountReported == true {
+            whole.search?.scope = .job
+            do { count = try find(whole, area, request.neededBands()).request.found?.count ?? 0 } catch let
+                excess
+                as TooManyScenes
+            { count = excess.count }
+        }
+        guard 10 * count < 9 * sceneCount else { return }
+        throw TransientSearchError(
+            "the catalogue now lists \(count) of the \(sceneCount) scenes that the job has counted; resume the "
+                + "job when it has them again, or submit it again to do without")
+    }
 }
 
 extension SheetSurvey {
@@ -86,7 +110,7 @@ extension JobContent {
         cut.search = SheetSearch(
             area: survey.area,
             sceneSide: min(sceneSides.max() ?? 0, max(survey.grid.columns, survey.grid.rows)),
-            sceneCount: survey.sceneCount)
+            sceneCount: survey.sceneCount, isCountReported: survey.isCountReported)
         cut.need = SheetCut.Need(
             memory: memory,
             diskBytes: (positions.map(\.window.count).max() ?? 0) * SheetCut.pixelBytes(of: whole.plan))
@@ -145,7 +169,18 @@ extension JobContent {
         }
         var part = request
         part.search?.scope = .part
-        let answer = try find(part, area(within: search.sceneSide), request.neededBands())
+        func searched() throws -> SearchedRequest {
+            try find(part, area(within: search.sceneSide), request.neededBands())
+        }
+        var answer = try searched()
+        // A sheet with less than half of its share may lie at sea, or may have got a short answer.
+        let reach = window.padded(by: margin + search.sceneSide).intersection(cut.grid.window)
+        let share = Double(search.sceneCount ?? 0) * Double(reach.count) / Double(cut.grid.window.count)
+        if let count = answer.request.found?.count, 2 * Double(count) < share {
+            try search.checkCatalogue(for: part, find: find)
+            let second = try searched()
+            if second.request.found?.count ?? 0 > count { answer = second }
+        }
         let timeline = try request.timeline()
         let all = (answer.request.found ?? []).filter {
             $0.footprint?.touches(search.area) != false && $0.acquired.map(timeline.needs) != false

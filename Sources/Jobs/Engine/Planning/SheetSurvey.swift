@@ -17,6 +17,7 @@ public struct SheetSurvey: Sendable {
     /// The grid of the whole mosaic.
     public let grid: Grid
     public let sceneCount: Int
+    let isCountReported: Bool
     /// The area that one search for the whole job would cover.
     let area: Area
     let clip: String?
@@ -69,6 +70,7 @@ public struct SheetSurvey: Sendable {
         self.request = request
         self.area = area
         sceneCount = excess.count
+        isCountReported = excess.isReported == true
         times = census.times
         window = PixelWindow(
             x: max(0, min(pixel.x - Self.sampleSide / 2, grid.columns - Self.sampleSide)),

@@ -4,10 +4,13 @@ public import Basics
 public struct TooManyScenes: Error, Codable, Sendable, CustomStringConvertible {
     /// The number of matching items. It is a lower bound if the catalogue does not report it.
     public let count: Int
+    /// Whether the catalogue has reported the number, which then costs one request.
+    public var isReported: Bool?
     /// The dates that were searched, which the request may have left to their default.
     public let dates: DateRange?
 
-    public init(count: Int, dates: DateRange?) {
+    public init(count: Int, dates: DateRange?, isReported: Bool? = nil) {
+        self.isReported = isReported
         self.count = count
         self.dates = dates
     }
