@@ -18,7 +18,8 @@ import Testing
         "work.credential_hosts": "archive.example.org", "work.python": "/usr/bin/python3",
         "entries.largest_file": "1GB",
         "entries.room": "7GB", "outputs.store": "s3://team/mosaics", "outputs.url": "https://m.example.org",
-        "outputs.check": "bytes", "jobs.keep": "30d", "share.postgres": "postgresql://db.example.org/team",
+        "outputs.check": "bytes", "outputs.old_versions": "delete", "jobs.keep": "30d",
+        "share.postgres": "postgresql://db.example.org/team",
         "share.url": "https://mosaics.example.org", "share.largest_area": "700",
         "share.overlay_catalogue": "cdse",
     ]
@@ -27,7 +28,8 @@ import Testing
     private static let prerequisites = [
         "node.leave_when_idle": "node.guest", "web.private": "web.token_file",
         "web.tls.certificate_file": "web.tls.key_file", "web.tls.key_file": "web.tls.certificate_file",
-        "outputs.url": "outputs.store", "outputs.check": "outputs.store", "share.url": "share.postgres",
+        "outputs.url": "outputs.store", "outputs.check": "outputs.store",
+        "outputs.old_versions": "outputs.store", "share.url": "share.postgres",
         "share.largest_area": "share.postgres", "share.overlay_catalogue": "share.postgres",
     ]
 

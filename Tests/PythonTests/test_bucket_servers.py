@@ -15,7 +15,7 @@ import servers
 from cluster import until
 from function_jobs import attempt
 from harness import WORK
-from rain_jobs import Nodes, call, empty
+from rain_jobs import Nodes, call, empty, write_raster
 from small_jobs import read, refusal, run, write
 
 KEYS = {"AWS_ACCESS_KEY_ID": servers.KEY, "AWS_SECRET_ACCESS_KEY": servers.SECRET}
@@ -153,6 +153,33 @@ def copy_of(job, store):
         return [one["Key"] for one in listed if one["Key"].endswith("/mosaic.json")]
 
     return "s3://lab/" + until("the result is copied", items)[0].removesuffix("mosaic.json")
+
+
+def test_a_name_has_a_fixed_path_and_its_old_versions_go(store, monkeypatch, tmp_path):
+    def keys():
+        return [one["Key"] for one in store.list_objects_v2(Bucket="lab", Prefix="named/").get("Contents", [])]
+
+    def target():
+        if "named/names/rain.json" in keys():
+            link = json.load(store.get_object(Bucket="lab", Key="named/names/rain.json")["Body"])
+            return os.path.normpath("named/names/" + link["links"][0]["href"])
+        return ""
+
+    log_in("variables", monkeypatch, tmp_path)
+    scene, options = tmp_path / "scenes/rain.tif", ["--outputs", "s3://lab/named"]
+    with Nodes(tmp_path, 1, tmp_path, {0: {"ARBUTUS_OUTPUTS_OLD_VERSIONS": "delete"}}, options) as nodes:
+        write_raster(scene, np.ones((8, 8), "float32"))
+        first = nodes.submit(scene, "--index", "rain", "--no-png", "--name", "rain", "--every", "1d")
+        until("the name leads to the first version", lambda: first in target())
+        write_raster(scene, np.zeros((8, 8), "float32"))
+        second = nodes.call("schedule", "run", "rain").strip()
+        until("the name has moved", lambda: second in target())
+        assert target() in keys() and first in str(keys())
+        nodes.call("rm", first)
+        until("the old copy is gone", lambda: first not in str(keys()))
+        nodes.call("schedule", "rm", "rain")
+        until("the link is gone", lambda: not target())
+        assert second in str(keys())
 
 
 def test_a_node_with_a_profile_sees_new_scenes_and_reads_its_own_copies(store, monkeypatch, tmp_path):

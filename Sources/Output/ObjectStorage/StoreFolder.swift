@@ -60,6 +60,25 @@ public struct StoreFolder: Sendable {
         guard renamed.value == 0 else { throw failure(at: target, renamed.message) }
     }
 
+    /// Removes a file, or a folder with all its files. It may be absent.
+    ///
+    /// - Throws: `StoreFailure`.
+    public func remove(_ names: [String]) throws {
+        let path = address.path(of: names)
+        VSICurlPartialClearCache(path)
+        let removal = loggedIn { () -> Bool in
+            if VirtualFile.status(path)?.isFolder == false { return VSIUnlink(path) == 0 }
+            let listed = VSIReadDirRecursive(path)
+            defer { CSLDestroy(listed) }
+            let files = StringList.strings(listed).filter { !$0.hasSuffix("/") }
+            // Deleting single objects needs fewer rights and services than deleting a folder does.
+            guard files.allSatisfy({ VSIUnlink("\(path)/\($0)") == 0 }) else { return false }
+            if [.dataLake, nil].contains(address.store) { VSIRmdirRecursive(path) }
+            return true
+        }
+        guard removal.value else { throw failure(at: path, removal.message) }
+    }
+
     private static let temporarySuffix = ".part"
 
     /// Removes the temporary files that interrupted uploads left in a folder.

@@ -12,6 +12,7 @@ enum OutputSettings {
             "the URL at which browsers can read outputs.store without a signature, such as "
             + "https://mosaics.example.org",
         "outputs.check": "size (compare file sizes) or bytes (read each copied file back)",
+        "outputs.old_versions": "keep, or delete (with the versions that a schedule deletes)",
         "jobs.keep": JobSettings.validValues,
     ]
 
@@ -33,6 +34,8 @@ enum OutputSettings {
         }
         let check = try table.text("outputs.check") ?? "size"
         guard ["size", "bytes"].contains(check) else { throw table.invalidValue("outputs.check", check) }
+        let old = try table.text("outputs.old_versions") ?? "keep"
+        guard ["keep", "delete"].contains(old) else { throw table.invalidValue("outputs.old_versions", old) }
         let defaultFolder = data + "/mosaics"
         let text = try table.text("outputs.store") ?? defaultFolder
         guard StoreAddress.isMeant(by: text) else {
@@ -42,8 +45,9 @@ enum OutputSettings {
             return (try table.path(text, "outputs.store"), nil)
         }
         do {
-            let address = try StoreAddress(text)
-            return (defaultFolder, StoreSettings(address, url: url, readsBack: check == "bytes"))
+            var store = StoreSettings(try StoreAddress(text), url: url, readsBack: check == "bytes")
+            store.removesOldVersions = old == "delete"
+            return (defaultFolder, store)
         } catch {
             throw SettingsError(
                 "outputs.store: \(error); use \(validValues["outputs.store"] ?? "a URL")",

@@ -33,6 +33,20 @@ extension Node {
         return nil
     }
 
+    /// The names that have a complete version, each with that job and its sheets and partitions.
+    var currentVersions: [(name: NameStatus, results: [JobID])] {
+        guard let jobs else { return [] }
+        return names.names.compactMap(status(ofName:)).filter { $0.record.current != nil }.map { name in
+            (name, name.currentJob.map { jobs.jobTable.results(of: $0, in: jobs.view).map(\.id) } ?? [])
+        }
+    }
+
+    /// Returns a deleted job with its children, or nothing if it is not known to be deleted.
+    func deletedFamily(of job: JobID) -> [JobID] {
+        guard let table = jobs?.jobTable, table[job]?.isDeleted == true else { return [] }
+        return table.children(of: job, includingDeleted: true).map(\.id) + [job]
+    }
+
     /// Returns the plans whose task results the next updates of schedules will reuse.
     ///
     /// - Parameter job: a deleted job. If it is a sheet, only the sheets with its number can share its tasks.

@@ -200,7 +200,16 @@ public final class ClusterNode: Sendable {
             OutputUploader.ClusterAccess(
                 jobs: { [directory] in await directory.headersWithOutputs() },
                 status: { [weak self] in await self?.copies.status(of: $0, from: $1) },
-                suspect: { [scrubber] in _ = scrubber.status(of: $0) }))
+                suspect: { [scrubber] in _ = scrubber.status(of: $0) },
+                names: { [loop] in await loop.readState { $0.currentVersions } },
+                deleted: { [loop] job in
+                    guard
+                        let jobs = loop.readStateBlocking(within: .seconds(30), { $0.deletedFamily(of: job) })
+                    else {
+                        throw RuntimeError("the node is busy")
+                    }
+                    return jobs
+                }))
         return port
     }
 

@@ -20,6 +20,8 @@ public struct StoreSettings: Equatable, Sendable {
     public var url: String?
     /// Whether to verify each uploaded file by reading it back, rather than only by its size.
     public var readsBack: Bool
+    /// Whether the copies of the versions that a schedule has deleted are removed too.
+    public var removesOldVersions = false
 
     public init(_ address: StoreAddress, url: String? = nil, readsBack: Bool = false) {
         self.address = address
@@ -42,6 +44,7 @@ final class OutputUploader: Sendable {
     private let clock: NodeClock
     private let logger: Logger
     private let tracker: Mutex<CopyTracker>
+    private let links: NameLinks
     /// The store, if it is a mounted folder.
     private let mountedStore: MountedStore?
     private let threads = TransferQueue(atOnce: CopyTracker.atOnce)
@@ -62,6 +65,7 @@ final class OutputUploader: Sendable {
     init(_ settings: StoreSettings, _ resources: NodeResources, name: String) {
         self.settings = settings
         store = StoreFolder(settings.address)
+        links = NameLinks(store, removesCopies: settings.removesOldVersions, resources)
         peerOutputs = PeerOutputs(peers: resources.peers)
         localID = resources.localID
         journal = resources.journal
@@ -97,6 +101,10 @@ final class OutputUploader: Sendable {
         var status: @Sendable (_ job: JobID, _ node: NodeID) async -> StorageCopyStatus?
         /// Triggers a check and repair of the local replica of a job's outputs.
         var suspect: @Sendable (JobID) -> Void
+        /// Returns the names that have a complete version.
+        var names: @Sendable () async -> [NameLinks.Version]
+        /// Returns a deleted job with its children, or nothing for another job. It blocks.
+        var deleted: @Sendable (JobID) throws -> [JobID]
     }
 
     /// Looks for outputs to copy until `shutDown`.
@@ -151,6 +159,17 @@ final class OutputUploader: Sendable {
             }
         }
         if tracker.withLock({ $0.copied != before }) { saveState() }
+        let changes = links.dueWork(
+            for: await cluster.names(), isCopied: { status(of: $0)?.state == .copied },
+            deleted: cluster.deleted)
+        for change in changes {
+            threads.add { [mountedStore] in
+                // The empty mount point of a share gets no links.
+                guard mountedStore.map({ (try? $0.open()) != nil }) ?? true else { return }
+                change()
+                mountedStore?.publish(["names"])
+            }
+        }
         return jobs.count
     }
 
