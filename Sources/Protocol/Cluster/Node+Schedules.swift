@@ -43,7 +43,7 @@ extension Node {
             let isAwaited =
                 status.record.trigger.number > status.record.check.trigger && unknown.count < others.count
             guard isInformed || isAwaited else { continue }
-            if let state, let update = nameLayer.turns.begin(state, view, now: now) {
+            if let state, let update = nameLayer.turns.begin(state, view, jobs: jobTable, now: now) {
                 membership.outbox.append(.name(.check(update)))
             }
             let obsolete = status.obsoleteJobs(view)

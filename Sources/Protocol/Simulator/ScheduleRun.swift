@@ -111,7 +111,9 @@ struct ScheduleRun {
         require("N2", "the nodes have different versions") {
             running.allSatisfy { $0.node.status(ofName: Self.name)?.record == first }
         }
-        require("N2", "a due time has two jobs") { schedules.submissions.values.allSatisfy { $0.count == 1 } }
+        require("N2", "a due time has two jobs") {
+            schedules.submissions.values.allSatisfy { $0.subtracting(schedules.early).count <= 1 }
+        }
         let kept = schedules.submissions.values.joined().count {
             running[0].node.jobs?.jobTable[$0]?.isDeleted == false
         }
@@ -221,6 +223,12 @@ struct ScheduleRun {
     private func wait(_ seconds: Int) { simulation.run(for: .seconds(Double(max(0, seconds)))) }
 
     private func require(_ invariant: String, _ what: String, _ holds: () -> Bool) {
-        if world.checks.violation == nil, !holds() { world.checks.fail(invariant, what, world.time) }
+        guard world.checks.violation == nil, !holds() else { return }
+        let views = running.map { machine in
+            let state = states(at: machine)[Self.name]
+            let job = state?.status.running.map { ", its job is \($0.termState.phase)" } ?? ""
+            return "; n\(machine.index): \(state.map { "\($0.kind) \($0.error ?? "")" } ?? "no name")\(job)"
+        }
+        world.checks.fail(invariant, what + views.joined(), world.time)
     }
 }

@@ -72,9 +72,10 @@ extension NodeJobs {
     private func state(of stage: PlannedStage) -> NeedState {
         let origin = stage.origin
         let variants = jobTable.children(.stage, of: origin.parent).filter { job in
-            // The plan of a stage that has not begun may have been lost with the node that started it.
+            // The plan of a stage may have been lost with the nodes that stored it.
             job.origin?.key == origin.key && ChildAssigner.counts(job, in: origin.run, view)
                 && (job.request == stage.request || job.termState.plan != nil)
+                && job.termState.phase != .waitingForPlan
         }
         guard !ChildAssigner.isLost(variants), let best = variants.bestSheet(in: view) else {
             return .missing(origin.unusedID(in: jobTable), stage)

@@ -62,7 +62,7 @@ public struct Schedule: Equatable, Sendable {
 
     /// Returns the id of an update, which is the same on all nodes that make it.
     ///
-    /// - Parameter check: the order of the last check if a named input has changed, and otherwise 0.
+    /// - Parameter check: the order of the last check if a due time may need a second job, and otherwise 0.
     func jobID(due: Int, trigger: Int, check: Int = 0) -> JobID {
         let step = scrambled(scrambled(UInt64(truncatingIfNeeded: due)) ^ UInt64(trigger))
         let low = scrambled(salt.low &+ scrambled(step))

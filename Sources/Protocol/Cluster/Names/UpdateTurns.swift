@@ -30,7 +30,9 @@ struct UpdateTurns: Sendable {
     }
 
     /// Returns the attempt that this node begins now, if it is its turn.
-    mutating func begin(_ state: NameState, _ view: PeerView, now: Instant) -> ScheduledUpdate? {
+    mutating func begin(_ state: NameState, _ view: PeerView, jobs: JobTable = JobTable(), now: Instant)
+        -> ScheduledUpdate?
+    {
         let status = state.status
         let (record, check) = (status.record, status.record.check)
         guard let schedule = record.schedule, status.running == nil, let due = state.due,
@@ -49,9 +51,14 @@ struct UpdateTurns: Sendable {
         let pause = failures == 0 ? Span.zero : failures < Self.runners ? Self.shortRetry : Self.longRetry
         guard now - since >= pause + Self.turn * ((rank + failures) % runners.count) else { return nil }
         // A regular due time has the same job on nodes that have not heard of a trigger.
-        let job = schedule.jobID(
-            due: due, trigger: due == record.trigger.time ? trigger : 0,
-            check: state.isOutdated ? check.order : 0)
+        let number = due == record.trigger.time ? trigger : 0
+        var job = schedule.jobID(due: due, trigger: number)
+        // A clock that was ahead may have used this id for an older version.
+        if state.isOutdated || jobs[job]?.isDeleted == true
+            || record.versions.dropFirst().contains(where: { $0.job == job })
+        {
+            job = schedule.jobID(due: due, trigger: number, check: check.order)
+        }
         attempts[record.name] = ScheduledUpdate(
             name: record.name, schedule: schedule, due: due, job: job, inputs: state.inputJobs,
             current: status.comparableVersion, trigger: trigger, lastCheck: check.order, began: now)

@@ -29,6 +29,8 @@ final class VirtualSchedules {
     private(set) var disks: [Int: [String: NameRecord]] = [:]
     /// The jobs that were submitted for each due time of the schedule that searches.
     private(set) var submissions: [Int: Set<JobID>] = [:]
+    /// Those of them that were submitted before their time, by a node with a wrong clock.
+    private(set) var early: Set<JobID> = []
 
     init(seed: UInt64) { chance = SeededGenerator(seed: seed) }
 
@@ -58,7 +60,8 @@ final class VirtualSchedules {
                 world.deliver(machine, .name(.persisted(name: record.name, digest: record.digest)))
             }
         case .check(let update):
-            let fault = searchFaults[machine.index]
+            let lacksInput = update.inputs.count < reads[update.name]?.count ?? 0
+            let fault = lacksInput ? .fails : searchFaults[machine.index]
             guard fault != .hangs else { return }
             world.scheduleWork(machine, after: .seconds(2)) { world, machine in
                 let event: NameEvent =
@@ -77,6 +80,7 @@ final class VirtualSchedules {
             }
             world.scheduleWork(machine, after: .milliseconds(50)) { world, machine in
                 if update.inputs.isEmpty { self.submissions[update.due, default: []].insert(update.job) }
+                if update.due > Self.trueTime(world) + 5 { self.early.insert(update.job) }
                 let isOther = self.chance.chance(self.flakiness)
                 let inputs = request.dropFirst().reduce(0) { $0 << 8 | UInt64($1) } &+ (isOther ? 1 : 0)
                 self.made[update.job] = self.made[update.job] ?? (inputs, Int(request[0]))
