@@ -157,7 +157,9 @@ def copy_of(job, store):
 
 def test_a_name_has_a_fixed_path_and_its_old_versions_go(store, monkeypatch, tmp_path):
     def keys():
-        return [one["Key"] for one in store.list_objects_v2(Bucket="lab", Prefix="named/").get("Contents", [])]
+        return [
+            one["Key"] for one in store.list_objects_v2(Bucket="lab", Prefix="named/").get("Contents", [])
+        ]
 
     def target():
         if "named/names/rain.json" in keys():
