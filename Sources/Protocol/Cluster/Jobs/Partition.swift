@@ -68,7 +68,8 @@ extension JobTable {
         var served: Set<Int> = []
         for child in children(of: parent.id) where child.termState.plan == parent.termState.plan {
             guard case .partition(let key)? = child.origin?.key, !key.hasGaps else { continue }
-            count = key.count
+            // The run that made the outputs may have had no partitions, unlike a later one.
+            if child.origin?.run ?? .first <= parent.outputsRun { count = key.count }
             if child.isServed(in: view) { served.insert(key.number) }
         }
         return served.count < count
