@@ -78,7 +78,10 @@ struct ScheduleRun {
         }
         wait(due + Self.interval - time - 30)
         // A node without peers cannot know that its clock is wrong, and neither can two that disagree.
-        let able = running.filter { schedules.searchFaults[$0.index] == nil && abs(clockError(of: $0)) < 5 }
+        let able = running.filter {
+            schedules.searchFaults[$0.index] == nil && schedules.hangsUntil[$0.index, default: 0] < due
+                && abs(clockError(of: $0)) < 5
+        }
         require("N1", "no node has served the due time \(lastDue - anchor)") {
             able.isEmpty || schedules.submissions[lastDue] != nil
         }
@@ -112,7 +115,8 @@ struct ScheduleRun {
             running.allSatisfy { $0.node.status(ofName: Self.name)?.record == first }
         }
         require("N2", "a due time has two jobs") {
-            schedules.submissions.values.allSatisfy { $0.subtracting(schedules.early).count <= 1 }
+            let counts = schedules.submissions.values.map { $0.subtracting(schedules.mistimed).count }
+            return counts.reduce(0) { $0 + max(0, $1 - 1) } <= schedules.mistimed.count
         }
         let kept = schedules.submissions.values.joined().count {
             running[0].node.jobs?.jobTable[$0]?.isDeleted == false

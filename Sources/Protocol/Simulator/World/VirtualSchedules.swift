@@ -12,6 +12,8 @@ final class VirtualSchedules {
     /// By how many seconds the clocks of machines are wrong.
     var clockErrors: [Int: Int] = [:]
     var searchFaults: [Int: SearchFault] = [:]
+    /// When the last search that hangs on each machine times out. It outlasts its fault, but not a restart.
+    private(set) var hangsUntil: [Int: Int] = [:]
     /// Is false once no further scenes appear. Until then, each due time finds new ones.
     var findsNewScenes = true
     /// How likely a search is to miss an old scene, and a job to read another file than its check.
@@ -29,8 +31,8 @@ final class VirtualSchedules {
     private(set) var disks: [Int: [String: NameRecord]] = [:]
     /// The jobs that were submitted for each due time of the schedule that searches.
     private(set) var submissions: [Int: Set<JobID>] = [:]
-    /// Those of them that were submitted before their time, by a node with a wrong clock.
-    private(set) var early: Set<JobID> = []
+    /// Those of them that a node with a wrong clock has submitted.
+    private(set) var mistimed: Set<JobID> = []
 
     init(seed: UInt64) { chance = SeededGenerator(seed: seed) }
 
@@ -38,6 +40,7 @@ final class VirtualSchedules {
 
     func restore(_ machine: Machine, _ world: World) {
         reportClock(of: machine, world)
+        hangsUntil[machine.index] = nil
         let records = disks[machine.index, default: [:]].values.sorted { $0.name < $1.name }
         world.deliver(machine, .name(.restored(records)))
     }
@@ -62,7 +65,10 @@ final class VirtualSchedules {
         case .check(let update):
             let lacksInput = update.inputs.count < reads[update.name]?.count ?? 0
             let fault = lacksInput ? .fails : searchFaults[machine.index]
-            guard fault != .hangs else { return }
+            guard fault != .hangs else {
+                hangsUntil[machine.index] = Self.trueTime(world) + 600
+                return
+            }
             world.scheduleWork(machine, after: .seconds(2)) { world, machine in
                 let event: NameEvent =
                     fault == nil
@@ -78,9 +84,12 @@ final class VirtualSchedules {
                 world.checks.fail(
                     "N4", "node \(machine.identity.id) starts an update beside job \(running.id)", world.time)
             }
+            // A check takes a few seconds, and an update serves the last due time.
+            let delay = Self.trueTime(world) - update.due
+            let isMistimed = delay < -5 || delay > update.schedule.interval + 60
             world.scheduleWork(machine, after: .milliseconds(50)) { world, machine in
                 if update.inputs.isEmpty { self.submissions[update.due, default: []].insert(update.job) }
-                if update.due > Self.trueTime(world) + 5 { self.early.insert(update.job) }
+                if isMistimed, update.inputs.isEmpty { self.mistimed.insert(update.job) }
                 let isOther = self.chance.chance(self.flakiness)
                 let inputs = request.dropFirst().reduce(0) { $0 << 8 | UInt64($1) } &+ (isOther ? 1 : 0)
                 self.made[update.job] = self.made[update.job] ?? (inputs, Int(request[0]))
