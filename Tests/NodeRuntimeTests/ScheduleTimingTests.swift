@@ -15,6 +15,15 @@ import Testing
             "1d at 02:30 Europe/Vienna", "2027-10-31T01:45:00Z", "2027-10-31T00:30:00Z",
             "2027-11-01T01:30:00Z",
         ],
+        // The clocks of Santiago change at midnight.
+        [
+            "1d at 00:00 America/Santiago", "2027-09-05T12:00:00Z", "2027-09-05T04:00:00Z",
+            "2027-09-06T03:00:00Z",
+        ],
+        [
+            "1d at 00:00 America/Santiago", "2027-04-04T03:30:00Z", "2027-04-03T03:00:00Z",
+            "2027-04-04T04:00:00Z",
+        ],
         [
             "1w at 23:00 America/Vancouver", "2027-01-20T00:00:00Z", "2027-01-19T07:00:00Z",
             "2027-01-26T07:00:00Z",
