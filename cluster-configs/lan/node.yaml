@@ -38,3 +38,4 @@ work:
 # A folder, or object storage such as s3://bucket/mosaics, whose credentials are variables of the node's environment.
 outputs:
   store: /var/lib/arbutus/mosaics
+  # old_versions: delete   # in object storage, a schedule then deletes the versions that it no longer keeps
