@@ -39,11 +39,12 @@ extension Node {
         func state(of name: String) -> NameState? {
             if let known = states[name] { return known }
             guard let status = status(ofName: name) else { return nil }
-            var reads = inputs(ofName: name)?.names ?? []
-            if membership.configuration.fault.isInjected.namedInputsIgnored { reads = [] }
+            let reads = inputs(ofName: name)?.names ?? []
             let found =
                 cycle(from: name, reading: reads).map { NameState(status, cycle: $0) }
-                ?? NameState(status, inputs: reads.map { ($0, state(of: $0)) }, at: time, period: period)
+                ?? NameState(
+                    status, inputs: reads.map { ($0, state(of: $0)) }, at: time,
+                    fault: membership.configuration.fault, period: period)
             states[name] = found
             return found
         }

@@ -46,12 +46,14 @@ public struct NameState: Sendable {
     ///   - period: returns the due times around a time.
     init(
         _ status: NameStatus, inputs: [(name: String, state: NameState?)] = [], at time: Int,
+        fault: DeliberateFault? = nil,
         period: (Schedule, Int) -> Range<Int> = { $0.period(at: $1) }
     ) {
         self.status = status
         let (record, known) = (status.record, inputs.compactMap(\.state))
         func moved(since job: JobHeader?) -> [NameStatus] {
-            job.map { job in known.map(\.status).filter { $0.hasMoved(since: job) } } ?? []
+            guard let job, !fault.isInjected.namedInputsIgnored else { return [] }
+            return known.map(\.status).filter { $0.hasMoved(since: job) }
         }
         let newer = moved(since: status.currentJob)
         let untried = newer.isEmpty && record.current != nil ? [] : moved(since: status.jobs.first?.header)
