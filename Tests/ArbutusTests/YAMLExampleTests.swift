@@ -10,10 +10,11 @@ import Yams
         try ["README.md"] + Repository.files(below: "docs", suffixes: [".md"])
     }
 
+    /// The files for Prometheus are left out, because test_alert_rules.py checks them with promtool.
     private static func shippedFiles() throws -> [String] {
         try ["cluster-configs", "scripts/package-files"].flatMap {
             try Repository.files(below: $0, suffixes: [".yaml", ".yml"])
-        }
+        }.filter { !$0.contains("/prometheus/") }
     }
 
     /// Returns the key with which a text begins after its comments, or nil if it does not begin like YAML.

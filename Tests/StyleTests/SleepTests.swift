@@ -15,6 +15,7 @@ import Testing
         "EndToEndTests/KillTests.swift": 2, "EngineTests/InvarianceTests.swift": 1,
         "EngineTests/ReadAheadTests.swift": 1, "PixelTests/Reading/BlockCacheTests.swift": 1,
         "PythonTests/test_cluster_connections.py": 1, "ThreadsTests/MemoryBudgetTests.swift": 1,
+        "soak/soak.py": 5,
         // This sleep is on a stopped clock, and is cancelled.
         "ThreadsTests/NodeClockTests.swift": 1,
     ]
