@@ -165,18 +165,27 @@ def test_a_contradicting_sheet_fails_and_only_it_is_resumed(server, nodes, tmp_p
     assert_equals_one_plan(nodes.address(0), job, MOSAIC, tmp_path)
 
 
-def test_sheets_wait_for_a_catalogue_that_has_lost_its_items(server, tmp_path):
+@pytest.mark.parametrize("is_between_pages", [False, True])
+def test_sheets_wait_for_a_catalogue_that_has_lost_its_items(
+    server, nodes, tmp_path, monkeypatch, is_between_pages
+):
     server.fill(20)
-    words, hold, items = (*MOSAIC, "--sheets", 512), tmp_path / "hold", server.items
-    hold.write_text("0")
-    with Nodes(tmp_path, 1, empty(WORK), {0: LIMIT | {"ARBUTUS_HOLD": str(hold)}}, CONFIG) as nodes:
-        job = nodes.submit(*words)
-        nodes.wait_for_cause(job, "makingSheets")
-        server.items = dict(list(items.items())[:1])
-        hold.unlink()
-        until("a sheet waits", lambda: "now lists 1 of the 22" in nodes.read(f"/jobs/{job}/sheets"))
-        server.items = items
-        assert_equals_one_plan(nodes.address(0), job, MOSAIC, tmp_path)
+    items, is_restored = server.items, threading.Event()
+
+    def lose_items(query):
+        west, _, east, _ = query["bbox"]
+        whole = degrees(0, 0, *AREA)
+        is_of_a_sheet = east - west < 0.9 * (whole[2] - whole[0])
+        if is_restored.is_set():
+            server.items = items
+        elif is_of_a_sheet and ("token" in query) == is_between_pages:
+            server.items = dict(list(items.items())[:1])
+
+    monkeypatch.setattr(server, "before_search", lose_items)
+    job = nodes.submit(*MOSAIC, "--sheets", 512)
+    until("a sheet waits", lambda: "now lists 1 of the 22" in nodes.read(f"/jobs/{job}/sheets"))
+    is_restored.set()
+    assert_equals_one_plan(nodes.address(0), job, MOSAIC, tmp_path)
 
 
 def test_finished_sheets_are_on_the_map_and_survive_the_coordinator(server, tmp_path):

@@ -42,6 +42,7 @@ class Handler(catalogue.Handler):
 
     def do_POST(self):
         query = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.server.before_search(query)
         if "token" not in query:
             self.server.searches.append(query)
         status, page = stac_search.answer(list(self.server.items.values()), query, self.server.url, PAGE)
@@ -59,6 +60,9 @@ class TileCatalogue(http.server.ThreadingHTTPServer):
         self.folder, self.url = folder, f"http://127.0.0.1:{self.server_port}"
         self.items, self.searches, self.before_read, self.counts = {}, [], lambda path: None, True
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def before_search(self, query):
+        """Is called for each page of a search. Tests replace it."""
 
     def fill(self, seed):
         """Replaces all scenes. Each place has its own dates, none has March, and only one has June."""

@@ -152,7 +152,9 @@ extension SceneSearch {
         { request, area, bands in
             do {
                 let outcome = try BlockingFuture.run { try await find(request, in: area, bands: bands) }
-                return SearchedRequest(outcome.request, notes: outcome.notes, failure: outcome.failure)
+                var found = SearchedRequest(outcome.request, notes: outcome.notes, failure: outcome.failure)
+                found.isShort = outcome.isShort
+                return found
             } catch let error as ServiceError where error.isTransient {
                 throw TransientSearchError("\(error)")
             }

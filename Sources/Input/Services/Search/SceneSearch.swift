@@ -33,6 +33,8 @@ public struct SceneSearch: Sendable {
         public var notes: [String]
         /// The error of a service without which the search has continued.
         public var failure: String?
+        /// Whether a service has reported more items for a part of a job than it has returned.
+        public var isShort = false
     }
 
     /// The most scenes in the plan of a job. Tests and benchmarks lower it, to have small jobs planned sheet
@@ -91,7 +93,9 @@ public struct SceneSearch: Sendable {
             filter, assets, catalogue, reader, query.scope, maxItems: maxItems)
         guard query.scope == .job else {
             let chosen = ChosenScenes(filter.choose(results.scenes), filter)
-            return makeOutcome(request, chosen, filter, notes: results.notes(about: service.name))
+            var outcome = makeOutcome(request, chosen, filter, notes: results.notes(about: service.name))
+            outcome.isShort = results.shortfall > 0
+            return outcome
         }
         if query.datetime == nil, filter.collections != service.collections, cloudier.isEmpty,
             results.leftOut.isEmpty, results.rejected.isEmpty, filter.choose(results.scenes).isEmpty,

@@ -35,6 +35,7 @@ extension SceneSearch {
         var (scenes, notes): ([FoundScene], [String]) = ([], [])
         var combined: MosaicRequest?
         var failure: (any Error)?
+        var isShort = false
         let usesDefaultCollections = try query.collections.allSatisfy(
             services.service(query.stac).collections.contains)
         for (name, displayName) in zip(names, displayNames) {
@@ -57,6 +58,7 @@ extension SceneSearch {
                     return scene
                 }
                 combined = combined ?? outcome.request
+                isShort = isShort || outcome.isShort
             } catch let error
                 where error is CancellationError || error is TooManyScenes || query.scope != .job
             {
@@ -81,7 +83,7 @@ extension SceneSearch {
             notes.append(note)
             combined.found?[0].warnings = [note]
         }
-        return Outcome(request: combined, notes: notes, failure: failure.map { "\($0)" })
+        return Outcome(request: combined, notes: notes, failure: failure.map { "\($0)" }, isShort: isShort)
     }
 
     private static func note(on fresh: [FoundScene], from name: String) -> String {

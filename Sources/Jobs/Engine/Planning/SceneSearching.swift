@@ -12,6 +12,8 @@ public struct SearchedRequest: Codable, Sendable {
     public var notes: [String]
     /// The error of a catalogue whose scenes are missing, if the search has several.
     public var failure: String?
+    /// Is true if a catalogue has reported more items for a sheet than it has returned.
+    public var isShort: Bool?
 
     /// A request with its scenes.
     public init(_ request: MosaicRequest, notes: [String] = [], failure: String? = nil) {

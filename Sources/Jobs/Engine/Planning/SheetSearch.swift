@@ -26,15 +26,16 @@ public struct SheetSearch: Codable, Hashable, Sendable {
             try find(whole, area, request.neededBands()).request.found?.isEmpty == false ? sceneCount : 0
         if count > 0, isCountReported == true {
             whole.search?.scope = .job
-            do { count = try find(whole, area, request.neededBands()).request.found?.count ?? 0 } catch let
-                excess
-                as TooManyScenes
-            { count = excess.count }
+            do {
+                count = try find(whole, area, request.neededBands()).request.found?.count ?? 0
+            } catch let excess as TooManyScenes {
+                count = excess.count
+            }
         }
         guard 10 * count < 9 * sceneCount else { return }
         throw TransientSearchError(
-            "the catalogue now lists \(count) of the \(sceneCount) scenes that the job has counted; resume the "
-                + "job when it has them again, or submit it again to do without")
+            "the catalogue now lists \(count) of the \(sceneCount) scenes that the job has counted; "
+                + "resume the job when it has them again, or submit it again to do without")
     }
 }
 
@@ -176,7 +177,7 @@ extension JobContent {
         // A sheet with less than half of its share may lie at sea, or may have got a short answer.
         let reach = window.padded(by: margin + search.sceneSide).intersection(cut.grid.window)
         let share = Double(search.sceneCount ?? 0) * Double(reach.count) / Double(cut.grid.window.count)
-        if let count = answer.request.found?.count, 2 * Double(count) < share {
+        if let count = answer.request.found?.count, 2 * Double(count) < share || answer.isShort == true {
             try search.checkCatalogue(for: part, find: find)
             let second = try searched()
             if second.request.found?.count ?? 0 > count { answer = second }
