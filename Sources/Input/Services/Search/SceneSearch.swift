@@ -91,12 +91,7 @@ public struct SceneSearch: Sendable {
         let maxItems = bands == nil ? .max : maxItems(of: request, filter)
         var (results, cloudier) = try await searchWithFallbacks(
             filter, assets, catalogue, reader, query.scope, maxItems: maxItems)
-        guard query.scope == .job else {
-            let chosen = ChosenScenes(filter.choose(results.scenes), filter)
-            var outcome = makeOutcome(request, chosen, filter, notes: results.notes(about: service.name))
-            outcome.isShort = results.shortfall > 0
-            return outcome
-        }
+        guard query.scope == .job else { return partialOutcome(request, results, filter, from: service.name) }
         if query.datetime == nil, filter.collections != service.collections, cloudier.isEmpty,
             results.leftOut.isEmpty, results.rejected.isEmpty, filter.choose(results.scenes).isEmpty,
             let undated = try await singleDateScenes(filter, catalogue, reader)
@@ -273,6 +268,16 @@ public struct SceneSearch: Sendable {
         request.search?.collections = chosen.collections
         request.search?.datetime = filter.dates ?? chosen.period
         return Outcome(request: request, notes: notes)
+    }
+
+    /// Returns the outcome for a sample or a part of a job, which may have no scenes.
+    private func partialOutcome(
+        _ request: MosaicRequest, _ results: Catalogue.SearchResults, _ filter: SceneFilter, from name: String
+    ) -> Outcome {
+        let chosen = ChosenScenes(filter.choose(results.scenes), filter)
+        var outcome = makeOutcome(request, chosen, filter, notes: results.notes(about: name))
+        outcome.isShort = results.shortfall > 0
+        return outcome
     }
 
     // MARK: Collections
