@@ -42,13 +42,22 @@ extension OutputStore {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: referenceFolder) else {
             return [:]
         }
-        return names.reduce(into: [:]) { owned, name in
-            let parts = name.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
-            guard parts.count == 2, let job = JobID(String(Substring(parts[0]))),
-                let outputs = ContentHash(hexadecimal: Substring(parts[1]))
-            else { return }
-            owned[job, default: []].insert(outputs)
+        return names.compactMap(Self.reference).reduce(into: [:]) {
+            $0[$1.job, default: []].insert($1.outputs)
         }
+    }
+
+    private static func reference(named name: String) -> (job: JobID, outputs: ContentHash)? {
+        let parts = name.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
+        guard parts.count == 2, let job = JobID(String(Substring(parts[0]))),
+            let outputs = ContentHash(hexadecimal: Substring(parts[1]))
+        else { return nil }
+        return (job, outputs)
+    }
+
+    /// Reads all manifests, so that the first deletion need not. That deletion reports any failure.
+    package func prepareRemovals(until isStopped: () -> Bool) {
+        _ = try? index.unshared([], besides: [], in: self, isStopped: isStopped)
     }
 
     /// Removes the outputs of these jobs, apart from files that other jobs have, too.
@@ -57,7 +66,7 @@ extension OutputStore {
     package func remove(_ jobs: Set<JobID>) throws {
         try withFolderLock {
             for job in jobs { try records.remove(job) }
-            try removeReferences { job, _ in jobs.contains(job) }
+            try removeReferences(of: jobs) { job, _ in jobs.contains(job) }
         }
     }
 
@@ -72,17 +81,28 @@ extension OutputStore {
             for (job, outputs) in surplus where records.header(of: job)?.files?.outputs?.hash == outputs {
                 try records.remove(job)
             }
-            try removeReferences { surplus[$0] == $1 }
+            try removeReferences(of: Set(surplus.keys)) { surplus[$0] == $1 }
         }
     }
 
-    private func removeReferences(where isRemoved: (JobID, ContentHash) -> Bool) throws {
-        let all = references().flatMap { job, digests in digests.map { (job: job, outputs: $0) } }
-        let removed = all.filter { isRemoved($0.job, $0.outputs) }
+    private func removeReferences(of jobs: Set<JobID>, where isRemoved: (JobID, ContentHash) -> Bool) throws {
+        guard access(referenceFolder, F_OK) == 0 else { return }
+        // A folder may hold 100,000 references, so only those of these jobs are parsed.
+        let (ids, start) = (Set(jobs.map(ShortHex.init)), "\(JobID(high: 0, low: 0))-".utf8.count)
+        var removed: [(job: JobID, outputs: ContentHash)] = []
+        var others: [ShortHex] = []
+        try forEachEntry(of: referenceFolder, nameLength: start + ShortHex.digitsOfDigest) { name, _ in
+            guard ids.contains(ShortHex(at: name)), let found = Self.reference(named: String(cString: name)),
+                isRemoved(found.job, found.outputs)
+            else { return others.append(ShortHex(at: name + start)) }
+            removed.append(found)
+        }
         guard !removed.isEmpty else { return }
-        let stillReferenced = all.filter { !isRemoved($0.job, $0.outputs) }.map(\.outputs)
-        let unreferenced = Set(removed.map(\.outputs)).subtracting(stillReferenced)
-        for file in try unshared(Set(unreferenced.flatMap { files(of: $0) }), besides: unreferenced) {
+        let unused = Set(removed.map { ShortHex($0.outputs) }).subtracting(others)
+        let unreferenced = Set(removed.map(\.outputs).filter { unused.contains(ShortHex($0)) })
+        let candidates = Set(unreferenced.flatMap { files(of: $0) })
+        for file in candidates.isEmpty ? [] : try index.unshared(candidates, besides: unreferenced, in: self)
+        {
             try remove(path(of: file))
             try remove(quarantinePath(of: file))
         }
@@ -90,20 +110,23 @@ extension OutputStore {
         for reference in removed { try remove(referencePath(reference.job, reference.outputs)) }
     }
 
-    /// Returns the files that no other manifest lists, counting unreferenced manifests of older releases.
-    private func unshared(_ files: Set<ContentHash>, besides unreferenced: Set<ContentHash>) throws
-        -> [ContentHash]
+    /// Calls `body` with the name and the inode of each entry whose name has this length. It makes no
+    /// strings, which would take most of the time in a large folder.
+    func forEachEntry(of path: String, nameLength: Int, _ body: (UnsafePointer<CChar>, ino_t) throws -> Void)
+        throws
     {
-        var candidates = Set(files.map { Array($0.description.utf8)[...] })
-        for other in try manifests() where !candidates.isEmpty && !unreferenced.contains(other) {
-            // A manifest that cannot be read may name any file.
-            guard let bytes = manifestBytes(other) else { throw failure("\(folder)/manifests/\(other).json") }
-            // Look for quoted digests of 64 digits. Decoding all manifests would take ten times as long.
-            for text in Array(bytes).split(separator: UInt8(ascii: "\"")) where text.count == 64 {
-                candidates.remove(text)
+        guard let stream = opendir(path) else { throw failure(path) }
+        defer { closedir(stream) }
+        errno = 0
+        while let entry = readdir(stream) {
+            let inode = entry.pointee.d_ino
+            try withUnsafePointer(to: &entry.pointee.d_name) {
+                let name = UnsafeRawPointer($0).assumingMemoryBound(to: CChar.self)
+                if strlen(name) == nameLength { try body(name, inode) }
             }
+            errno = 0
         }
-        return candidates.compactMap { ContentHash(hexadecimal: String(decoding: $0, as: UTF8.self)) }
+        guard errno == 0 else { throw failure(path) }
     }
 
     /// Returns the total size of the outputs, or nil if they are not stored here.

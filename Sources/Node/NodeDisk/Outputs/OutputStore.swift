@@ -10,6 +10,7 @@ package struct OutputStore {
     package let folder: String
     /// This node's folder for temporary files.
     let work: String
+    let index = ManifestIndex()
 
     /// Creates the folders, and removes the temporary files that this node left when it was killed.
     ///

@@ -188,7 +188,7 @@ public final class ClusterNode: Sendable {
         if let keyAtStart { loop.post(.keys(keyAtStart)) }
         if setup.delegate == nil, setup.scrubs { scrubber.start() }
         shell.resources.disks.start(probesWhenOK: setup.delegate == nil)
-        shell.eraser.purgeJournal()
+        shell.eraser.start()
         if let seconds = setup.keepJobs { loop.post(.job(.keepEnded(.seconds(seconds)))) }
         for crashes in shell.resources.crashLog.count() {
             setup.logger.warning(

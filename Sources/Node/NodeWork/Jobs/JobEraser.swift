@@ -150,8 +150,13 @@ package final class JobEraser: Sendable {
         }
     }
 
-    /// Removes all traces of deleted jobs from the journal's files.
-    package func purgeJournal() { removals.async { self.purge() } }
+    /// Removes all traces of deleted jobs from the journal's files, and prepares for the next deletion.
+    package func start() {
+        removals.async { [self] in
+            purge()
+            resources.outputs.prepareRemovals { registry.isClosing.isSet }
+        }
+    }
 
     private func purge() {
         do { try resources.journal.purge() } catch {
