@@ -90,20 +90,54 @@ def measure(
         figures["gossip for each job, kB"] = (header_bytes(cluster.nodes) - before) / 1e4
         figures["jobs --limit 20, s"] = command(program, node, "jobs", "--limit", "20")
         figures["rm, s"] = command(program, node, "rm", job)
-        figures["jobs, s"] = command(program, node, "jobs")
+        try:
+            figures["jobs, s"] = command(program, node, "jobs")
+        except subprocess.CalledProcessError as error:
+            # The command may time out on a long list, which must not cost the other figures.
+            print(f"with {count} jobs: {error.stderr.decode().strip()}")
+            figures["jobs, s"] = float("nan")
     return figures
 
 
+def memory_per_deleted_job(program: pathlib.Path, folder: pathlib.Path, scenes: list[pathlib.Path]) -> float:
+    """Runs and deletes 5,000 jobs on two nodes, and returns the larger growth for each job, in bytes."""
+    with Cluster(program, folder, 2, "--slots", 1) as cluster:
+        node = cluster.nodes[0]
+
+        def memory_after(count: int) -> list[int]:
+            for first in range(0, count, 10):
+                for job in [node.submit(scenes, title=f"job {first + number}") for number in range(10)]:
+                    node.wait(f"/jobs/{job}", lambda status: status["state"] == "complete", 600, 0.02)
+                    node.ask(f"/jobs/{job}/delete", "POST")
+            time.sleep(20)
+            return [each.private_bytes() for each in cluster.nodes]
+
+        # The first jobs fill the caches, which are bounded.
+        before, after = memory_after(500), memory_after(5000)
+    return max(late - early for early, late in zip(before, after, strict=True)) / 5000
+
+
 def jobs(options: argparse.Namespace) -> bool:
-    """Prints the figures for a thousand, ten thousand and a hundred thousand jobs, or those of `--only`."""
-    counts = [int(count) for count in options.only or [1000, 10_000, 100_000]]
+    """Prints the figures for up to 100,000 kept jobs and for `deleted` jobs, or those of `--only`."""
+    parts = options.only or ["1000", "10000", "100000", "deleted"]
+    counts = [int(part) for part in parts if part != "deleted"]
+    holds = True
     with tempfile.TemporaryDirectory(prefix="arbutus-bench-jobs-", dir=options.scratch) as name:
         scratch = pathlib.Path(name)
         sample = [options.arbutus, "sample", "--out", scratch / "scenes", "--size", "64"]
         subprocess.run(sample, check=True, capture_output=True)
         scenes = sorted(path for path in (scratch / "scenes").iterdir() if path.is_dir())
-        columns = [measure(options.arbutus, scratch / str(count), scenes, count) for count in counts]
-    print(f"\n{'finished jobs':32}" + "".join(f"{count:>10}" for count in counts))
-    for row in columns[0]:
-        print(f"{row:32}" + "".join(f"{column[row]:10.2f}" for column in columns))
-    return True
+        columns = {count: measure(options.arbutus, scratch / str(count), scenes, count) for count in counts}
+        if columns:
+            print(f"\n{'finished jobs':32}" + "".join(f"{count:>10}" for count in counts))
+            for row in columns[counts[0]]:
+                print(f"{row:32}" + "".join(f"{column[row]:10.2f}" for column in columns.values()))
+        if 1000 in columns and 100_000 in columns:
+            ratio = columns[100_000]["rm, s"] / columns[1000]["rm, s"]
+            print(f"rm takes {ratio:.1f} times as long with 100,000 jobs as with 1,000 (at most 5)")
+            holds = ratio <= 5
+        if "deleted" in parts:
+            cost = memory_per_deleted_job(options.arbutus, scratch / "deleted", scenes)
+            print(f"a deleted job costs {cost / 1000:.1f} kB of memory (at most 3)")
+            holds = holds and cost <= 3000
+    return holds
