@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import Requests
 import Testing
+import Threads
 
 @testable import Engine
 @testable import Platform

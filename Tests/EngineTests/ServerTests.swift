@@ -3,6 +3,7 @@ import Requests
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 
 @testable import Engine
 @testable import Files

@@ -8,6 +8,7 @@ import Scenes
 import Synchronization
 import TestSupport
 import Testing
+import Threads
 
 @testable import Basics
 @testable import Engine

@@ -3,10 +3,10 @@ import Engine
 import Formats
 import Functions
 package import Plans
-package import Platform
+import Platform
 package import Requests
 import Scenes
-import Threads
+package import Threads
 
 /// A request that is computed for one view by the planner and the renderer of jobs (Previews.md).
 package struct Preview: Sendable {

@@ -2,6 +2,7 @@ public import ArgumentParser
 import Foundation
 import Platform
 public import Sample
+import Threads
 
 /// `arbutus sample` writes synthetic Sentinel-2 granules for demonstrations and benchmarks.
 struct SampleCommand: ParsableCommand {

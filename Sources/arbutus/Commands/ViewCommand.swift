@@ -7,6 +7,7 @@ import NodeRuntime
 import NodeState
 import Platform
 import Services
+import Threads
 import Web
 
 /// `arbutus view` starts a temporary local node that shows an output folder on a map in the browser.

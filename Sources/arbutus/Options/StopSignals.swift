@@ -2,6 +2,7 @@ import Dispatch
 import Foundation
 import Platform
 import Synchronization
+import Threads
 
 /// Sets a cancellation flag on SIGINT, SIGTERM or SIGHUP (unless `nohup` ignores it). A second signal ends
 /// the process at once, unless it follows so quickly that it is a duplicate of the first.

@@ -14,6 +14,7 @@ import Platform
 import Requests
 import Scenes
 import Synchronization
+import Threads
 
 /// One process's side of a `run --together` job, and the delegate of its node. If the process is the
 /// coordinator, it plans and writes the outputs like a plain `run`, and publishes the result for the others.

@@ -8,6 +8,7 @@ import NodeDisk
 import NodeState
 import NodeWork
 import Platform
+import Threads
 
 /// Verifies the local replica of a job's outputs, and replaces damaged files from other replicas or by
 /// recomputing them. A replacement must match the published digest, so the mosaic never changes.

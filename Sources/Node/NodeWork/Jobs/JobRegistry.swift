@@ -1,8 +1,7 @@
 package import Cluster
 import NodeState
-package import Platform
 import Synchronization
-import Threads
+package import Threads
 
 /// Knows from their headers which jobs are running on this node, which plans they had, and which were
 /// deleted. Its methods never block, so the protocol's thread may call them.
