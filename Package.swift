@@ -211,7 +211,7 @@ let package = Package(
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ], resources: [.copy("Resources")]),
-        .target(name: "HTTP", dependencies: ["CCurl", "Sodium"]),
+        .target(name: "HTTP", dependencies: ["CCurl", "Sodium", "Threads"]),
         .target(
             name: "Services",
             dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),

@@ -58,7 +58,7 @@ def test_a_preview_names_a_hung_disk_and_works_when_it_returns(tmp_path, hung_di
     with Nodes(tmp_path, 1, tmp_path, {0: hung_disk}) as nodes:
         client = ab.Client(nodes.address(0))
         (tmp_path / "hangs").touch()
-        # These are more previews than the node has threads for.
+        # These are more previews than the node computes at a time.
         for _ in range(5):
             status, problem = post(client, hanging)
             assert status == 502 and re.search(r"/share\S* does not answer a read", problem["detail"])

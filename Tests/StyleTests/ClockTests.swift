@@ -22,7 +22,7 @@ import Testing
         // The event loops of NIO close idle and misdirected connections by their own time.
         "WebServer": ["idleTimeout"], "TLSFiles": ["scheduleTask"],
         // These give up on a hung thread, which must not happen because a test has advanced the clock.
-        "NodeLoop": ["wait(atMost:"], "PlanningThreads": ["wait(atMost:"], "DiskMonitor": ["wait(timeout:"],
+        "NodeLoop": ["wait(atMost:"], "DiskMonitor": ["wait(timeout:"],
         "DiskScenes": ["wait(timeout:"], "Scrubber": ["wait(timeout:"],
         // These wait for a socket. A statement to the database has one deadline for all its waits.
         "ChildChannel": ["pollfd"], "DatabaseThread": ["pollfd"], "Port": ["pollfd"], "TaskChild": ["pollfd"],

@@ -16,8 +16,8 @@ import Testing
         "EngineTests/ReadAheadTests.swift": 1, "PixelTests/Reading/BlockCacheTests.swift": 1,
         "PythonTests/test_cluster_connections.py": 1, "ThreadsTests/MemoryBudgetTests.swift": 1,
         "soak/soak.py": 5,
-        // This sleep is on a stopped clock, and is cancelled.
-        "ThreadsTests/NodeClockTests.swift": 1,
+        // These sleeps are cancelled.
+        "ThreadsTests/NodeClockTests.swift": 1, "ThreadsTests/InquiryTests.swift": 1,
     ]
 
     /// Counts the sleeps in a file. Python's string literals count too, because they hold code for browsers.

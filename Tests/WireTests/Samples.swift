@@ -202,7 +202,9 @@ struct Samples {
         record.schedule?.calendar = CalendarRule(minute: 390, zone: "Europe/Vienna", isMonthly: flag())
         let tombstone = NameRecord(name: "snow", isRemoved: true, owner: "")
         return [
-            .summary(clock: 1_800_000_000, root: word(), answer: flag()), .digests(some(8) { $0.word() }),
+            .summary(
+                clock: 1_800_000_000, root: word(), answer: flag(), waits: flag() ? ["kelp": "slow"] : [:]),
+            .digests(some(8) { $0.word() }),
             .records([record, tombstone]),
         ]
     }

@@ -129,6 +129,8 @@ public final class FunctionSession: Sendable {
         var idle: PythonPool.IdleProcess?
         defer { pool.giveBack(idle) }
         var limits = limits
+        let wait = Inquiry.OpenWait(.function)
+        defer { withExtendedLifetime(wait) {} }
         let process = try reused ?? start(for: function, &limits)
         let result = try process.withLimits(&limits) { try body(process) }
         idle = PythonPool.IdleProcess(process: process, session: ObjectIdentifier(self), bytes: limits.bytes)

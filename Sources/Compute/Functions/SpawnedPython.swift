@@ -38,7 +38,9 @@ final class SpawnedPython: Sendable {
             [messages.theirs, output.theirs, output.theirs]
             + (setup.sandbox == nil ? [] : [filter.theirs, info.theirs])
         let started = BlockingFuture<ChildProcess>()
-        Thread.detachNewThread { [state] in
+        Thread.detachNewThread { [state, isForInquiry = Inquiry.current != nil] in
+            // A function that never returns must not take the cores from the previews of others.
+            if isForInquiry { _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10) }
             let child = Result { try Self.start(command, setup.variables, descriptors) }
             for pair in [messages, output, info, filter] { close(pair.theirs) }
             defer { close(output.ours) }

@@ -78,7 +78,7 @@ package final class Download: Sendable {
         -> RemoteFile.FileMetadata
     {
         if let peer = file.peer { return peer.metadata }
-        let found = state.wait { state -> Result<RemoteFile.FileMetadata?, RasterError>? in
+        let found = state.waitUnlessStopped { state -> Result<RemoteFile.FileMetadata?, RasterError>? in
             if let known = state.metadata { return .success(known) }
             guard !state.isOpening else { return nil }
             if let last = state.failure, last.file.path == file.path, last.file.access == file.access,
@@ -89,6 +89,7 @@ package final class Download: Sendable {
             state.isOpening = true
             return .success(nil)
         }
+        guard let found else { throw file.cancelled }
         if let known = try found.get() { return known }
         do {
             let known = try open(file, count)
@@ -100,7 +101,7 @@ package final class Download: Sendable {
         } catch {
             let until = ContinuousClock.now + .seconds(isAhead && error.failure == .absent ? 60 : 1)
             state.change {
-                $0.failure = (file, error, until)
+                $0.failure = Inquiry.isStopped ? nil : (file, error, until)
                 $0.isOpening = false
             }
             throw error
@@ -176,7 +177,7 @@ package final class Download: Sendable {
         var wanted = RangeSet(min(end, bytes.lowerBound / Self.chunk * Self.chunk)..<end)
         var first: RemoteFile.RangeResponse?
         while true {
-            let claimedRange = state.wait { [wanted] state -> Range<Int>? in
+            let claimedRange = state.waitUnlessStopped { [wanted] state -> Range<Int>? in
                 let missing = wanted.ranges.reduce(RangeSet<Int>()) { $0.union(state.pieces.missing($1)) }
                 guard let free = missing.subtracting(state.inFlight).ranges.first?.prefix(Self.maxRequest)
                 else {
@@ -185,6 +186,7 @@ package final class Download: Sendable {
                 state.inFlight.insert(contentsOf: free)
                 return free
             }
+            guard let claimedRange else { throw file.cancelled }
             guard !claimedRange.isEmpty else { return first }
             defer { state.change { $0.inFlight.remove(contentsOf: claimedRange) } }
             let answer: RemoteFile.RangeResponse

@@ -3,6 +3,7 @@ import CGDAL
 import Foundation
 import HTTP
 import Synchronization
+import Threads
 
 /// Fetches byte ranges and lists buckets through GDAL where our HTTP client cannot: by FTP, and with
 /// credentials that cannot sign the request's URL.
@@ -43,7 +44,8 @@ struct GDALFetch {
                     let pause = retries.pause(
                         after: isRevoked ? .refused : .interrupted, reason: "a download failed")
                 else { throw error }
-                Thread.sleep(forTimeInterval: pause)
+                Inquiry.sleep(seconds: pause)
+                if Inquiry.isStopped { throw error }
             }
         }
     }

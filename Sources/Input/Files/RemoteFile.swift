@@ -88,6 +88,8 @@ package struct RemoteFile: Sendable {
             failure)
     }
 
+    var cancelled: RasterError { error("the request was cancelled", nil, .unreachable) }
+
     package var lacksRanges: RasterError {
         RasterError(
             "cannot read \(address.onOneLine): its server does not support partial "

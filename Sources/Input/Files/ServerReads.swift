@@ -118,7 +118,7 @@ public final class ServerReads: Sendable {
                     }
                 }
             }
-        } catch { if (error as? RasterError)?.failure != .absent { Thread.sleep(forTimeInterval: 1) } }
+        } catch { if (error as? RasterError)?.failure != .absent { Inquiry.sleep(seconds: 1) } }
     }
 
     /// Releases the ranges that were scheduled for a task and not read.

@@ -2,6 +2,7 @@ import Basics
 import Foundation
 import HTTP
 import Synchronization
+import Threads
 
 /// Downloads a file or a byte range over HTTP, and handles redirects, credentials and retries.
 struct WebFetch {
@@ -163,11 +164,11 @@ struct WebFetch {
                     if url.contains("?") { fault = .refusedSignature }
                 }
                 if error.failure == .absent { retries.answered() }
-                guard let fault,
+                guard !Inquiry.isStopped, let fault,
                     let pause = retries.pause(after: fault, reason: error.reason, requested: error.retryAfter)
                 else { throw error }
                 if error.isRateLimit { HostRequests.shared.backOff() }
-                Thread.sleep(forTimeInterval: pause)
+                Inquiry.sleep(seconds: pause)
                 fetch.location = nil
                 // A host that limits our rate has a working connection, and a new one would add to its load.
                 fetch.reusesConnection = reusesConnection && error.isRateLimit && retries.failures < 3
@@ -238,7 +239,7 @@ struct WebFetch {
         var client = HTTPClient()
         client.bodyLimit = limit
         let outcome = ClusterLimit.withPermit(for: servers) {
-            Result { () throws(HTTPError) in try client.wait(for: request) }
+            Result { () throws(HTTPError) in try client.wait(for: request, stop: Inquiry.current?.stop) }
         }
         guard let outcome else {
             throw Refusal(reason: ClusterLimit.refusal, remedy: nil, failure: .unreachable)

@@ -45,9 +45,8 @@ package struct Preview: Sendable {
                 "a preview shows rasters, and this request makes a table; leave out `fields` and the other "
                     + "options of tables")
         }
-        try Self.checkDisks(of: submitted)
         let search = try PreviewSearch(submitted, view, host: host, cache: cache)
-        try Self.checkDisks(of: search.request)
+        try search.request.checkDisks()
         var work = PlanningWork(threads: cache.limits.threads) { progress in
             guard !stop.isSet else { throw JobCancelled() }
             guard progress.total <= PreviewLimits.maxFiles else {
@@ -70,14 +69,7 @@ package struct Preview: Sendable {
         approximations = search.approximations
         renderer = PreviewRenderer(
             sources: CachingSourceOpener(draft.sources), cache: cache, blocks: cache.blocks(for: job),
-            function: function?.session, stop: stop)
-    }
-
-    /// Keeps each further preview from losing a thread to a disk that is known to hang.
-    private static func checkDisks(of request: MosaicRequest) throws {
-        // Planning reports invalid paths.
-        let hung = HungReads.now.blocker(of: (try? SceneProviders.paths(of: request).map(\.file)) ?? [])
-        if let hung { throw PreviewRefusal.hangs(hung.source) }
+            function: function?.session, cores: Cores(cache.limits.threads), stop: stop)
     }
 
     private static func applyFunction(
@@ -93,6 +85,7 @@ package struct Preview: Sendable {
             throw RequestError("the function cannot run on this node: \(obstacle)")
         }
         let program = try FunctionFiles.program(of: request, readsPaths: false)
+        try Inquiry.current?.awaitFunctionTurn()
         let session = FunctionSession(program, in: pool) { _ in }
         var request = request
         if request.functionProbe == nil {

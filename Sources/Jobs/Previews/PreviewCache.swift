@@ -24,8 +24,7 @@ package final class PreviewCache: Sendable {
     let limits: MachineLimits
     let spillFolder: String
     let descriptions: DescriptionCache
-    /// Previews share the cores and the memory for time series with each other.
-    let cores: Cores
+    /// Previews share the memory for time series with each other.
     let series = SeriesMemory()
     let searches = RecentValues<SearchKey, KnownSearch>(count: 8)
     let halvings = RecentValues<Band, (times: Int, by: CoarserLevels)>(count: 4 * PreviewLimits.maxScenes)
@@ -36,7 +35,6 @@ package final class PreviewCache: Sendable {
     package init(limits: MachineLimits, spillFolder: String) {
         self.limits = limits
         self.spillFolder = spillFolder
-        cores = Cores(limits.threads)
         descriptions = DescriptionCache(bytes: min(32 << 20, limits.memory / 64), snapshotTime: .now)
     }
 

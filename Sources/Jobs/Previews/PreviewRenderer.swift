@@ -15,6 +15,8 @@ struct PreviewRenderer: Sendable {
     let cache: PreviewCache
     let blocks: BlockCache
     let function: FunctionSession?
+    /// Each preview has its own helper threads, because those of another may wait for a server.
+    let cores: Cores
     let stop: StopSignal
 
     /// Returns the planes of one output in a window, and the errors of the sources that could not be read.
@@ -76,7 +78,7 @@ struct PreviewRenderer: Sendable {
     {
         let need = MemoryNeed(plan, png: false)
         let resources = RenderResources(
-            cores: cache.cores, series: cache.series,
+            cores: cores, series: cache.series,
             seriesBytes: need.seriesBytes(
                 within: cache.limits, threads: try need.threads(within: cache.limits)),
             spillFolder: cache.spillFolder)
@@ -107,8 +109,8 @@ struct PreviewRenderer: Sendable {
         }
         try MemoryAccount.holding(need.worker, for: "a preview") {
             context.loadModels()
-            _ = cache.cores.withBusyCore {
-                cache.cores.parallelFor(plan.tasks.count, while: { _ in !isCancelled() }, render)
+            _ = cores.withBusyCore {
+                cores.parallelFor(plan.tasks.count, while: { _ in !isCancelled() }, render)
             }
         }
         guard !stop.isSet else { throw JobCancelled() }

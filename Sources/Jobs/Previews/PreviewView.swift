@@ -94,20 +94,13 @@ package enum PreviewRefusal: Error, CustomStringConvertible {
     case nothingInView(String)
     case tooCostly(String)
     case unreadable(String)
-    case busy
 
     static let outside = nothingInView("the view is outside the job's area and scenes; move it there")
-
-    /// - Parameter source: a path, a host or another node.
-    package static func hangs(_ source: String) -> PreviewRefusal {
-        .unreadable("\(source) does not answer a read; check its disk or its connection, and try again")
-    }
 
     package var description: String {
         switch self {
         case .nothingInView(let message), .unreadable(let message): message
         case .tooCostly(let reason): "\(reason); zoom in, or choose fewer dates"
-        case .busy: "this node has too many previews waiting; try again, or use another node"
         }
     }
 }

@@ -42,6 +42,8 @@ public struct NameReport: Codable, Equatable, Sendable {
     public var warning: String?
     /// The named input whose check or update this name waits for.
     public var waitsFor: String?
+    /// Says which server or disk the running check waits for.
+    public var wait: String?
     /// The interval, such as `1d`. It and the following fields are absent without a schedule.
     public var every: String?
     public var intervalSeconds: Int?

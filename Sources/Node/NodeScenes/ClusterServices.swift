@@ -135,7 +135,9 @@ package final class ClusterServices: FileSigner {
     func answer(of node: NodeID, to question: ServiceQuestion) throws -> ServiceAnswer? {
         let asked = BulkRequest.question(.service(Array(try JSONEncoder().encode(question))))
         do {
-            let bytes = try peers.bytes(asked, from: node, limit: Self.answerLimit)
+            let bytes = try Inquiry.waiting(for: .read(source: "a catalogue, through node \(node)")) {
+                try peers.bytes(asked, from: node, limit: Self.answerLimit)
+            }
             return try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
         } catch is BulkFailure {
             return nil

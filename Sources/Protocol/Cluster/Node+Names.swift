@@ -8,6 +8,8 @@ struct NameLayer: Sendable {
     var time = ClusterTime()
     var turns = UpdateTurns()
     var inputs: [String: NameInputs] = [:]
+    /// What the checks of each node wait for, as it has last announced.
+    var waits: [NodeID: [String: String]] = [:]
     /// The names whose record or request is not on disk yet.
     var unsaved: Set<String> = []
     var nextReview = Instant.never
@@ -76,6 +78,10 @@ extension Node {
             membership.outbox.append(.name(.answered(number: number, answer)))
         case .reads(let name, let inputs):
             if names[name]?.schedule?.request == inputs.request { nameLayer.inputs[name] = inputs }
+        case .checkWaits(let update, let reason):
+            guard nameLayer.turns.attempts[update.name] == update else { return }
+            nameLayer.turns.reasons[update.name] = reason?.cut(toBytes: NameMessage.waitLimit)
+            nameLayer.nextReview = min(nameLayer.nextReview, now + .seconds(1))
         case .checked(let update, let result): checked(update, result, now)
         case .submitted(let update): finish(update, error: nil, now)
         case .failed(let update, let reason): finish(update, error: reason, now)
@@ -179,7 +185,8 @@ extension Node {
 
     private mutating func received(_ message: NameMessage, from peer: NodeID, _ now: Instant) {
         switch message {
-        case .summary(let clock, let root, let answer):
+        case .summary(let clock, let root, let answer, let waits):
+            nameLayer.waits[peer] = waits.isEmpty ? nil : waits
             nameLayer.time.note(clock, of: peer, now: now)
             if answer { sendSummary(to: peer, answer: false, now) }
             if root != names.root { send(.digests(names.digests), to: peer) }
@@ -199,7 +206,8 @@ extension Node {
 
     mutating func sendSummary(to peer: NodeID, answer: Bool, _ now: Instant) {
         guard let clock = nameLayer.time.clock(of: membership.me, now: now) else { return }
-        send(.summary(clock: clock, root: names.root, answer: answer), to: peer)
+        let waits = nameLayer.waits[membership.me] ?? [:]
+        send(.summary(clock: clock, root: names.root, answer: answer, waits: waits), to: peer)
     }
 
     private mutating func send(_ message: NameMessage, to peer: NodeID) {

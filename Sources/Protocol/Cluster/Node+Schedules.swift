@@ -11,12 +11,7 @@ extension Node {
         for name in nameLayer.unsaved.sorted() {
             if let record = names[name] { membership.outbox.append(.name(.persist(record))) }
         }
-        for update in nameLayer.turns.overdue(now: now) {
-            let reason =
-                "node \(membership.me) has been looking for the scenes for ten minutes; check their "
-                + "disks and servers"
-            finish(update, error: reason, now)
-        }
+        reviewAttempts(now)
         let all = names.names.compactMap(status(ofName:))
         for status in all where status.record != names[status.record.name] { store(status.record, now) }
         jobLayer.jobs?.jobTable.namedJobs = Set(all.compactMap(\.target))
@@ -24,6 +19,28 @@ extension Node {
         if !scheduled.isEmpty, membership.isRunning { run(scheduled, now) }
         let isIdle = all.isEmpty && nameLayer.unsaved.isEmpty && nameLayer.turns.attempts.isEmpty
         nameLayer.nextReview = isIdle ? .never : now + NameLayer.reviewEvery
+    }
+
+    /// Ends the attempts that no longer count, and tells the other nodes what the rest wait for.
+    private mutating func reviewAttempts(_ now: Instant) {
+        for (name, update) in nameLayer.turns.attempts.sorted(by: { $0.key < $1.key }) {
+            if let began = nameLayer.turns.submissions[name] {
+                guard now - began >= UpdateTurns.submissionTimeout else { continue }
+                finish(update, error: "node \(membership.me) cannot store the job; check its disk", now)
+            } else if status(ofName: name).map({ nameLayer.turns.isWanted(update, $0) }) != true {
+                nameLayer.turns.end(update)
+                membership.outbox.append(.name(.cancel(update)))
+            }
+        }
+        guard nameLayer.turns.reasons != nameLayer.waits[membership.me] ?? [:] else { return }
+        nameLayer.waits[membership.me] = nameLayer.turns.reasons
+        for row in membership.table.rows { sendSummary(to: row.id, answer: false, now) }
+    }
+
+    /// Says what a node's check of a name is waiting for, if anything.
+    public func wait(ofCheck name: String) -> String? {
+        nameLayer.waits.filter { $0.key == membership.me || membership.table[$0.key]?.status == .alive }
+            .compactMap { $0.value[name] }.min()
     }
 
     private mutating func run(_ scheduled: [NameStatus], _ now: Instant) {
@@ -76,6 +93,7 @@ extension Node {
         record.add(version)
         publish(record, now)
         if known == nil {
+            nameLayer.turns.submissions[update.name] = now
             membership.outbox.append(.name(.submit(update, request: result.request)))
         } else {
             finish(update, error: nil, now)

@@ -17,8 +17,8 @@ extension ProtoNameMessage {
     init(_ message: NameMessage) {
         self.init()
         switch message {
-        case .summary(let clock, let root, let answer):
-            summary = .with { ($0.clock, $0.root, $0.answer) = (Int64(clock), root, answer) }
+        case .summary(let clock, let root, let answer, let waits):
+            summary = .with { ($0.clock, $0.root, $0.answer, $0.waits) = (Int64(clock), root, answer, waits) }
         case .digests(let all): digests = .with { $0.digests = all }
         case .records(let all): records = .with { $0.records = all.map(ProtoNameRecord.init) }
         }
@@ -29,7 +29,11 @@ extension NameMessage {
     init(_ proto: ProtoNameMessage) throws(WireError) {
         switch try Field.requiredCase(proto.says, "names") {
         case .summary(let summary):
-            self = .summary(clock: Int(summary.clock), root: summary.root, answer: summary.answer)
+            try Field.checkCount(summary.waits.count, most: NameTable.maxNames, "names.waits")
+            let longest = summary.waits.map { max($0.utf8.count, $1.utf8.count) }.max() ?? 0
+            try Field.checkCount(longest, most: Self.waitLimit, "names.waits")
+            self = .summary(
+                clock: Int(summary.clock), root: summary.root, answer: summary.answer, waits: summary.waits)
         case .digests(let list):
             try Field.checkCount(list.digests.count, most: NameTable.maxRecords, "names.digests")
             self = .digests(list.digests)

@@ -1,4 +1,5 @@
 import Foundation
+public import Threads
 
 /// An HTTP client on top of libcurl, with asynchronous, blocking and streaming requests.
 public struct HTTPClient: Sendable {
@@ -32,11 +33,22 @@ public struct HTTPClient: Sendable {
     }
 
     /// Sends a request once, and blocks until the response is complete. The body is truncated at the limit.
-    public func wait(for request: HTTPRequest) throws(HTTPError) -> BufferedResponse {
+    ///
+    /// - Parameter stop: ends the request after a second, in which most finish and so keep their connection.
+    public func wait(for request: HTTPRequest, stop: StopSignal? = nil) throws(HTTPError) -> BufferedResponse
+    {
+        let cancelled = HTTPError(.other, "the request was cancelled")
+        guard stop?.isSet != true else { throw cancelled }
         // A range of compressed bytes could not be unpacked.
         let unpacks = request.method == "GET" && request.fields["Range"] == nil
         let transfer = try CurlTransfer(request, unpacks: unpacks, wholeLimit: bodyLimit)
         CurlLoop.shared.begin(transfer)
+        let endObserving = stop?.observe {
+            DispatchQueue.global().asyncAfter(deadline: .now() + 1) {
+                CurlLoop.shared.end(transfer, cancelled)
+            }
+        }
+        defer { endObserving?() }
         return try transfer.wait().get()
     }
 

@@ -1,4 +1,7 @@
-/// Counts the attempts of one request, and applies a `RetryPolicy` to them.
+import Threads
+
+/// Counts the attempts of one request, and applies a `RetryPolicy` to them. While it exists, the current
+/// inquiry waits for the host.
 public struct Retries: Sendable {
     /// The number of attempts that have failed.
     public private(set) var failures = 0
@@ -6,12 +9,14 @@ public struct Retries: Sendable {
     private let host: String
     private let policy: RetryPolicy
     private let outages: HostOutages
+    private let wait: Inquiry.OpenWait?
 
     /// - Parameter host: the name of a server or a bucket, as messages show it.
     public init(host: String, policy: RetryPolicy = RetryPolicy(), outages: HostOutages = .shared) {
         self.host = host
         self.policy = policy
         self.outages = outages
+        wait = Inquiry.OpenWait(.read(source: host))
     }
 
     /// Records that the host has given a final response.
@@ -33,6 +38,7 @@ public struct Retries: Sendable {
         let first = firstFailure ?? now
         firstFailure = first
         failures += 1
+        wait?.change(to: .retry(host: host, reason: reason))
         let left = outages.recordFailure(of: host, fault, during: first...now, policy)
         let pause = policy.pause(afterAttempt: failures, fault, secondsLeft: left, requested: requested ?? 0)
         if let pause, left > 0, now - first + .seconds(pause) > .seconds(2) || fault == .timeout {

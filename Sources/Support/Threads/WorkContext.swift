@@ -3,8 +3,11 @@
 struct WorkContext: Sendable {
     private let account = MemoryAccount.current
     private let group = Waits.group
+    private let inquiry = Inquiry.current
 
     func run(_ body: () -> Void) {
-        MemoryAccount.$current.withValue(account) { Waits.$group.withValue(group, operation: body) }
+        MemoryAccount.$current.withValue(account) {
+            Waits.$group.withValue(group) { Inquiry.$current.withValue(inquiry, operation: body) }
+        }
     }
 }

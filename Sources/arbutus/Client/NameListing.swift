@@ -23,7 +23,7 @@ enum NameListing {
         let rows: [(String, String?)] = [
             ("name", name.name), ("owner", name.owner), ("state", name.state.rawValue),
             ("error", name.error.map(OptionMarkup.withFlags)), ("warning", name.warning),
-            ("waits for", name.waitsFor), ("age", age(name)), ("every", name.every),
+            ("waits for", name.waitsFor), ("check", name.wait), ("age", age(name)), ("every", name.every),
             ("last check", JobListing.time(name.checked)), ("next check", JobListing.time(name.next)),
         ]
         for case (let label, let value?) in rows { table.add(label, value) }
@@ -36,7 +36,9 @@ enum NameListing {
         return table.text
     }
 
-    private static func wait(_ name: NameReport) -> String? { name.waitsFor.map { "waits for \($0)" } }
+    private static func wait(_ name: NameReport) -> String? {
+        name.wait ?? name.waitsFor.map { "waits for \($0)" }
+    }
 
     private static func age(_ name: NameReport) -> String {
         name.ageSeconds.map { DurationText.of(Double($0)) } ?? "–"

@@ -82,10 +82,9 @@ struct ScheduleCommand: ParsableCommand {
                 Terminal.say("arbutus: looking for changed inputs of \(name)")
                 var awaited: String?
                 while report.state == .checking {
-                    if let input = report.waitsFor, input != awaited {
-                        Terminal.say("arbutus: waiting for the update of \(input)")
-                    }
-                    awaited = report.waitsFor
+                    let wait = report.wait ?? report.waitsFor.map { "waiting for the update of \($0)" }
+                    if let wait, wait != awaited { Terminal.say("arbutus: " + Terminal.printable(wait)) }
+                    awaited = wait
                     try await Task.sleep(for: .milliseconds(300))
                     report = try await client.name(name)
                 }

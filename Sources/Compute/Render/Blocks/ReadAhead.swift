@@ -103,25 +103,30 @@ public final class ReadAhead: Sendable {
     ) {
         let connections = ServerReads.shared.connections(for: contexts.flatMap(\.plan.outline.files))
         guard let threads = connections ?? (readsPeers ? Self.peerRequests : nil) else { return nil }
+        let inquiry = Inquiry.current
         let session = PrefetchSession(
-            WorkThreads("fetch", count: threads) { next in while let request = next() { request() } })
+            WorkThreads("fetch", count: threads) { next in
+                while let request = next() { Inquiry.$current.withValue(inquiry, operation: request) }
+            })
         self.session = session
         plannerThread = WorkThreads("scout", count: 1) { [depth] next in
             var plannersByZone: [Int?: [PrefetchPlanner]] = [:]
             while let tasks = next() {
-                Self.prefetch(tasks, session, contexts[0].sources) { task in
-                    let scenes = contexts.map { $0.prefetchedScenes(of: $0.plan.tasks[task]) }
-                    guard !scenes.joined().isEmpty, !isStored(task) else { return [] }
-                    let zone = contexts[0].plan.tasks[task].zone
-                    // Each planner keeps files open, so their number is limited.
-                    if plannersByZone[zone] == nil, plannersByZone.count >= 8 { plannersByZone = [:] }
-                    // Errors are ignored, because the workers will hit and report them.
-                    let planners =
-                        plannersByZone[zone] ?? (try? contexts.map { try PrefetchPlanner($0.zone(zone)) })
-                        ?? []
-                    plannersByZone[zone] = planners
-                    return zip(planners, scenes).map {
-                        ($0, $0.step(of: task, scenes: $1, depth: depth.scenes.load(ordering: .relaxed)))
+                Inquiry.$current.withValue(inquiry) {
+                    Self.prefetch(tasks, session, contexts[0].sources) { task in
+                        let scenes = contexts.map { $0.prefetchedScenes(of: $0.plan.tasks[task]) }
+                        guard !scenes.joined().isEmpty, !isStored(task) else { return [] }
+                        let zone = contexts[0].plan.tasks[task].zone
+                        // Each planner keeps files open, so their number is limited.
+                        if plannersByZone[zone] == nil, plannersByZone.count >= 8 { plannersByZone = [:] }
+                        // Errors are ignored, because the workers will hit and report them.
+                        let planners =
+                            plannersByZone[zone] ?? (try? contexts.map { try PrefetchPlanner($0.zone(zone)) })
+                            ?? []
+                        plannersByZone[zone] = planners
+                        return zip(planners, scenes).map {
+                            ($0, $0.step(of: task, scenes: $1, depth: depth.scenes.load(ordering: .relaxed)))
+                        }
                     }
                 }
             }
@@ -151,9 +156,11 @@ public final class ReadAhead: Sendable {
     /// Starts prefetching the steps of a sweep. The caller ends the session.
     func begin(_ steps: [ReadStep], of context: RenderContext) -> PrefetchSession {
         let session = PrefetchSession(self.session.requests)
-        let thread = Thread {
+        let thread = Thread { [inquiry = Inquiry.current] in
             guard let planner = try? PrefetchPlanner(context) else { return }
-            Self.prefetch(steps.indices, session, context.sources) { [(planner, steps[$0])] }
+            Inquiry.$current.withValue(inquiry) {
+                Self.prefetch(steps.indices, session, context.sources) { [(planner, steps[$0])] }
+            }
         }
         thread.name = "arbutus scout"
         thread.stackSize = 4 << 20

@@ -7,7 +7,7 @@ package protocol PermitSource: Sendable {
     /// Returns whether requests to an archive need permits.
     func isLimited(_ archive: String) -> Bool
 
-    /// Waits for a permit, and returns its ticket. Returns nil once the node has stopped.
+    /// Waits for a permit, and returns its ticket. Returns nil once the node or the inquiry has stopped.
     func acquire(for archive: String) -> UInt64?
 
     /// Returns a permit. The thread that has acquired it calls this.

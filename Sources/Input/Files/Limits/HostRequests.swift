@@ -41,7 +41,7 @@ final class HostRequests: Sendable {
         let thread = pthread_self()
         guard state.withLock({ $0.slots[thread] == nil }) else { return try body() }
         if isUrgent { state.withLock { $0[host].urgentWaiters += 1 } }
-        state.wait { state -> Void? in
+        let hasSlot: Void? = state.waitUnlessStopped { state -> Void? in
             let entry = state[host]
             guard entry.inFlight < entry.limit.current, isUrgent || entry.urgentWaiters == 0 else {
                 return nil
@@ -51,6 +51,8 @@ final class HostRequests: Sendable {
             return ()
         }
         if isUrgent { state.change { $0[host].urgentWaiters -= 1 } }
+        // The request of an inquiry that has ended fails without being sent.
+        guard hasSlot != nil else { return try body() }
         defer {
             state.change { state in
                 state[host].inFlight -= 1

@@ -1,7 +1,8 @@
 import Basics
 import Foundation
 import Plans
-import Requests
+public import Requests
+import Scenes
 public import Threads
 
 // Keeps tasks from reading a disk or network mount on which an earlier read is still stuck.
@@ -34,5 +35,16 @@ extension MosaicPlan {
     func paths(ofTask number: Int) -> [String] {
         (tasks[number].scenes.flatMap { scenes[$0].allBands.flatMap(\.files).map(\.address) } + sideFiles)
             .compactMap { Location(fileOf: $0).localFile }
+    }
+}
+
+extension MosaicRequest {
+    /// Keeps a further inquiry from losing its thread to a disk that is known to hang.
+    ///
+    /// - Throws: `InquiryFailure`.
+    public func checkDisks() throws {
+        // Planning reports invalid paths.
+        let hung = HungReads.now.blocker(of: (try? SceneProviders.paths(of: self).map(\.file)) ?? [])
+        if let hung { throw InquiryFailure.stalled(.read(source: hung.source)) }
     }
 }

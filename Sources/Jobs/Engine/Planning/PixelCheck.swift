@@ -6,6 +6,7 @@ import Plans
 import Products
 import Requests
 import Scenes
+import Threads
 
 /// Compares a plan's band metadata and formula thresholds with a sample of the pixels, to warn of wrong
 /// scales or nodata values (Description.md, Held against the pixels). It never changes the output.
@@ -50,11 +51,13 @@ struct PixelCheck {
             var single = request
             single.scenes = [address]
             let resolver = SceneResolver(request: single, needed: needed, providers: providers, found: found)
-            let thread = Thread {
+            let thread = Thread { [inquiry = Inquiry.current] in
                 let watch = ReadWatch(began: began)
-                let bands = (try? watch.watching { try resolver.resolve() })?.first?.bands ?? [:]
-                for band in bands.values where band.radiometry.keepsSign == true {
-                    _ = watch.watching { numbers(of: band, from: resolver.sources) }
+                Inquiry.$current.withValue(inquiry) {
+                    let bands = (try? watch.watching { try resolver.resolve() })?.first?.bands ?? [:]
+                    for band in bands.values where band.radiometry.keepsSign == true {
+                        _ = watch.watching { numbers(of: band, from: resolver.sources) }
+                    }
                 }
             }
             thread.stackSize = 4 << 20

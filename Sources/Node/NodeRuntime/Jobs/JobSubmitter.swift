@@ -2,6 +2,7 @@ import API
 import Basics
 import Blobs
 import Cluster
+import Engine
 import Foundation
 import Functions
 import Journals
@@ -78,27 +79,17 @@ struct JobSubmitter: Sendable {
     /// Rejects an unknown product, or a band name in a formula that the local scenes lack, before a job is
     /// created. The check is left to planning if it would have to wait for a disk or for memory.
     private func checkProductAndBandNames(_ request: MosaicRequest) async throws {
-        guard HungReads.now.blocker(of: request.scenes) == nil else { return }
-        try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
-            let pending = Monitor(Optional(continuation))
-            let finish = { @Sendable (result: Result<Void, any Error>) -> Void in
-                pending.withLock { $0.take() }?.resume(with: result)
-            }
-            peerQueries.threads.add { [resources] in
-                let result = Waits.observing(job: pending) { _ in
-                    finish(.success(()))
-                } during: {
-                    Result {
-                        try MemoryAccount.run(.preparation, isStopped: { true }) {
-                            try SceneResolver(
-                                request: request, providers: resources.scenes.localProviders
-                            )
-                            .checkIdentifiers()
-                        }
-                    }
+        do {
+            try await resources.inquiries.run(for: CurrentClient.owner(.submission)) { [resources] _ in
+                try request.checkDisks()
+                try MemoryAccount.run(.preparation, isStopped: { true }) {
+                    try SceneResolver(request: request, providers: resources.scenes.localProviders)
+                        .checkIdentifiers()
                 }
-                finish(result.flatMapError { $0 is MemoryShortage ? .success(()) : .failure($0) })
             }
+        } catch {
+            let isSkipped = error is MemoryShortage || error is InquiryFailure
+            guard isSkipped, error as? InquiryFailure != .cancelled else { throw error }
         }
     }
 

@@ -13,7 +13,7 @@ import Wire
 /// order.
 public final class NodeLoop: Sendable {
     /// The capacity of the input queue, which bounds memory. Further inputs are dropped, which the protocol
-    /// tolerates like packet loss. Permit events are kept, because nothing repeats them.
+    /// tolerates like packet loss. The events of permits and names are kept, because nothing repeats them.
     static let maxWaiting = 65_536
 
     /// The node's clock, whose `protocolTime` the state machine gets.
@@ -58,7 +58,11 @@ public final class NodeLoop: Sendable {
 
     /// Hands an input to the node; from any thread.
     public func post(_ input: Input) {
-        let mustBeKept = if case .permit = input { true } else { false }
+        let mustBeKept =
+            switch input {
+            case .permit, .name: true
+            default: false
+            }
         state.change { state in
             if state.waiting.count < Self.maxWaiting || mustBeKept {
                 state.waiting.append(input)

@@ -30,7 +30,12 @@ public struct ResultNames: Sendable {
             let states = node.states(of: names, at: time)
             return names.compactMap { states[$0] }.map { state in
                 let job = state.status.record.current?.job
-                return NameReport(state, age: job.flatMap { node.jobs?.jobTable.age(ofEnded: $0, now: now) })
+                var report = NameReport(
+                    state, age: job.flatMap { node.jobs?.jobTable.age(ofEnded: $0, now: now) })
+                if [.checking, .failed].contains(report.state) {
+                    report.wait = node.wait(ofCheck: state.name)
+                }
+                return report
             }
         }
     }

@@ -5,6 +5,7 @@ import Logging
 import NodeState
 import NodeWork
 import Requests
+import Synchronization
 import Threads
 import Transfers
 
@@ -18,8 +19,8 @@ final class ScheduleRunner: Sendable {
     private let loop: NodeLoop
     private let waiters: Waiters
     private let submitter: @Sendable () -> JobSubmitter?
-    /// Searches may take minutes, so they do not share the threads that serve clients.
-    private let threads = TransferQueue(atOnce: 2)
+    /// The signal that cancels the running check of each name.
+    private let checks = Mutex<[String: StopSignal]>([:])
 
     init(
         _ shell: JobShell, loop: NodeLoop, waiters: Waiters,
@@ -39,40 +40,57 @@ final class ScheduleRunner: Sendable {
         resources.clock.after(Self.clockInterval) { [weak self] in self?.reportClock() }
     }
 
-    func shutDown() {
-        threads.close()
-        store.flush()
-    }
-
     /// Starts an action. It is called on the protocol's thread.
     func perform(_ action: NameAction) {
         switch action {
         case .persist(let record): store.persist(record)
         case .answered(let number, let answer): waiters.answered(number, answer)
-        case .check(let update):
-            run(update) { [self] submitter in
-                var request = try store.request(of: update.schedule).resolvingDates(at: Double(update.due))
-                request.completeJobIDs(update.inputs.mapValues(\.description))
-                let template = update.schedule.request
-                return .checked(update, try check(request, template, update.current, submitter.results))
-            }
+        case .check(let update): start(update)
+        case .cancel(let update): checks.withLock { $0.removeValue(forKey: update.name) }?.set()
         case .submit(let update, let bytes):
-            run(update) { submitter in
-                let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
-                let title = Self.title(of: request, name: update.name, due: update.due)
-                do {
-                    try BlockingFuture.run {
-                        try await CurrentClient.$client.withValue("the schedule \(update.name)") {
-                            _ = try await submitter.submit(
-                                request, id: update.job, owner: update.schedule.user, title: title)
-                        }
-                    }
-                } catch SubmitError.idTaken {
-                    // Another node has made this update from another snapshot.
-                    return .submitted(update)
-                }
-                return .submitted(update)
+            Task { [self] in report(await .of { try await submit(update, bytes) }, of: update) }
+        }
+    }
+
+    private func start(_ update: ScheduledUpdate) {
+        guard let results = submitter()?.results else { return }
+        let stop = StopSignal()
+        checks.withLock { $0[update.name] = stop }
+        resources.inquiries.start(for: .init(.check, user: update.schedule.user, stop: stop)) { [loop] in
+            loop.post(.name(.checkWaits(update, reason: $0.map { "\($0)".withoutSecrets })))
+        } _: { [self] inquiry -> NameEvent in
+            var request = try store.request(of: update.schedule).resolvingDates(at: Double(update.due))
+            request.completeJobIDs(update.inputs.mapValues(\.description))
+            return .checked(
+                update, try check(request, update.schedule.request, update.current, results, inquiry))
+        } done: { [self] in
+            checks.withLock { if $0[update.name] === stop { $0[update.name] = nil } }
+            report($0, of: update)
+        }
+    }
+
+    private func submit(_ update: ScheduledUpdate, _ bytes: [UInt8]) async throws -> NameEvent {
+        guard let submitter = submitter() else { throw InquiryFailure.cancelled }
+        let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
+        let title = Self.title(of: request, name: update.name, due: update.due)
+        do {
+            try await CurrentClient.$client.withValue("the schedule \(update.name)") {
+                _ = try await submitter.submit(
+                    request, id: update.job, owner: update.schedule.user, title: title)
             }
+        } catch SubmitError.idTaken {
+            // Another node has made this update from another snapshot.
+            return .submitted(update)
+        }
+        return .submitted(update)
+    }
+
+    private func report(_ outcome: Result<NameEvent, any Error>, of update: ScheduledUpdate) {
+        do { loop.post(.name(try outcome.get())) } catch {
+            guard error as? InquiryFailure != .cancelled else { return }
+            let reason = "\(error)".withoutSecrets
+            resources.logger.warning("cannot update \(update.name): \(reason)")
+            loop.post(.name(.failed(update, reason: reason)))
         }
     }
 
@@ -85,14 +103,20 @@ final class ScheduleRunner: Sendable {
     /// itself reports any error.
     func firstCheck(of request: MosaicRequest, template: Digest, _ results: JobResults) async -> CheckResult?
     {
-        let (checks, sink) = AsyncStream<CheckResult?>.makeStream()
-        threads.add { sink.yield(try? self.check(request, template, nil, results)) }
-        resources.clock.after(.seconds(20)) { sink.finish() }
-        return await checks.first { _ in true } ?? nil
+        // The client's own timeout limits this, however well the search advances.
+        let stop = StopSignal()
+        resources.clock.after(.seconds(20)) { stop.set() }
+        let endObserving = CurrentClient.connection?.observe { stop.set() }
+        defer { endObserving?() }
+        let owner = CurrentClient.$connection.withValue(stop) { CurrentClient.owner() }
+        return try? await resources.inquiries.run(for: owner) {
+            try self.check(request, template, nil, results, $0)
+        }
     }
 
     private func check(
-        _ request: MosaicRequest, _ template: Digest, _ current: JobHeader?, _ results: JobResults
+        _ request: MosaicRequest, _ template: Digest, _ current: JobHeader?, _ results: JobResults,
+        _ inquiry: Inquiry
     )
         throws -> CheckResult
     {
@@ -101,20 +125,6 @@ final class ScheduleRunner: Sendable {
             _ = try await results.completeIDs(in: &request)
             return request
         }
-        return try planner.check(completed, template: template, against: current)
-    }
-
-    /// Runs a step of an update, and reports its outcome.
-    private func run(
-        _ update: ScheduledUpdate, _ step: @escaping @Sendable (JobSubmitter) throws -> NameEvent
-    ) {
-        threads.add { [self] in
-            guard let submitter = submitter() else { return }
-            do { loop.post(.name(try step(submitter))) } catch {
-                let reason = "\(error)".withoutSecrets
-                resources.logger.warning("cannot update \(update.name): \(reason)")
-                loop.post(.name(.failed(update, reason: reason)))
-            }
-        }
+        return try planner.check(completed, template: template, against: current, as: inquiry)
     }
 }

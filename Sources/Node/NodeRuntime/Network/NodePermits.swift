@@ -8,8 +8,8 @@ import Threads
 final class NodePermits: PermitSource {
     private struct State {
         var lastTicket: UInt64 = 0
-        /// The tickets that may start, until their threads have woken.
-        var granted: Set<UInt64> = []
+        /// The tickets that have no permit yet.
+        var waiting: Set<UInt64> = []
         var isClosed = false
     }
 
@@ -32,14 +32,18 @@ final class NodePermits: PermitSource {
     func acquire(for host: String) -> UInt64? {
         let ticket = state.withLock { state in
             state.lastTicket += 1
+            state.waiting.insert(state.lastTicket)
             return state.lastTicket
         }
         loop.post(.permit(.requested(ticket: ticket, HostID(name: host))))
-        let isGranted = state.wait { state -> Bool? in
+        let isGranted = state.waitUnlessStopped { state -> Bool? in
             if state.isClosed { return false }
-            return state.granted.remove(ticket) == nil ? nil : true
+            return state.waiting.contains(ticket) ? nil : true
         }
-        return isGranted ? ticket : nil
+        guard isGranted != true else { return ticket }
+        state.withLock { _ = $0.waiting.remove(ticket) }
+        release(ticket)
+        return nil
     }
 
     func release(_ ticket: UInt64) { loop.post(.permit(.ended(ticket: ticket))) }
@@ -47,7 +51,7 @@ final class NodePermits: PermitSource {
     /// Carries out an action on the protocol's thread.
     func perform(_ action: PermitAction) {
         switch action {
-        case .start(let ticket): state.change { _ = $0.granted.insert(ticket) }
+        case .start(let ticket): state.change { _ = $0.waiting.remove(ticket) }
         case .limitsChanged(let limits):
             limitedHosts.withLock { $0 = Set(limits.keys) }
             for (host, own) in ownLimits.sorted(by: { $0.key < $1.key }) {

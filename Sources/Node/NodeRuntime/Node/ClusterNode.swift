@@ -36,7 +36,7 @@ public final class ClusterNode: Sendable {
     let startTimes: JobStartTimes
     let recomputations: Recomputations
     let scrubber: Scrubber
-    let previewQueue: PreviewQueue
+    let previewCache: SharedPreviewCache
     let schedules: ScheduleRunner
     let caches: QueryCaches
     let waiters: Waiters
@@ -99,7 +99,7 @@ public final class ClusterNode: Sendable {
             loop.readStateBlocking(within: .seconds(30)) { $0.jobs?.jobTable } ?? nil
         }
         caches = QueryCaches(resources)
-        previewQueue = PreviewQueue(shell)
+        previewCache = SharedPreviewCache(resources)
         schedules = ScheduleRunner(shell, loop: loop, waiters: waiters) { node.target?.submitter }
         let queryHandler = try setup.queryHandler(shell, scenes, endpoints, loop, tally)
         self.queryHandler = queryHandler
@@ -226,9 +226,8 @@ public final class ClusterNode: Sendable {
         shell.histories.shutDown()
         queryHandler.images.shutDown()
         queryHandler.nodeExtension?.shutDown()
-        previewQueue.shutDown()
-        schedules.shutDown()
-        threads.shutDown()
+        schedules.store.flush()
+        threads.questions.shutDown()
         recomputations.shutDown()
         queryHandler.scenes.disk.shutDown()
         shell.shutDown()

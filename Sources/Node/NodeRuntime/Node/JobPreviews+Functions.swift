@@ -19,21 +19,11 @@ extension JobPreviews {
     /// - Throws: `RequestError`, or an error about a scene.
     public func sample(of request: MosaicRequest) async throws -> [UInt8] {
         try request.validate()
-        let locator = node.resources.scenes
-        let cache = node.shell.planner.service.cache
-        return try await node.peerQueries.blocking {
+        return try await inquire(about: request) { stop in
             guard node.loop.readStateBlocking({ $0.pythonGroups.isEmpty }) != true else {
                 throw RequestError(NodeFunctions.noPython)
             }
-            var work = PlanningWork(threads: MachineSize.cores)
-            work.helpers = PeerPlanning(locator)
-            work.cache = cache
-            let (searched, survey) = try locator.resolveOrSurvey(request.asFunctionInput)
-            let resolved = searched.request
-            let (plan, sources) = try JobPlanner(
-                resolved, providers: locator.fileProviders(of: resolved), signer: locator.services,
-                scope: survey?.scope ?? .job
-            ).planned(work: work)
+            let (resolved, plan, sources, _) = try planned(request.asFunctionInput, stop)
             return try MemoryAccount.holding(
                 MemoryNeed(plan, png: false).worker, for: "a sample for the function"
             ) {
@@ -52,8 +42,11 @@ extension JobPreviews {
         try request.validate()
         let program = try FunctionFiles.program(of: request, readsPaths: false)
         let sample = try await sample(of: request.withoutFunction)
-        return try await node.peerQueries.blocking {
-            try FunctionSession(program, in: pool) { _ in }.probeOnNode(sample, for: request) { false }
+        return try await inquire(about: MosaicRequest()) { stop in
+            try Inquiry.current?.awaitFunctionTurn()
+            return try FunctionSession(program, in: pool) { _ in }.probeOnNode(sample, for: request) {
+                stop.isSet
+            }
         }
     }
 

@@ -21,23 +21,10 @@ extension JobPreviews {
     }
 
     private func render(_ wanted: MosaicRequest) async throws -> [UInt8] {
-        let locator = node.resources.scenes
-        return try await withCheckedThrowingContinuation { continuation in
-            node.threads.thumbnails.add {
-                continuation.resume(
-                    with: Result {
-                        let request = try locator.resolveSearch(wanted).request
-                        let providers = try locator.fileProviders(of: request)
-                        let planned = try JobPlanner(request, providers: providers, signer: locator.services)
-                            .planned()
-                        return try MemoryAccount.holding(
-                            MemoryNeed(planned.plan, png: true).worker, for: "drawing the preview"
-                        ) {
-                            try Backdrop.png(
-                                planned.plan.estimatingAreaStatistics(from: planned.sources), of: request,
-                                from: planned.sources)
-                        }
-                    })
+        try await inquire(about: wanted) { stop in
+            let (request, plan, sources, _) = try planned(wanted, stop)
+            return try MemoryAccount.holding(MemoryNeed(plan, png: true).worker, for: "drawing the preview") {
+                try Backdrop.png(plan.estimatingAreaStatistics(from: sources), of: request, from: sources)
             }
         }
     }

@@ -22,7 +22,7 @@ extension JobPreviews {
     ///
     /// - Parameter answer: turns the preview into the response, on the preview's thread and within its
     ///   memory.
-    /// - Throws: `PreviewRefusal`; `JobCancelled` if a newer preview replaces it; the errors of a job.
+    /// - Throws: `PreviewRefusal`; `InquiryFailure`; the errors of a job.
     package func preview<Answer: Sendable>(
         of submitted: MosaicRequest, in view: PreviewView,
         answer: @escaping @Sendable (Preview, PreviewContent) throws -> Answer
@@ -34,16 +34,31 @@ extension JobPreviews {
             find: locator.services.find, providers: { try locator.fileProviders(of: $0) },
             gapsInLists: { locator.gapsInLists() }, signer: locator.services,
             python: node.resources.functions?.pool)
-        let owner = CurrentClient.token?.name ?? ""
-        return try await node.previewQueue.run(for: owner, view: view) { [request] view, cache, stop in
-            locator.files.forgetStatuses()
-            var preview = try Preview(request, view, host: host, cache: cache, stop: stop)
-            if let point = view.point {
-                let series = try series(of: &preview, longitude: point[0], latitude: point[1], stop)
-                return try answer(preview, .pixel(series))
+        let (user, meter) = (CurrentClient.token?.name ?? "", TaskMeter())
+        defer { node.shell.post(.previewed(owner: user, .milliseconds(Int(meter.cpuSeconds * 1000)))) }
+        return try await inquire(about: request, session: view.session) { [request] stop in
+            let cache = node.previewCache.take()
+            func compute(_ view: PreviewView) throws -> Answer {
+                locator.files.forgetStatuses()
+                var preview = try Preview(request, view, host: host, cache: cache, stop: stop)
+                if let point = view.point {
+                    let series = try series(of: &preview, longitude: point[0], latitude: point[1], stop)
+                    return try answer(preview, .pixel(series))
+                }
+                let (raster, png) = try preview.render()
+                return try answer(preview, .raster(raster, png: png))
             }
-            let (raster, png) = try preview.render()
-            return try answer(preview, .raster(raster, png: png))
+            var view = view
+            while true {
+                do {
+                    return try MemoryAccount.run(.preparation, isStopped: { stop.isSet }) {
+                        try meter.measuring { try compute(view) }
+                    }
+                } catch let shortage as MemoryShortage where shortage.kind != .contended {
+                    guard let smaller = view.halved else { throw shortage }
+                    view = smaller
+                }
+            }
         }
     }
 

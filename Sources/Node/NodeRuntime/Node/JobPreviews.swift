@@ -17,6 +17,41 @@ import Threads
 public struct JobPreviews: Sendable {
     let node: ClusterNode
 
+    /// Runs work that reads inputs for the current client.
+    ///
+    /// - Throws: `InquiryFailure`, and what `work` throws.
+    func inquire<Value: Sendable>(
+        about request: MosaicRequest, session: String? = nil,
+        _ work: @escaping @Sendable (StopSignal) throws -> Value
+    ) async throws -> Value {
+        try await node.resources.inquiries.run(for: CurrentClient.owner(session: session)) {
+            try request.checkDisks()
+            return try work($0.stop)
+        }
+    }
+
+    /// Says what the request with this id has been waiting for, if anything.
+    public func wait(ofRequest id: String) -> String? {
+        node.resources.inquiries.wait(labelled: id).map { "\($0)".withoutSecrets }
+    }
+
+    /// Searches and plans a request without a job.
+    func planned(_ request: MosaicRequest, _ stop: StopSignal) throws -> (
+        request: MosaicRequest, plan: MosaicPlan, sources: PlanSources, survey: SheetSurvey?
+    ) {
+        let locator = node.resources.scenes
+        var work = PlanningWork(threads: MachineSize.cores) { _ in if stop.isSet { throw JobCancelled() } }
+        work.helpers = PeerPlanning(locator)
+        work.cache = node.shell.planner.service.cache
+        let (searched, survey) = try locator.resolveOrSurvey(request)
+        let resolved = searched.request
+        let (plan, sources) = try JobPlanner(
+            resolved, providers: locator.fileProviders(of: resolved), signer: locator.services,
+            scope: survey?.scope ?? .job
+        ).planned(work: work)
+        return (resolved, plan, sources, survey)
+    }
+
     /// The scenes below the scene roots of all nodes, with a note for each offline node that has such roots.
     public func scenes() async throws -> NodesScenes {
         try await node.peerQueries.blocking { [queryHandler = node.queryHandler, loop = node.loop] in
@@ -49,7 +84,7 @@ public struct JobPreviews: Sendable {
         wanted.found = nil
         try wanted.validate()
         let locator = node.resources.scenes
-        return try await node.peerQueries.blocking { [wanted] in
+        return try await inquire(about: wanted) { [wanted] _ in
             do { return try locator.resolveSearch(wanted) } catch let error
                 where error is EngineError || error is TooManyScenes
             {
@@ -63,11 +98,7 @@ public struct JobPreviews: Sendable {
     /// - Throws: an error if there is no such service or scene, or no image.
     public func quickLook(of scene: SceneName) async throws -> QuickLook {
         let services = node.resources.scenes.services
-        return try await withCheckedThrowingContinuation { continuation in
-            node.threads.thumbnails.add {
-                continuation.resume(with: Result { try services.quickLook(of: scene) })
-            }
-        }
+        return try await inquire(about: MosaicRequest()) { _ in try services.quickLook(of: scene) }
     }
 
     /// Plans a request without starting it: reads headers and a coarse sample of the scenes, from this node.
@@ -81,19 +112,8 @@ public struct JobPreviews: Sendable {
         let members = await node.cluster.all()
         let slots = max(
             1, members.filter { $0.status == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
-        let locator = node.resources.scenes
-        let cache = node.shell.planner.service.cache
-        return try await node.peerQueries.blocking {
-            var work = PlanningWork(threads: MachineSize.cores)
-            work.helpers = PeerPlanning(locator)
-            work.cache = cache
-            let (searched, survey) = try locator.resolveOrSurvey(request)
-            let resolved = searched.request
-            let asksNodes = resolved.hasListedScenes || locator.allowedPaths.isSet
-            let providers = asksNodes ? try locator.fileProviders(of: resolved) : locator.localProviders
-            let plan = try JobPlanner(
-                resolved, providers: providers, signer: locator.services, scope: survey?.scope ?? .job
-            ).planned(work: work).plan
+        return try await inquire(about: request) { stop in
+            let (_, plan, _, survey) = try planned(request, stop)
             let job = RenderPlan(request: request, plan: plan, fingerprint: "")
             let sheets = try survey.map { try SheetEstimate($0, sample: job, threads: slots) }
             let estimate = sheets?.estimate ?? JobEstimate(job, threads: slots)

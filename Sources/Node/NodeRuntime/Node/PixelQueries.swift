@@ -7,6 +7,7 @@ public import NodeState
 import NodeWork
 import Plans
 import Requests
+import Threads
 public import Wire
 
 /// Gets map tiles, histograms and pixel values of a mosaic, locally or from a node that has its pixels.
@@ -105,7 +106,7 @@ public struct PixelQueries: Sendable {
             let point = try await point(longitude: longitude, latitude: latitude, of: job)
         else { return nil }
         let nodes = job.planProviders.filter { $0 != node.id }
-        return try await node.peerQueries.blocking {
+        return try await node.resources.inquiries.run(for: CurrentClient.owner()) { _ in
             let loaded = try node.shell.contents.planToShow(digest, of: job.id, from: nodes)
             var (scenes, doubt): ([PixelSeries.SceneValue], String?) = ([], point.doubt)
             if !loaded.renderPlan.plan.isSeries, !loaded.renderPlan.plan.readsSheets,

@@ -6,13 +6,6 @@ import Transfers
 struct QueryThreads: Sendable {
     /// Threads that wait for other nodes' answers, or for pixels.
     let questions = TransferQueue(atOnce: 8)
-    /// Threads for thumbnails, which may be dropped.
-    let thumbnails = TransferQueue(atOnce: 6)
     /// Threads that wait for what other nodes do.
     let operations = DispatchQueue(label: "arbutus operations", attributes: .concurrent)
-
-    func shutDown() {
-        thumbnails.close()
-        questions.shutDown()
-    }
 }

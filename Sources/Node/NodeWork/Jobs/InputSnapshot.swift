@@ -8,7 +8,7 @@ import Plans
 import Platform
 package import Requests
 import Scenes
-import Threads
+package import Threads
 import Transfers
 
 // The check of a schedule searches once, and drafts a plan as a job would. Whatever the planner opens or
@@ -22,7 +22,9 @@ extension PlanMaker {
     ///   - template: identifies the request apart from these.
     ///   - current: the job of the current version, if there is one.
     /// - Throws: the errors of planning, and an error if a catalogue, a node or a scene is missing.
-    package func check(_ request: MosaicRequest, template: Digest, against current: JobHeader?) throws
+    package func check(
+        _ request: MosaicRequest, template: Digest, against current: JobHeader?, as inquiry: Inquiry
+    ) throws
         -> CheckResult
     {
         let (searched, survey) = try search(request)
@@ -32,7 +34,7 @@ extension PlanMaker {
         if let survey { hashes.append(try survey.hashOfScenes(find: resources.scenes.services.find)) }
         // Catalogues sometimes list an item before its files exist, so skipped ones are opened again.
         let isDrafted = !searched.readsOnlyItems || version?.unreadable.isEmpty == false && survey == nil
-        let plan = isDrafted ? try draft(of: searched, scope: survey?.scope ?? .job) : nil
+        let plan = isDrafted ? try draft(of: searched, scope: survey?.scope ?? .job, as: inquiry) : nil
         if !searched.readsOnlyItems, let plan { text += try plan.inputsText() }
 
         let digest = Digest(of: Array("\(hashes) \(text)".utf8)).words.0
@@ -72,10 +74,7 @@ extension PlanMaker {
     /// Searches as a job would, but accepts no answer that lacks a catalogue or a node.
     private func search(_ request: MosaicRequest) throws -> (MosaicRequest, SheetSurvey?) {
         let scenes = resources.scenes
-        if let hung = HungReads.now.blocker(of: request.addresses) {
-            throw RuntimeError(
-                "\(hung.source) does not answer a read by node \(scenes.localID); check its disk or mount")
-        }
+        try request.checkDisks()
         if request.search?.searchesNodes == true {
             do { _ = try scenes.checkLists(since: Instant(nanoseconds: .min)) } catch {
                 throw RuntimeError("\(error). If a node is gone for good, remove it with arbutus drain")
@@ -87,15 +86,19 @@ extension PlanMaker {
         return (searched.request, survey)
     }
 
-    private func draft(of request: MosaicRequest, scope: PlanScope) throws -> MosaicPlan {
+    private func draft(of request: MosaicRequest, scope: PlanScope, as inquiry: Inquiry) throws -> MosaicPlan
+    {
         let planner = try JobPlanner(
             request, providers: resources.scenes.fileProviders(of: request),
             signer: resources.scenes.services,
             scope: scope)
-        var work = PlanningWork(threads: resources.limits.threads)
+        var work = PlanningWork(threads: resources.limits.threads) { _ in
+            guard !inquiry.stop.isSet else { throw JobCancelled() }
+            inquiry.advance()
+        }
         (work.cache, work.trustsItems) = (service.cache, true)
-        let never = { @Sendable in false }
-        return try MemoryAccount.run(.preparation, isStopped: never) {
+        let isStopped = { @Sendable in inquiry.stop.isSet }
+        return try MemoryAccount.run(.preparation, isStopped: isStopped) {
             try planner.draft(work: work, checkRadiometry: false).plan
         }
     }

@@ -10,8 +10,8 @@ package final class JobRegistry: Sendable {
     struct Work {
         var request: Digest?
         var run = RunID.first
-        /// The number of the latest planning attempt. The results of older attempts are ignored.
-        var planning = 0
+        /// Is set when the latest planning is no longer needed.
+        var planning = StopSignal()
         /// The planning that waits for its needs.
         var suspended: PlanMaker.Planning?
         let stop = StopSignal()
@@ -47,6 +47,7 @@ package final class JobRegistry: Sendable {
         guard header.isLive else {
             let work = running.withLock { $0.removeValue(forKey: header.id) }
             work?.stop.set()
+            work?.planning.set()
             return work != nil
         }
         edit(header.id) {
@@ -60,17 +61,17 @@ package final class JobRegistry: Sendable {
     /// Returns the signal that is set when the job ends or the node shuts down.
     func stopSignal(of job: JobID) -> StopSignal { edit(job) { $0.stop } }
 
-    /// Returns the number of a new planning attempt, and hands over the planning that was suspended.
-    func beginPlanning(_ job: JobID) -> (number: Int, suspended: PlanMaker.Planning?) {
-        edit(job) { work in
-            work.planning += 1
-            return (work.planning, work.suspended.take())
-        }
+    /// Stops a job's planning. Returns the signal of the next, and the planning that was suspended.
+    func beginPlanning(_ job: JobID) -> (stop: StopSignal, suspended: PlanMaker.Planning?) {
+        let stop = StopSignal()
+        let (former, suspended) = edit(job) { (exchange(&$0.planning, with: stop), $0.suspended.take()) }
+        former.set()
+        return (stop, suspended)
     }
 
     /// Keeps a job's planning until it continues or the job ends.
     func suspend(_ planning: PlanMaker.Planning) {
-        running.withLock { $0[planning.job]?.suspended = planning }
+        running.withLock { if !planning.stop.isSet { $0[planning.job]?.suspended = planning } }
     }
 
     /// Stops all jobs.

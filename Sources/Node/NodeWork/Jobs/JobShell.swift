@@ -123,7 +123,8 @@ package final class JobShell: Sendable {
         transfers.shutDown()
         downloads.shutDown()
         contentTransfers.shutDown()
-        planner.shutDown()
+        planner.service.shutDown()
+        resources.inquiries.shutDown()
         assembler.queue.sync {}
         records.flush()
         pins.queue.sync {}

@@ -31,6 +31,8 @@ package final class NodeResources: Sendable {
     package let delegate: (any SingleJobDelegate)?
     let serving: ServingPriority?
     package let functions: NodeFunctions?
+    /// Runs all reading of inputs outside tasks.
+    package let inquiries: InquiryQueue
 
     package init(
         localID: NodeID, journal: Journal, store: BlobStore, outputs: OutputStore, peers: any PeerFiles,
@@ -55,6 +57,8 @@ package final class NodeResources: Sendable {
         self.delegate = delegate
         self.serving = serving
         self.functions = functions
+        // A function may take a gigabyte, and half of the memory is left to other work.
+        inquiries = InquiryQueue(functionSlots: min(4, limits.memory >> 31), clock: clock)
     }
 
     /// Removes a work folder, if it exists.

@@ -22,7 +22,6 @@ package final class PlanMaker: Sendable {
     private let reporter: WaitReporter
     let cluster: ClusterCalls
     private let post: @Sendable (JobEvent) -> Void
-    private let threads: PlanningThreads
     /// Does parts of the planning for other nodes, and caches what is known of scenes.
     package let service: PlanningService
 
@@ -37,13 +36,12 @@ package final class PlanMaker: Sendable {
         self.reporter = reporter
         self.cluster = cluster
         self.post = post
-        threads = PlanningThreads(clock: resources.clock)
         service = PlanningService(resources.scenes, store: resources.store, limits: resources.limits)
     }
 
     /// Starts to plan a job, and abandons any earlier attempt, or continues once its needs are met.
     func start(_ job: JobID, _ run: RunID, _ fingerprint: Digest, isolated: Bool, met: [JobHeader]?) {
-        let (number, suspended) = registry.beginPlanning(job)
+        let (stop, suspended) = registry.beginPlanning(job)
         var next = Planning(job: job, run: run, fingerprint: fingerprint, isIsolated: isolated)
         if let met, let suspended, suspended.run == run {
             next = suspended
@@ -51,8 +49,17 @@ package final class PlanMaker: Sendable {
             // The timeouts of retries do not include a long wait for another job.
             if resources.clock.now > suspended.waitsExpire ?? resources.clock.now { next.waits = .init() }
         }
-        next.number = number
-        threads.start(job) { [next] in self.plan(next) }
+        next.stop = stop
+        enqueue(next)
+    }
+
+    private func enqueue(_ planning: Planning) {
+        resources.inquiries.start(for: .init(.plan, stop: planning.stop)) { [post, reporter] in
+            post(.planWaits(planning.job, planning.run, reason: reporter.reason(for: $0)))
+        } _: { [self] _ in
+            plan(planning)
+        } done: { _ in
+        }
     }
 
     /// Stores the stage that a job needs, so that it can start. Blocks.
@@ -69,19 +76,14 @@ package final class PlanMaker: Sendable {
         }
     }
 
-    func shutDown() {
-        service.shutDown()
-        threads.shutDown()
-    }
-
     /// The state of a job's planning, which one attempt hands to the next.
     struct Planning: Sendable {
         let job: JobID
         let run: RunID
         let fingerprint: Digest
         let isIsolated: Bool
-        /// Differs from the registry's number once the plan is no longer needed.
-        var number = 0
+        /// Is set once the plan is no longer needed.
+        var stop = StopSignal()
         var waits = PlanningWaits()
         var waitsExpire: NodeClock.Instant?
         /// The jobs that the last attempt needed, or nil if it had no needs.
@@ -101,10 +103,7 @@ package final class PlanMaker: Sendable {
     private func plan(_ state: Planning) {
         var planning = state
         let (job, run) = (state.job, state.run)
-        // During planning, another request with the same id may replace the job.
-        let isWanted = { @Sendable in
-            !self.registry.isClosing.isSet && self.registry[job]?.planning == state.number
-        }
+        let isWanted = { @Sendable in !self.registry.isClosing.isSet && !state.stop.isSet }
         guard isWanted() else { return }
         let began = resources.clock.now
         var providers = SceneProviders()
@@ -114,10 +113,10 @@ package final class PlanMaker: Sendable {
             isIsolated: state.isIsolated
         ) { !isWanted() }
         do {
-            let outcome = try reporter.observed(job, run) {
-                try MemoryAccount.run(.preparation, isStopped: { !isWanted() }) {
-                    try self.outcome(&planning, attempt, isWanted, asking: &providers)
-                }
+            reporter.awaitJournal(of: job)
+            let isStopped = { @Sendable in !isWanted() }
+            let outcome = try MemoryAccount.run(.preparation, isStopped: isStopped) {
+                try self.outcome(&planning, attempt, isWanted, asking: &providers)
             }
             guard isWanted() else { return }
             switch outcome {
@@ -142,9 +141,7 @@ package final class PlanMaker: Sendable {
                 )
             else { return post(.planFailed(job, run, reason: "\(error)")) }
             post(.planWaits(job, run, reason: reason))
-            resources.clock.after(.seconds(2)) { [planning] in
-                self.threads.start(job) { self.plan(planning) }
-            }
+            resources.clock.after(.seconds(2)) { [planning] in self.enqueue(planning) }
         }
     }
 

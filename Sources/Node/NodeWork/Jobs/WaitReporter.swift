@@ -10,10 +10,12 @@ struct WaitReporter: Sendable {
     let records: JobRecordWriter
     let post: @Sendable (JobEvent) -> Void
 
+    /// Waits for pending journal writes, so that a restart after a crash knows which phase was running.
+    func awaitJournal(of job: JobID) { records.queue(of: job).sync {} }
+
     /// Runs a phase of a job, and reports its waits.
     func observed<Value>(_ job: JobID, _ run: RunID, _ body: () throws -> Value) rethrows -> Value {
-        // Wait for pending journal writes, so that a restart after a crash knows which phase was running.
-        records.queue(of: job).sync {}
+        awaitJournal(of: job)
         return try Waits.observing(
             job: registry[job]?.stop,
             { [self] in post(.planWaits(job, run, reason: reason(for: $0))) }, during: body)
@@ -21,16 +23,13 @@ struct WaitReporter: Sendable {
 
     /// Converts a wait to the reason that users see. The reason is empty if `wait` is nil.
     func reason(for wait: Wait?) -> JobReason {
-        switch wait {
-        case nil: .none
-        case .read(let source):
+        guard let wait else { return .none }
+        return switch wait {
+        case .read:
             JobReason(
-                "waiting for \(source), which does not answer a read by node \(resources.localID)",
-                code: .waitingForRead, nodes: [resources.localID])
-        case .connection(let host):
-            JobReason(
-                "waiting for a connection to \(host), because the nodes are using all that the setting "
-                    + "cluster_connections allows", code: .waitingForConnection)
+                "\(wait) by node \(resources.localID)", code: .waitingForRead, nodes: [resources.localID])
+        case .retry, .function, .turn: JobReason("\(wait)", code: .waitingForRead, nodes: [resources.localID])
+        case .connection: JobReason("\(wait)", code: .waitingForConnection)
         case .memory(let bytes, let purpose):
             JobReason(
                 "waiting for memory on node \(resources.localID): \(purpose) needs "

@@ -1,7 +1,9 @@
 import HummingbirdCore
 import Logging
 import NIOCore
+import NodeState
 import Synchronization
+import Threads
 
 /// Sets up the server's HTTP/1 connections, with optional TLS. It also closes connections that arrive during
 /// shutdown: Hummingbird drops these without closing them, which would crash the process.
@@ -10,22 +12,43 @@ struct WebConnections: ServerChildChannel {
     var tls: TLSFiles?
 
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<PendingConnection> {
-        (tls?.setup(channel) ?? channel.eventLoop.makeSucceededVoidFuture()).flatMap {
-            http.setup(channel: channel, logger: logger)
-        }.map { PendingConnection($0) }
+        let closed = StopSignal()
+        return (tls?.setup(channel) ?? channel.eventLoop.makeSucceededVoidFuture()).flatMapThrowing {
+            try channel.pipeline.syncOperations.addHandler(CloseWatcher(closed))
+        }.flatMap { http.setup(channel: channel, logger: logger) }.map { PendingConnection($0, closed) }
     }
 
     func handle(value: PendingConnection, logger: Logger) async {
         guard let connection = value.take() else { return }
-        await http.handle(value: connection, logger: logger)
+        await CurrentClient.$connection.withValue(value.closed) {
+            await http.handle(value: connection, logger: logger)
+        }
+    }
+
+    /// Sets a signal when the client stops sending, which is all that a server sees of a closed socket.
+    private final class CloseWatcher: ChannelInboundHandler {
+        typealias InboundIn = NIOAny
+
+        private let closed: StopSignal
+
+        init(_ closed: StopSignal) { self.closed = closed }
+
+        func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+            if event as? ChannelEvent == .inputClosed { closed.set() }
+            context.fireUserInboundEventTriggered(event)
+        }
+
+        func handlerRemoved(context: ChannelHandlerContext) { closed.set() }
     }
 
     /// Holds an accepted connection until it is served, and closes it if that never happens.
     final class PendingConnection: ServerChildChannelValue {
         let channel: any Channel
+        let closed: StopSignal
         private let connection: Mutex<HTTP1Channel.Value?>
 
-        init(_ connection: HTTP1Channel.Value) {
+        init(_ connection: HTTP1Channel.Value, _ closed: StopSignal) {
+            self.closed = closed
             channel = connection.channel
             self.connection = Mutex(connection)
         }

@@ -29,5 +29,6 @@ final class ClientAddress: ChannelInboundHandler, RemovableChannelHandler {
 extension HTTPField.Name {
     /// Set by `ClientAddress` alone.
     static let clientAddress = HTTPField.Name("X-Arbutus-Client")!
+    static let requestID = HTTPField.Name("X-Arbutus-Request")!
     static let forwardedFor = HTTPField.Name("X-Forwarded-For")!
 }

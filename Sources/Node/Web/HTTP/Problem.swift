@@ -3,6 +3,7 @@ import Foundation
 package import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import Threads
 
 /// An error that a route throws to send an HTTP status and a message as problem details (RFC 9457).
 package struct Problem: Error {
@@ -14,6 +15,15 @@ package struct Problem: Error {
         self.status = status.code
         self.detail = detail
         title = status.reasonPhrase
+    }
+
+    /// Describes the error of a request that reads inputs. It has `status` unless the node is at fault.
+    init(_ error: any Error, otherwise status: HTTPResponse.Status) {
+        switch error {
+        case InquiryFailure.busy: self.init(.serviceUnavailable, "\(error)")
+        case InquiryFailure.cancelled: self.init(.conflict, "\(error)")
+        default: self.init(status, "\(error)")
+        }
     }
 
     func response() throws -> Response {
@@ -46,7 +56,7 @@ struct ProblemMiddleware<Context: RequestContext>: RouterMiddleware {
             let detail = error.body ?? "there is nothing at \(request.uri.path) for \(request.method)"
             return try Problem(error.status, detail).response()
         } catch {
-            return try Problem(.internalServerError, "\(error)").response()
+            return try Problem(error, otherwise: .internalServerError).response()
         }
     }
 }

@@ -19,14 +19,14 @@ extension WebServer {
                     status: .ok, headers: [.contentType: "application/octet-stream"],
                     body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
             } catch {
-                throw Problem(.badRequest, "\(error)")
+                throw Problem(error, otherwise: .badRequest)
             }
         }
         router.post("processes/mosaic/probe") { request, _ in
             try self.checkFunctionPermission()
             let inputs = try await self.inputs(request)
             do { return try Self.json(await self.node.previews.probe(inputs)) } catch {
-                throw Problem(.badRequest, "\(error)")
+                throw Problem(error, otherwise: .badRequest)
             }
         }
         // Tracebacks quote the code, and printed text may hold secrets, so only the owner and admins read

@@ -43,7 +43,9 @@ struct RequesterMiddleware<Context: RequestContext>: RouterMiddleware {
         _ request: Request, context: Context, next: (Request, Context) async throws -> Response
     ) async throws -> Response {
         try await CurrentClient.$client.withValue(Self.client(request.headers)) {
-            try await next(request, context)
+            try await CurrentClient.$requestID.withValue(request.headers[.requestID]) {
+                try await next(request, context)
+            }
         }
     }
 

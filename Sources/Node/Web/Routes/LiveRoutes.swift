@@ -84,12 +84,8 @@ extension WebServer {
         }
         router.post("processes/mosaic/estimate") { request, _ in
             let inputs = try await self.inputs(request)
-            do { return try Self.json(try await self.node.previews.estimate(inputs)) } catch let problem
-                as Problem
-            {
-                throw problem
-            } catch {
-                throw Problem(.badRequest, "\(error)")
+            do { return try Self.json(try await self.node.previews.estimate(inputs)) } catch {
+                throw Problem(error, otherwise: .badRequest)
             }
         }
     }

@@ -7,7 +7,7 @@ import Previews
 import Requests
 import Threads
 
-/// Serves previews, which compute a request for one view without a job.
+/// Serves previews, which compute a request for one view without a job, and says what requests wait for.
 extension WebServer {
     private struct PreviewBody: Decodable {
         let inputs: MosaicRequest
@@ -26,12 +26,12 @@ extension WebServer {
                 {
                     try Self.json(PreviewAnswer($0, $1, withValues: view.wantsValues))
                 }
-            } catch is JobCancelled {
-                throw Problem(
-                    .conflict, "the preview was cancelled by a newer one, or because the node stops")
             } catch {
-                throw Problem(Self.status(ofPreviewError: error), "\(error)")
+                throw Problem(error, otherwise: Self.status(ofPreviewError: error))
             }
+        }
+        router.get("waits/:id") { _, context in
+            try Self.json(["wait": self.node.previews.wait(ofRequest: context.parameters.require("id"))])
         }
     }
 
@@ -41,13 +41,13 @@ extension WebServer {
             case .nothingInView: return .notFound
             case .tooCostly: return .contentTooLarge
             case .unreadable: return .badGateway
-            case .busy: return .serviceUnavailable
             }
         }
         if let shortage = error as? MemoryShortage {
             return shortage.kind == .tooLarge ? .contentTooLarge : .serviceUnavailable
         }
-        return error is TransientSearchError || (error as? RasterError)?.failure != nil
+        return error is InquiryFailure || error is TransientSearchError
+            || (error as? RasterError)?.failure != nil
             ? .badGateway : .badRequest
     }
 }

@@ -67,7 +67,7 @@ extension WebServer {
                 "invalid request body: \(DecodingErrorText.message(error)); identify a scene by "
                     + "{\"service\": …, \"collection\": …, \"id\": …}")
         } catch {
-            throw Problem(.badGateway, "\(error)")
+            throw Problem(error, otherwise: .badGateway)
         }
     }
 }

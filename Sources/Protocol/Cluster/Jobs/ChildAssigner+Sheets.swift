@@ -63,10 +63,11 @@ extension ChildAssigner {
         }
     }
 
-    /// What the first running sheet waits for, if all of them wait.
+    /// What the first running sheet waits for, if all of them wait or it waits for an input.
     var sheetWait: JobReason? {
         let reasons = children.lazy.compactMap(\.job).filter(\.isLive).map(\.reason)
-        return reasons.allSatisfy(\.code.isWait) ? reasons.first : nil
+        return reasons.allSatisfy(\.code.isWait)
+            ? reasons.first : reasons.first { $0.code == .waitingForRead }
     }
 
     /// Returns each node as many times as it can take further sheets.

@@ -2,19 +2,23 @@
 
 /// A message with which two nodes synchronise their names and compare their clocks.
 public enum NameMessage: Equatable, Sendable {
-    /// The sender's clock and the digest of its records. `answer` asks for the receiver's.
-    case summary(clock: Int, root: UInt64, answer: Bool)
+    /// The sender's clock and the digest of its records. `answer` asks for the receiver's. `waits` says what
+    /// the sender's checks of schedules wait for, by name.
+    case summary(clock: Int, root: UInt64, answer: Bool, waits: [String: String] = [:])
     /// The digests of all the sender's records, after the roots differed. It asks for the other records.
     case digests([UInt64])
     case records([NameRecord])
 
     /// The maximum number of records in a message.
     public static let maxRecords = 100
+    /// The maximum size in bytes of the reason why a check waits.
+    public static let waitLimit = 256
 
     /// An upper estimate of the encoded size in bytes.
     var encodedSize: Int {
         switch self {
-        case .summary: 28
+        case .summary(_, _, _, let waits):
+            waits.reduce(28) { $0 + 10 + $1.key.utf8.count + $1.value.utf8.count }
         case .digests(let digests): 10 + 8 * digests.count
         case .records(let records): records.reduce(10) { $0 + $1.encodedSize }
         }
@@ -48,7 +52,7 @@ public struct ScheduledUpdate: Equatable, Sendable {
     let trigger: Int
     /// The order of the check that this one follows.
     let lastCheck: Int
-    /// Tells this attempt from earlier ones that have timed out.
+    /// Tells this attempt from earlier ones that were cancelled.
     let began: Instant
 }
 
@@ -83,6 +87,8 @@ public indirect enum NameEvent: Equatable, Sendable {
     case change(name: String, NameChange, number: UInt64)
     /// The request of a schedule is here, and reads these results.
     case reads(name: String, NameInputs)
+    /// The check waits for an input, or continues.
+    case checkWaits(ScheduledUpdate, reason: String?)
     case checked(ScheduledUpdate, CheckResult)
     case submitted(ScheduledUpdate)
     /// The check or the submission has failed.
@@ -93,8 +99,10 @@ public indirect enum NameEvent: Equatable, Sendable {
 public indirect enum NameAction: Equatable, Sendable {
     /// Store the record and the request of its schedule. This is repeated until `NameEvent.persisted`.
     case persist(NameRecord)
-    /// Take a snapshot of the inputs. Then `checked` or `failed`.
+    /// Take a snapshot of the inputs. Then `checked`, or `failed` once it makes no progress.
     case check(ScheduledUpdate)
+    /// Stop a check that no longer counts.
+    case cancel(ScheduledUpdate)
     case submit(ScheduledUpdate, request: [UInt8])
     case answered(number: UInt64, UserAnswer)
 }

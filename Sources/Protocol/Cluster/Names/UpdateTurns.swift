@@ -7,14 +7,16 @@ struct UpdateTurns: Sendable {
     /// After a failure, the next node tries soon. Once all have failed, they wait longer.
     static let shortRetry = Span.seconds(10)
     static let longRetry = Span.seconds(600)
-    /// An attempt that takes longer counts as failed.
-    static let timeout = Span.seconds(600)
-    /// A node checks this many schedules at a time.
-    static let maxAttempts = 8
+    /// A submission that takes longer counts as failed.
+    static let submissionTimeout = Span.seconds(600)
 
     /// Since when each name has been due, and the order of its last check at that time.
     private var waits: [String: (order: Int, since: Instant)] = [:]
     private(set) var attempts: [String: ScheduledUpdate] = [:]
+    /// When the attempts that have finished their check began to submit their job.
+    var submissions: [String: Instant] = [:]
+    /// What the checks are waiting for.
+    var reasons: [String: String] = [:]
 
     /// Returns the nodes that check a schedule, in their order. The coordinator of the current version is
     /// first, because it can read the inputs and has cached their headers. If all nodes have faults, they
@@ -43,7 +45,7 @@ struct UpdateTurns: Sendable {
         }
         if waits[record.name]?.order != check.order { waits[record.name] = (check.order, now) }
         let runners = Self.runners(of: status, view)
-        guard attempts[record.name] == nil, attempts.count < Self.maxAttempts,
+        guard attempts[record.name] == nil,
             let rank = runners.firstIndex(of: view.me), let since = waits[record.name]?.since
         else { return nil }
         let trigger = max(record.trigger.number, check.trigger)
@@ -79,10 +81,7 @@ struct UpdateTurns: Sendable {
     }
 
     mutating func end(_ update: ScheduledUpdate) {
-        if attempts[update.name] == update { attempts[update.name] = nil }
-    }
-
-    func overdue(now: Instant) -> [ScheduledUpdate] {
-        attempts.values.filter { now - $0.began >= Self.timeout }.sorted { $0.name < $1.name }
+        guard attempts[update.name] == update else { return }
+        (attempts[update.name], submissions[update.name], reasons[update.name]) = (nil, nil, nil)
     }
 }

@@ -67,7 +67,12 @@ final class VirtualSchedules {
             let fault = lacksInput ? .fails : searchFaults[machine.index]
             guard fault != .hangs else {
                 hangsUntil[machine.index] = Self.trueTime(world) + 600
-                return
+                world.scheduleWork(machine, after: .seconds(2)) {
+                    $0.deliver($1, .name(.checkWaits(update, reason: "waiting for the catalogue")))
+                }
+                return world.scheduleWork(machine, after: .seconds(600)) {
+                    $0.deliver($1, .name(.failed(update, reason: "the catalogue does not answer")))
+                }
             }
             world.scheduleWork(machine, after: .seconds(2)) { world, machine in
                 let event: NameEvent =
@@ -98,7 +103,8 @@ final class VirtualSchedules {
                     $0.deliver($1, .name(.submitted(update)))
                 }
             }
-        case .answered: break
+        // A cancelled check may still deliver its outcome, as it can on a real node.
+        case .answered, .cancel: break
         }
     }
 

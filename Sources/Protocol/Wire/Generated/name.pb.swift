@@ -85,6 +85,9 @@ nonisolated struct ProtoNameSummary: Sendable {
   /// Send me your summary.
   var answer: Bool = false
 
+  /// What my checks of schedules wait for, by name. At most 1,000, each of up to 256 bytes.
+  var waits: Dictionary<String,String> = [:]
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -381,7 +384,7 @@ nonisolated extension ProtoNameMessage: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoNameSummary: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NameSummary"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clock\0\u{1}root\0\u{1}answer\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clock\0\u{1}root\0\u{1}answer\0\u{1}waits\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -392,6 +395,7 @@ nonisolated extension ProtoNameSummary: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 1: try { try decoder.decodeSingularSInt64Field(value: &self.clock) }()
       case 2: try { try decoder.decodeSingularFixed64Field(value: &self.root) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.answer) }()
+      case 4: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.waits) }()
       default: break
       }
     }
@@ -407,6 +411,9 @@ nonisolated extension ProtoNameSummary: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.answer != false {
       try visitor.visitSingularBoolField(value: self.answer, fieldNumber: 3)
     }
+    if !self.waits.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.waits, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -414,6 +421,7 @@ nonisolated extension ProtoNameSummary: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.clock != rhs.clock {return false}
     if lhs.root != rhs.root {return false}
     if lhs.answer != rhs.answer {return false}
+    if lhs.waits != rhs.waits {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -33,7 +33,7 @@ public final class MemoryAccount: Sendable {
     ) throws -> Value {
         guard budget.limit != nil else { return try body() }
         while true {
-            let account = MemoryAccount(budget) { isStopped?() ?? ($0 > maxWait) }
+            let account = MemoryAccount(budget) { isStopped?() ?? ($0 > maxWait || Inquiry.isStopped) }
             let number = account.number
             budget.change { $0.accounts[number] = .init(kind: kind) }
             // The account is suspended while its thread is blocked in a read, which may never return.

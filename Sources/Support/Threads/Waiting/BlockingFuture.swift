@@ -15,12 +15,18 @@ public final class BlockingFuture<Value: Sendable>: Sendable {
     /// Waits for the result.
     public func wait() throws -> Value { try result.wait { $0 }.get() }
 
-    /// Runs asynchronous work, and blocks the calling thread until it ends.
+    /// Runs asynchronous work, and blocks the calling thread until it ends. The end of the thread's inquiry
+    /// cancels it.
     public static func run(_ body: @escaping @Sendable () async throws -> Value) throws -> Value {
         let result = BlockingFuture()
-        Task {
+        let task = Task {
             do { result.resolve(.success(try await body())) } catch { result.resolve(.failure(error)) }
         }
+        let endObserving = Inquiry.current?.stop.observe {
+            result.resolve(.failure(InquiryFailure.cancelled))
+            task.cancel()
+        }
+        defer { endObserving?() }
         return try result.wait()
     }
 }

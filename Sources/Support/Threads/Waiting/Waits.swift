@@ -1,12 +1,32 @@
 import Foundation
 
-/// The reason why a thread is blocked: a read, a memory reservation, or the turn of a request.
-public enum Wait: Codable, Equatable, Sendable {
+/// The reason why a thread is blocked.
+public enum Wait: Codable, Equatable, Sendable, CustomStringConvertible {
     /// The source is an absolute path, a host, or another node.
     case read(source: String)
     case memory(bytes: Int, purpose: String)
     /// The cluster is using all the connections that it may have to this host or catalogue.
     case connection(host: String)
+    /// A request to this host has failed, and is repeated.
+    case retry(host: String, reason: String)
+    /// A user's Python function runs.
+    case function
+    /// An inquiry is queued behind others.
+    case turn
+
+    public var description: String {
+        switch self {
+        case .read(let source): "waiting for \(source), which does not answer a read"
+        case .memory(let bytes, let purpose):
+            "waiting for memory: \(purpose) needs \(bytes / 1_000_000 + 1) MB more"
+        case .connection(let host):
+            "waiting for a connection to \(host), because the nodes are using all that the setting "
+                + "cluster_connections allows"
+        case .retry(let host, let reason): "waiting for the server \(host): \(reason)"
+        case .function: "waiting for the function to return"
+        case .turn: "waiting for earlier requests on this node"
+        }
+    }
 
     /// Whether the thread waits for a disk, a server or another node.
     var isForInput: Bool { if case .memory = self { false } else { true } }

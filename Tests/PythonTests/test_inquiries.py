@@ -1,0 +1,103 @@
+"""Reading outside tasks ends with its owner, says what it waits for, and delays nobody else."""
+
+import contextlib
+import http.client
+import json
+import select
+import socket
+import subprocess
+import threading
+
+import arbutus_eo as ab
+import pytest
+from cluster import PATIENCE, until
+from harness import PROGRAM
+from previews import shown
+from rain_jobs import Nodes, write_rain
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("inquiries")
+    with Nodes(folder, 2, write_rain(folder / "scenes", 1, 64)) as nodes:
+        nodes.local = {"scenes": [str(folder / "scenes")], "indices": ["rain"]}
+        yield nodes
+
+
+class SilentServer:
+    """Accepts connections and never answers. While `refuses` is set, it answers with 404."""
+
+    def __init__(self):
+        self.listener, self.held, self.refuses = socket.create_server(("127.0.0.1", 0)), [], False
+        self.host = f"127.0.0.1:{self.listener.getsockname()[1]}"
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        with contextlib.suppress(OSError):
+            while client := self.listener.accept()[0]:
+                client.recv(1 << 16)
+                if self.refuses:
+                    client.sendall(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+                else:
+                    self.held.append(client)
+
+    def open_requests(self):
+        ready = select.select(self.held, [], [], 0)[0]
+        return sum(client not in ready or bool(client.recv(1 << 16)) for client in list(self.held))
+
+    def search(self, collection="rain"):
+        search = {"stac": f"http://{self.host}/v1", "collections": [collection], "datetime": "P30D/now"}
+        return {"bbox": [15, 47, 15.1, 47.1], "search": search}
+
+
+@pytest.fixture
+def server():
+    server = SilentServer()
+    with server.listener:
+        yield server
+
+
+def begin(nodes, path, inputs, label):
+    link = http.client.HTTPConnection("127.0.0.1", nodes.web[0], timeout=PATIENCE)
+    headers = {"Content-Type": "application/json", "X-Arbutus-Request": label}
+    link.request("POST", path, json.dumps({"inputs": inputs}), headers)
+    return link
+
+
+def test_requests_name_their_server_and_end_with_their_connections(nodes, server):
+    file = {"scenes": [f"http://{server.host}/rain_2024-07-01.tif"], "indices": ["rain"]}
+    routes = [f"/processes/mosaic/{route}" for route in ("preview", "estimate")] + ["/search"]
+    requests = [(route, server.search(f"c{n}")) for route in routes for n in range(3)]
+    requests += [(routes[0], file), (routes[0], file), (routes[1], file)]
+    links = [begin(nodes, *request, f"r{n}") for n, request in enumerate(requests)]
+    for n in range(len(links)):
+        until("it names the server", lambda n=n: server.host in nodes.read(f"/waits/r{n}"))
+    shown(ab.Client(nodes.address(0)), nodes.local)
+    assert server.open_requests() >= 10
+    for link in links:
+        link.close()
+    # Requests that outlived their connections would last for a minute.
+    until("the node has hung up", lambda: server.open_requests() == 0, timeout=40)
+    assert json.loads(nodes.read("/waits/r0")) == {"wait": None}
+
+
+def test_silent_checks_are_named_delay_no_other_and_end_with_their_schedules(nodes, server):
+    client, names = ab.Client(nodes.address(0)), [f"far{n}" for n in range(10)]
+    server.refuses = True
+    for name in names:
+        client.ask(f"/names/{name}", {"every": "1d", "inputs": server.search(name)})
+    client.ask("/names/near", {"every": "1d", "inputs": nodes.local})
+    until("the first jobs end", lambda: all(name["state"] != "updating" for name in client.schedules()))
+    server.refuses = False
+    for name in names[1:]:
+        client.ask(f"/names/{name}/run", method="POST")
+    command = [PROGRAM, "schedule", "run", names[0], "--node", nodes.address(0)]
+    with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as run:
+        assert any(f"waiting for {server.host}" in line for line in run.stderr)
+        run.kill()
+    for number in range(2):
+        until("each node knows", lambda number=number: nodes.read("/names", number).count(server.host) >= 10)
+    assert client.schedule("near").run().status["state"] == "complete"
+    for name in names:
+        client.ask(f"/names/{name}", method="DELETE")
+    until("the nodes have hung up", lambda: server.open_requests() == 0)
