@@ -10,7 +10,7 @@ import urllib.request
 import pytest
 from cluster import until
 from function_jobs import HAS_SANDBOX
-from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, at_rest, estimate, shoot, skip_backdrop
+from nodes import FORM_BACKDROP, JOB_BACKDROP, LARGE_WINDOW, at_rest, estimate, screenshot, shoot, skip_backdrop
 from playwright.sync_api import expect
 
 # Both scenes cover this box.
@@ -176,6 +176,21 @@ def test_the_request_is_what_the_form_shows(page, form):
     expect(page.locator(".preview-message")).to_contain_text("Check the request of the link")
     page.get_by_role("button", name="Show the preview").click()
     assert copied_request(page) == table
+
+
+def test_a_preview_says_what_it_waits_for(page, form, shots):
+    held = []
+    page.route("**/mosaic/preview", lambda route: held.append(route))
+
+    def answer(route):
+        is_known = any(route.request.url.endswith(one.request.headers["x-arbutus-request"]) for one in held)
+        route.fulfill(json={"wait": "waiting for the server archive: it is busy" if is_known else None})
+
+    page.route("**/waits/*", answer)
+    page.goto(f"{form}/{OVERLAP}")
+    expect(page.locator(".preview-message")).to_have_text("Waiting for the server archive: it is busy.")
+    expect(page.locator(".preview-state")).to_have_text("Updating…")
+    screenshot(page, shots, "preview-waits")
 
 
 def test_the_next_search_requests_a_failed_thumbnail_again(page, form):

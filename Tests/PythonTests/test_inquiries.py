@@ -3,9 +3,12 @@
 import contextlib
 import http.client
 import json
+import os
 import select
+import signal
 import socket
 import subprocess
+import sys
 import threading
 
 import arbutus_eo as ab
@@ -37,7 +40,7 @@ class SilentServer:
             while client := self.listener.accept()[0]:
                 client.recv(1 << 16)
                 if self.refuses:
-                    client.sendall(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+                    client.sendall(b"HTTP/1.1 404 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
                 else:
                     self.held.append(client)
 
@@ -101,3 +104,23 @@ def test_silent_checks_are_named_delay_no_other_and_end_with_their_schedules(nod
     for name in names:
         client.ask(f"/names/{name}", method="DELETE")
     until("the nodes have hung up", lambda: server.open_requests() == 0)
+
+
+def test_submit_and_python_name_the_server_and_an_interrupt_ends_the_search(nodes, server):
+    search = ["--stac", f"http://{server.host}/v1", "--collection", "rain", "--bbox", "15,47,15.1,47.1"]
+    submit = [PROGRAM, "submit", *search, "--name", "late", "--every", "1d", "--node", nodes.address(0)]
+    body = {"inputs": server.search()}
+    code = f"import arbutus_eo as ab; ab.Client({nodes.address(0)!r}).ask('/search', {body})"
+    jobs = nodes.read("/jobs")
+    environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+    clients = [
+        subprocess.Popen(command, stderr=subprocess.PIPE, text=True, env=environment)
+        for command in (submit, [sys.executable, "-c", code])
+    ]
+    for client in clients:
+        with client:
+            assert any(f"waiting for {server.host}" in line for line in client.stderr)
+            client.send_signal(signal.SIGINT)
+            client.communicate()
+    until("the node has hung up", lambda: server.open_requests() == 0, timeout=40)
+    assert json.loads(nodes.read("/jobs"))["numberMatched"] == json.loads(jobs)["numberMatched"]

@@ -38,6 +38,7 @@ extension ClusterClient {
         call.body = Data("{\"inputs\":".utf8) + request + every + Data(",\"jobID\":\"\(id)\"}".utf8)
         call.fields["Prefer"] = "respond-async"
         call.isSlow = true
+        call.readsInputs = interval != nil
         call.retriesUntilConfirmed = true
         call.mayNeedNewerNode = true
         let (body, node): (Data, NodeURL)

@@ -51,6 +51,8 @@ public final class ClusterClient: Sendable {
         /// Whether to retry while a node may have executed the request without confirming it. The request
         /// must be idempotent.
         public var retriesUntilConfirmed = false
+        /// Whether the node reads inputs before it responds. The user is then told what it waits for.
+        public var readsInputs = false
 
         /// A `GET` of the path.
         public init(_ path: String) { self.path = path }
@@ -236,6 +238,18 @@ public final class ClusterClient: Sendable {
         let mayHaveArrived: Bool
     }
 
+    /// Passes on what a node says that a request waits for, until the task is cancelled.
+    private func reportWaits(of id: String, at node: NodeURL) async throws {
+        var shown: String?
+        while true {
+            try await clock.sleep(for: .seconds(3))
+            let body = try await readBody(checked(ask(node, Call("/waits/\(id)"))))
+            let wait = try JSONDecoder().decode([String: String?].self, from: body)["wait"] ?? nil
+            if let wait, wait != shown { warn(wait) }
+            shown = wait
+        }
+    }
+
     private func ask(_ node: NodeURL, _ call: Call) async throws -> Answer {
         var request = HTTPRequest(node.text + call.path)
         request.method = call.method
@@ -251,6 +265,10 @@ public final class ClusterClient: Sendable {
         request.timeouts.connect = timeouts.connect
         request.timeouts.answer = call.isSlow ? timeouts.slowAnswer : timeouts.answer
         request.timeouts.silence = timeouts.silence
+        let id = call.readsInputs ? UUID().uuidString : nil
+        request.fields["X-Arbutus-Request"] = id
+        let reporting = id.map { id in Task { try await reportWaits(of: id, at: node) } }
+        defer { reporting?.cancel() }
         do {
             let (head, body) = try await HTTPClient().open(request)
             return Answer(node: node, head: head, body: body)

@@ -13,7 +13,7 @@ import urllib.request
 import uuid
 import warnings
 from collections.abc import Iterable
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from importlib.metadata import version
 from typing import TYPE_CHECKING, Any
 
@@ -29,6 +29,7 @@ from ._progress import Progress
 from ._request import Scenes, dumps, fields, view_fields
 from ._schedules import Schedule, job_id, name_route, warn_about
 from ._shapes import packed
+from ._waits import reporting_waits
 
 if TYPE_CHECKING:
     import pandas
@@ -118,7 +119,7 @@ class Client:
             for node in list(self.nodes):
                 question = urllib.request.Request(node + path, data, headers, method=method)
                 try:
-                    with self._open(question, timeout=timeout) as answer:
+                    with self._following(question, node), self._open(question, timeout=timeout) as answer:
                         return bytes(answer.read())
                 except urllib.error.HTTPError as error:
                     reasons[node] = _reason(error)
@@ -140,6 +141,19 @@ class Client:
                 raise ArbutusError("; ".join(reasons.values()))
             time.sleep(pause)
             pause = min(pause * 2, 2)
+
+    def _following(self, question: urllib.request.Request, node: str) -> AbstractContextManager[None]:
+        """Returns a context that prints what the node waits for, if the request has inputs."""
+        if question.data is None:
+            return nullcontext()
+        question.add_header("X-Arbutus-Request", label := uuid.uuid4().hex)
+        request = urllib.request.Request(f"{node}/waits/{label}", headers=self.headers)
+
+        def ask() -> str | None:
+            with self._open(request, timeout=30) as answer:
+                return dict[str, str](json.load(answer)).get("wait")
+
+        return reporting_waits(ask)
 
     def _other_versions(self) -> str:
         """Returns a hint for error messages if some nodes run a different version than this module."""

@@ -8,6 +8,7 @@ import warnings
 from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
+from ._waits import WaitPrinter
 
 if TYPE_CHECKING:
     from ._client import Client, Job
@@ -50,7 +51,9 @@ class Schedule:
             ArbutusError: The update failed, or an earlier one is still running.
         """
         status = self._send("POST", "/run")
+        printer = WaitPrinter()
         while status["state"] == "checking":
+            printer.show(status.get("wait"))
             time.sleep(0.3)
             status = self.status
         if status["state"] == "updating":

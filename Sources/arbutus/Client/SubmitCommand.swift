@@ -81,7 +81,7 @@ struct SubmitCommand: RequestCommand {
         var call = ClusterClient.Call.anywhere("/processes/mosaic/sample")
         call.method = "POST"
         call.body = Data(try JSONText.of(["inputs": wanted.withoutFunction]).utf8)
-        call.isSlow = true
+        call.readsInputs = true
         call.mayNeedNewerNode = true
         call.limit = MachineSize.memory / 4
         let sample = try cluster.run { [call] client in try await client.data(call).0 }

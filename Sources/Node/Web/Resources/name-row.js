@@ -74,11 +74,12 @@ export class NameRow {
    */
   show(report) {
     this.report = report;
-    const { state, every, next, owner, error = '', warning = '', waitsFor, versions } = report;
+    const { state, every, next, owner, error = '', warning = '', waitsFor, wait, versions } = report;
     const [label, look] = states[state];
     say(this.#chip, label);
     this.#chip.className = `chip ${look}`;
     const schedule = [every ? `Every ${every}` : 'No schedule', next && `Next check: ${day(next)}`];
+    if (wait) schedule.push(`The check is ${wait}`);
     if (waitsFor) schedule.push(`Waits for ${waitsFor}`);
     say(this.#facts, [ageText(report), ...schedule, owner && `Owner: ${owner}`].filter(Boolean).join(' · '));
     say(this.#error, sentence(error));

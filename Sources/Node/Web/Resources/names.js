@@ -14,6 +14,7 @@ import { duration } from './dom.js';
  * @property {number} [ageSeconds]
  * @property {string} [error]
  * @property {string} [warning]
+ * @property {string} [wait] what the running check waits for
  * @property {string} [waitsFor] the named input that is being checked or updated
  * @property {string} [every] is absent without a schedule
  * @property {boolean} [paused]

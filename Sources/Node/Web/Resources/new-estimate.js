@@ -1,7 +1,7 @@
 // @ts-check
 // The estimate of the job's size and duration. It plans the whole job, so it waits for the preview.
 import { h, fill, say, amount, range } from './dom.js';
-import { send } from './api.js';
+import { inquire } from './inquiry.js';
 import { sentence } from './job-words.js';
 import { count } from './new-choice.js';
 import { seeFormula } from './new-rules.js';
@@ -32,6 +32,7 @@ export class Estimate {
   #isDue = false;
   #isHeld = false;
   #isRunning = false;
+  #running = new AbortController();
   #isSlow = false;
   #timer = 0;
   /** The warnings stay folded once the user has folded them. On a phone they would cover the form. */
@@ -54,6 +55,7 @@ export class Estimate {
    */
   say(text) {
     [this.#request, this.#isDue] = ['', false];
+    this.#running.abort();
     this.blame('');
     this.#schedule();
     say(this.element, text);
@@ -67,6 +69,7 @@ export class Estimate {
     const request = JSON.stringify({ ...inputs, title: undefined });
     if (request === this.#request) return;
     [this.#request, this.#isDue] = [request, !this.#isSlow];
+    this.#running.abort();
     this.blame('');
     const again = h('button', { type: 'button', class: 'link', onclick: () => this.ask() }, 'Estimate again');
     fill(this.element, this.#isSlow ? ['The request has changed. ', again] : 'Estimating…');
@@ -94,7 +97,10 @@ export class Estimate {
     if (this.#isRunning) return;
     this.#isRunning = true;
     const began = performance.now();
-    const answer = await send('/processes/mosaic/estimate', { inputs: JSON.parse(request) }).catch((e) => e);
+    const waits = (/** @type {string} */ wait) => say(this.element, sentence(wait) || 'Estimating…');
+    const running = (this.#running = new AbortController());
+    const body = { inputs: JSON.parse(request) };
+    const answer = await inquire('/processes/mosaic/estimate', body, waits, running.signal).catch((e) => e);
     this.#isRunning = false;
     this.#isSlow = performance.now() - began > patience;
     if (request === this.#request) {

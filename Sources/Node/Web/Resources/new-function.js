@@ -1,6 +1,6 @@
 // @ts-check
 // The Python function of the form, as the fields of a request.
-import { send } from './api.js';
+import { inquire } from './inquiry.js';
 
 /**
  * Returns the fields that run the last function of some code, or none for an empty text.
@@ -18,10 +18,10 @@ export function functionOf(code) {
 /**
  * Has the node test a request's function, which tells the job its outputs.
  * @param {Record<string, any>} inputs
+ * @param {(wait: string) => void} waits
  */
-export async function withProbe(inputs) {
+export async function withProbe(inputs, waits) {
   if (!inputs.function) return inputs;
-  // The node first plans the whole job, which can take minutes, so this signal replaces the timeout.
-  const probe = await send('/processes/mosaic/probe', { inputs }, 'POST', new AbortController().signal);
+  const probe = await inquire('/processes/mosaic/probe', { inputs }, waits);
   return { ...inputs, function_probe: probe };
 }

@@ -1,7 +1,9 @@
 // @ts-check
 // The search for the scenes of the form's request.
 import { h, fill, say } from './dom.js';
-import { ask, send } from './api.js';
+import { ask } from './api.js';
+import { inquire } from './inquiry.js';
+import { sentence } from './job-words.js';
 import { termsOf } from './new-formulas.js';
 import { seeFormula } from './new-rules.js';
 
@@ -123,7 +125,12 @@ export class SceneSearch {
     const { signal } = (this.#running = new AbortController());
     last = undefined;
     this.changed();
-    const answer = await send('/search', { inputs }, 'POST', signal).catch((error) => error);
+    const searching = this.status;
+    const waits = (/** @type {string} */ wait) => {
+      this.status = sentence(wait) || searching;
+      this.changed();
+    };
+    const answer = await inquire('/search', { inputs }, waits, signal).catch((error) => error);
     if (signal.aborted) return false;
     const hasFailed = answer instanceof Error;
     const isMarked = hasFailed && this.blame(answer.message);

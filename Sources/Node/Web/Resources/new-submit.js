@@ -1,13 +1,11 @@
 // @ts-check
 // Submits the request of the form, so that repeated attempts make only one job.
-import { Failure, send } from './api.js';
+import { Failure } from './api.js';
 import { say } from './dom.js';
+import { inquire, randomID } from './inquiry.js';
+import { sentence } from './job-words.js';
 import { findName, scheduleWarnings } from './names.js';
 import { withProbe } from './new-function.js';
-
-/** Returns 32 hexadecimal digits. `crypto.randomUUID` is missing on pages without HTTPS. */
-export const randomID = () =>
-  [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, '0')).join('');
 
 /**
  * The last submission that the node has not confirmed.
@@ -33,14 +31,15 @@ async function confirmName(name) {
  */
 export async function submit(inputs, status, schedule) {
   if (schedule) await confirmName(schedule.name);
+  const waits = (/** @type {string} */ wait) => say(status, sentence(wait));
   const text = JSON.stringify([inputs, schedule]);
-  if (attempt?.text !== text) attempt = { text, id: randomID(), inputs: await withProbe(inputs) };
+  if (attempt?.text !== text) attempt = { text, id: randomID(), inputs: await withProbe(inputs, waits) };
   const execution = { inputs: attempt.inputs, jobID: attempt.id, every: schedule?.every };
   const route = schedule ? `/names/${schedule.name}` : '/processes/mosaic/execution';
   for (;;) {
     try {
       /** @type {{ jobID: string, warnings?: string[], unconfirmed?: { message: string }[] }} */
-      const { jobID, warnings = [], unconfirmed = [] } = await send(route, execution);
+      const { jobID, warnings = [], unconfirmed = [] } = await inquire(route, execution, waits);
       const notes = [...warnings, ...unconfirmed.map(({ message }) => message)];
       if (schedule) scheduleWarnings.set(schedule.name, notes);
       attempt = undefined;

@@ -1,6 +1,7 @@
 // @ts-check
 // The draft as a layer of the map: one image of the view, which is redrawn after each edit, pan and zoom.
 import { send } from './api.js';
+import { inquire, randomID } from './inquiry.js';
 import { sentence } from './job-words.js';
 import { squareDegrees } from './map-data.js';
 import { boundsOf, turned } from './new-area.js';
@@ -8,7 +9,6 @@ import { count } from './new-choice.js';
 import { bracketsOf, editedOutput } from './new-formulas.js';
 import { seeFormula } from './new-rules.js';
 import { maxSearchArea } from './new-search.js';
-import { randomID } from './new-submit.js';
 import { PreviewLoader } from './preview-loader.js';
 import { PreviewPanel } from './preview-panel.js';
 
@@ -65,7 +65,7 @@ export class PreviewLayer {
   #askedAt = 0;
   #wasQuick = false;
   #loader = new PreviewLoader({
-    send: (query, signal) => send(route, query, 'POST', signal),
+    send: (query, signal) => inquire(route, query, (wait) => this.panel.report('Updating…', sentence(wait)), signal),
     show: (preview, query, isFinal) => this.#receive(preview, query, isFinal),
     fail: (error) => this.#fail(error),
     wait: (milliseconds) => new Promise((done) => setTimeout(done, milliseconds)),
