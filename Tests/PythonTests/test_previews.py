@@ -1,5 +1,6 @@
 """Previews on a node: their equality with jobs, their labels, caches, errors and permissions."""
 
+import json
 import random
 import shutil
 import threading
@@ -310,6 +311,39 @@ def test_an_edit_downloads_nothing(lab, server):
         lab.preview(server.scene, expression="x = 2 * max(rain)"), 2 * server.values
     )
     assert server.bytes() == 0
+
+
+@pytest.mark.parametrize("redirects", [False, True])
+def test_no_cache_replaces_a_signature(lab, server, redirects):
+    def answer(ask):
+        if "sig=right" in ask.path and redirects:
+            return ask.say(302, Location=f"{server.scene}?granted")
+        return ask.file() if ask.path.endswith(("sig=right", "?granted")) else ask.say(403)
+
+    def requests(url):
+        box = transform_bounds(32633, 4326, LEFT, TOP - 2560, LEFT + 2560, TOP)
+        grid = {"proj:epsg": 32633, "proj:shape": [256, 256], "proj:transform": [10, 0, LEFT, 0, -10, TOP]}
+        asset = {"href": url, "type": "image/tiff", "raster:bands": [{"data_type": "float32"}]} | grid
+        item = {"type": "Feature", "stac_version": "1.0.0", "id": "rain", "collection": "rain", "bbox": box}
+        item |= {"properties": {"datetime": "2024-07-01T10:00:00Z"}, "assets": {"rain": asset}, "links": []}
+        item["geometry"] = shapely.box(*box).__geo_interface__
+        server.items = [item]
+        search = {"stac": server.url, "collections": ["rain"], "datetime": "2024-07", "limit": len(url)}
+        for inputs in {"scenes": [url]}, {"items": [json.dumps(item)]}, {"search": search, "bbox": box}:
+            yield inputs | {"indices": ["rain"]}
+
+    def job(inputs):
+        status = lab.job(lab.ask("/processes/mosaic/execution", {"inputs": inputs})["jobID"])
+        return until("the job ends", lambda: (state := status.status["state"]) != "running" and state)
+
+    server.answer = answer
+    for inputs in requests(f"{server.scene}?sig=right"):
+        assert shown(lab, inputs) and job(inputs) == "complete"
+    for url in server.scene, f"{server.scene}?sig=forged":
+        for inputs in requests(url):
+            status, problem = post(lab, inputs)
+            assert status != 200 and "403" in problem["detail"], inputs
+            assert job(inputs) == "failed"
 
 
 def test_a_failure_of_a_server_is_reported_and_not_kept(lab, server):

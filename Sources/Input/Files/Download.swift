@@ -13,6 +13,8 @@ package final class Download: Sendable {
     private struct State {
         /// The file's metadata from the latest response.
         var metadata: RemoteFile.FileMetadata?
+        /// The authorisations that the server has accepted. Only these get cached bytes.
+        var accepted: Set<Int> = []
         var isOpening = false
         /// The last failure is cached briefly, because GDAL tries a file several times before it gives up.
         var failure: (file: RemoteFile, error: RasterError, until: ContinuousClock.Instant)?
@@ -69,7 +71,7 @@ package final class Download: Sendable {
 
     // MARK: Opening
 
-    /// Returns the file's metadata. Only the first caller sends a request.
+    /// Returns the file's metadata. Only the first caller with each authorisation sends a request.
     ///
     /// - Parameters:
     ///   - count: the number of leading bytes to fetch with that request.
@@ -78,8 +80,11 @@ package final class Download: Sendable {
         -> RemoteFile.FileMetadata
     {
         if let peer = file.peer { return peer.metadata }
+        let authorisation = file.authorisation
         let found = state.waitUnlessStopped { state -> Result<RemoteFile.FileMetadata?, RasterError>? in
-            if let known = state.metadata { return .success(known) }
+            if let known = state.metadata, known.isFolder || state.accepted.contains(authorisation) {
+                return .success(known)
+            }
             guard !state.isOpening else { return nil }
             if let last = state.failure, last.file.path == file.path, last.file.access == file.access,
                 last.until > .now
@@ -92,12 +97,15 @@ package final class Download: Sendable {
         guard let found else { throw file.cancelled }
         if let known = try found.get() { return known }
         do {
-            let known = try open(file, count)
-            state.change {
-                $0.metadata = known
+            let known =
+                cachedMetadata == nil
+                ? try open(file, count) : try request(file, 0..<1, isFirst: true).metadata
+            return state.change {
+                $0.metadata = $0.metadata ?? known
+                $0.accepted.insert(authorisation)
                 $0.isOpening = false
+                return $0.metadata ?? known
             }
-            return known
         } catch {
             let until = ContinuousClock.now + .seconds(isAhead && error.failure == .absent ? 60 : 1)
             state.change {
@@ -136,14 +144,16 @@ package final class Download: Sendable {
 
     // MARK: Fetching
 
-    private func request(_ file: RemoteFile, _ bytes: Range<Int>) throws(RasterError)
+    /// - Parameter isFirst: whether to ignore what the server has granted to other requests, such as a
+    ///   redirect.
+    private func request(_ file: RemoteFile, _ bytes: Range<Int>, isFirst: Bool = false) throws(RasterError)
         -> RemoteFile.RangeResponse
     {
         if let peer = file.peer { return try peer.range(bytes) }
         guard var web = WebFetch(file) else {
-            return try BucketFetch(file).range(bytes, known: cachedMetadata)
+            return try BucketFetch(file).range(bytes, known: isFirst ? nil : cachedMetadata)
         }
-        (web.location, web.wasServed) = state.withLock { ($0.location, $0.metadata != nil) }
+        if !isFirst { (web.location, web.wasServed) = state.withLock { ($0.location, $0.metadata != nil) } }
         let answer = try web.range(bytes)
         state.withLock { $0.location = answer.location }
         return answer

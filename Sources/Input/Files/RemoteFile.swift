@@ -60,6 +60,12 @@ package struct RemoteFile: Sendable {
         key = strchr(path, 0x3F) == nil ? path : URLSignature.removed(from: path)
     }
 
+    /// A hash of the signature and the credentials with which the file is requested, or 0 without any.
+    var authorisation: Int {
+        let (fields, options) = (access?.fields ?? [:], access?.options ?? [:])
+        return key == path && fields.isEmpty && options.isEmpty ? 0 : [fields, options, ["": path]].hashValue
+    }
+
     /// The name of the file in messages and in the disk cache.
     var address: String {
         access.map(\.containingFile).flatMap { $0.path == path ? $0.address : nil }
