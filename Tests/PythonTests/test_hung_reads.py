@@ -9,6 +9,7 @@ from cluster import until
 from harness import ROOT
 from previews import post
 from rain_jobs import RAIN, Nodes, assert_same_files, call, empty, silent_server, write_rain
+from server_case import Server
 
 
 @pytest.fixture
@@ -79,6 +80,17 @@ def test_a_job_continues_when_the_disk_of_a_peer_returns(tmp_path, hung_disk):
         nodes.call("watch", job)
         nodes.call("fetch", job, "--out", tmp_path / "out")
     assert_same_files(tmp_path / "alone", tmp_path / "out")
+
+
+def test_a_hung_download_cache_is_not_blamed_on_the_server(tmp_path, hung_disk):
+    scene = next(write_rain(tmp_path / "served", 1, 512).iterdir())
+    variables = {0: hung_disk | {"HUNG_FOLDER": "/downloads/"}}
+    with Server(scene.parent) as server, Nodes(tmp_path, 1, empty(tmp_path), variables) as nodes:
+        (tmp_path / "hangs").touch()
+        job = nodes.submit(f"{server.url}/{scene.name}", *RAIN)
+        assert str(tmp_path / "vm0/data") in nodes.wait_for_cause(job, "waitingForRead")
+        (tmp_path / "hangs").unlink()
+        nodes.call("watch", job)
 
 
 def test_a_silent_server_holds_up_no_other_job(tmp_path):

@@ -69,6 +69,12 @@ package final class Download: Sendable {
         for piece in pieces { piece.remove() }
     }
 
+    /// Runs an operation on the cache's folder, so that a hung disk is not taken for a silent server.
+    private func onDisk<Value>(_ body: () -> Value) -> Value {
+        guard let folder else { return body() }
+        return Waits.reading(folder.store, body)
+    }
+
     // MARK: Opening
 
     /// Returns the file's metadata. Only the first caller with each authorisation sends a request.
@@ -119,7 +125,8 @@ package final class Download: Sendable {
     /// Sends the first request. Cached pieces are reused if the server still grants access, and the version
     /// and the first bytes match.
     private func open(_ file: RemoteFile, _ count: Int) throws(RasterError) -> RemoteFile.FileMetadata {
-        let cachedPieces = inherited + (folder?.pieces(of: file.address) ?? []).map(DownloadedPiece.init)
+        let cachedPieces =
+            inherited + (onDisk { folder?.pieces(of: file.address) } ?? []).map(DownloadedPiece.init)
         let leadingPieces = cachedPieces.filter { $0.bytes.lowerBound == 0 }
         // If the start of the file is cached, a few bytes (at most 512) are enough to compare it.
         let answer = try request(
@@ -127,7 +134,8 @@ package final class Download: Sendable {
         let version = version(answer.metadata, file)
         let hasChanged = leadingPieces.contains { piece in
             var start = Data(count: min(piece.bytes.count, answer.data.count))
-            return piece.version == version && start.withUnsafeMutableBytes { piece.read(into: $0, at: 0) }
+            return piece.version == version
+                && start.withUnsafeMutableBytes { start in onDisk { piece.read(into: start, at: 0) } }
                 && !answer.data.starts(with: start)
         }
         for piece in cachedPieces.sorted(by: { $0.bytes.lowerBound < $1.bytes.lowerBound })
@@ -164,7 +172,7 @@ package final class Download: Sendable {
         guard !answer.data.isEmpty, !answer.metadata.isFolder, !has(answer.bytes) else { return }
         let version = version(answer.metadata, file)
         let piece =
-            folder?.write(answer.data, at: answer.offset, of: file.address, version: version).map(
+            onDisk { folder?.write(answer.data, at: answer.offset, of: file.address, version: version) }.map(
                 DownloadedPiece.init)
             ?? DownloadedPiece(answer.data, at: answer.offset, version: version)
         state.withLock {
@@ -236,7 +244,7 @@ package final class Download: Sendable {
             if let piece = state.withLock({ $0.pieces.piece(at: position) }) {
                 let part = UnsafeMutableRawBufferPointer(
                     rebasing: rest.prefix(piece.bytes.upperBound - position))
-                if piece.read(into: part, at: position) {
+                if onDisk({ piece.read(into: part, at: position) }) {
                     done += part.count
                 } else {
                     piece.remove()

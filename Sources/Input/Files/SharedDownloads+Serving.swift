@@ -1,4 +1,5 @@
 import Blobs
+import HTTP
 
 // This extension serves the downloads of this process to other nodes.
 
@@ -21,7 +22,10 @@ extension SharedDownloads {
             pieces.add(DownloadedPiece(piece))
         }
         if pieces.missing(bytes).isEmpty, let data = read(bytes, from: pieces) { return data }
-        if isRequested == true { throw Pending() }
+        // Others must not wait for a node that is cut off from the server.
+        if isRequested == true, !HostOutages.shared.isSilent(SourceAccess.server(of: address)) {
+            throw Pending()
+        }
         return nil
     }
 

@@ -238,9 +238,21 @@ struct WebFetch {
     {
         var client = HTTPClient()
         client.bodyLimit = limit
-        let outcome = ClusterLimit.withPermit(for: servers) {
+        func attempt(_ request: HTTPRequest) -> Result<BufferedResponse, HTTPError> {
             Result { () throws(HTTPError) in try client.wait(for: request, stop: Inquiry.current?.stop) }
         }
+        var outcome: Result<BufferedResponse, HTTPError>?
+        // A node that is cut off from a host must not hold the cluster's permits while it tries to connect.
+        if servers.contains(where: HostOutages.shared.isSilent),
+            servers.contains(where: { ClusterLimit.archive(limiting: $0) != nil })
+        {
+            var probe = request
+            probe.options.connectsOnly = true
+            if case .failure(let error) = attempt(probe), error.kind == .timedOut {
+                outcome = .failure(error)
+            }
+        }
+        outcome = outcome ?? ClusterLimit.withPermit(for: servers) { attempt(request) }
         guard let outcome else {
             throw Refusal(reason: ClusterLimit.refusal, remedy: nil, failure: .unreachable)
         }

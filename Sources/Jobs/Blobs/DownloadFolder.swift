@@ -27,7 +27,8 @@ public final class DownloadFolder: Sendable {
         }
     }
 
-    private let store: String
+    /// The folder of the blob store.
+    public let store: String
     /// The bytes that may be written before the free space is checked again.
     private let allowance = Mutex(0)
 

@@ -26,6 +26,8 @@ public struct HTTPOptions: Hashable, Sendable {
     public var offersHTTP2 = true
     /// Whether an open connection may be used.
     public var reusesConnection = true
+    /// Whether only the connection is made. The transfer then ends without a response.
+    public var connectsOnly = false
 
     /// Creates the default options.
     public init() {}
@@ -46,6 +48,7 @@ public struct HTTPOptions: Hashable, Sendable {
         if usesNetrc { curl_set_number(handle, CURLOPT_NETRC, curl_netrc_optional) }
         if !offersHTTP2 { curl_set_number(handle, CURLOPT_HTTP_VERSION, curl_http_1_1) }
         if !reusesConnection { curl_set_number(handle, CURLOPT_FRESH_CONNECT, 1) }
+        if connectsOnly { curl_set_number(handle, CURLOPT_CONNECT_ONLY, 1) }
         if !verifies {
             curl_set_number(handle, CURLOPT_SSL_VERIFYPEER, 0)
             curl_set_number(handle, CURLOPT_SSL_VERIFYHOST, 0)

@@ -12,6 +12,8 @@ public final class HostOutages: Sendable {
         var outage: ClosedRange<ContinuousClock.Instant>?
         /// The time when a request last ran out of retries, for each kind of fault.
         var gaveUp: [RetryPolicy.Fault: ContinuousClock.Instant] = [:]
+        /// Whether the latest failure since the last answer was a timeout.
+        var isSilent = false
         var lastNotice: ContinuousClock.Instant?
     }
 
@@ -23,6 +25,9 @@ public final class HostOutages: Sendable {
     /// Sets the function that shows waits to the user. It gets a message every ten seconds for each host.
     public func observe(_ show: (@Sendable (String) -> Void)?) { observer.withLock { $0 = show } }
 
+    /// Returns whether the last request to a host has timed out.
+    public func isSilent(_ name: String) -> Bool { hosts.withLock { $0[name]?.isSilent == true } }
+
     func hasAnswered(_ name: String) -> Bool { hosts.withLock { $0[name]?.lastAnswer != nil } }
 
     func recordAnswer(of name: String, at now: ContinuousClock.Instant) {
@@ -30,7 +35,7 @@ public final class HostOutages: Sendable {
             if hosts.count > 10_000 { hosts = [:] }
             var host = hosts[name]?.lastAnswer == nil ? Host() : hosts[name, default: Host()]
             host.lastAnswer = now
-            host.outage = nil
+            (host.outage, host.isSilent) = (nil, false)
             // Other faults may concern single files, so a response for another file does not clear them.
             host.gaveUp[.noConnection] = nil
             host.gaveUp[.unknownHost] = nil
@@ -50,7 +55,7 @@ public final class HostOutages: Sendable {
             let start =
                 host.outage.flatMap { now - $0.upperBound < Self.maxGap ? min(now, $0.lowerBound) : nil }
                 ?? now
-            host.outage = start...now
+            (host.outage, host.isSilent) = (start...now, fault == .timeout)
             if let time = host.gaveUp[fault], now - time < .seconds(policy.seconds) { return 0 }
             let waited = (now - min(start, span.lowerBound)) / .seconds(1)
             let left = policy.timeLimit(for: fault, hostHasAnswered: host.lastAnswer != nil) - waited

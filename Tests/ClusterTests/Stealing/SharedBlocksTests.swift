@@ -48,6 +48,14 @@ import Testing
         return victim.asked(ask, by: node(2), slots: 1, over: lan, now: at(seconds))
     }
 
+    @Test func aVictimThatWaitsForItsServerIsNoFasterThanAnyThief() {
+        var work = victim(set(0..<7), of: testPlan(7))
+        let slowThief = AskForWork(request: 1, start: 1, idleSlots: 1, secondsPerCost: 10)
+        #expect(work.asked(slowThief, by: node(2), slots: 1, over: lan, now: at(20)).isEmpty)
+        work.waits(TaskID(0), for: JobReason("waiting", code: .waitingForRead), now: at(2))
+        #expect(work.asked(slowThief, by: node(2), slots: 1, over: lan, now: at(20)).count == 3)
+    }
+
     @Test func separateOrSmallBlocksNeedNoCare() {
         #expect(plan(2, readers: [set(0..<1), set(1..<2)]).sharedBlocks == nil)
         #expect(SharedBlocks([SharedBlocks.Part(tasks: set(0..<4), bytes: 1000)], taskCount: 4) == nil)

@@ -216,7 +216,12 @@ public struct ClaimedWork: Sendable {
         else {
             return TaskSet()
         }
-        let slowest = running.map { plan.receivingRate(of: $0.key, on: node, after: now - $0.value.since) }
+        let slowest = running.map { task, work in
+            // A node that is cut off from its inputs must not seem faster than every thief.
+            work.wait?.code == .waitingForRead
+                ? (now - work.since).seconds / max(1e-9, plan.cost(task))
+                : plan.receivingRate(of: task, on: node, after: now - work.since)
+        }
         let model = CostModel(secondsPerCost: slowest.reduce(model.secondsPerCost, max))
         let remainingCost = running.sorted { $0.key < $1.key }.reduce(0.0) { sum, item in
             sum + Victim.left(of: plan.cost(item.key), after: now - item.value.since, model.secondsPerCost)
