@@ -184,7 +184,8 @@ let package = Package(
             name: "NodeWork",
             dependencies: [
                 "API", "Basics", "Blobs", "Cluster", "Engine", "Files", "Formats", "Functions", "Journals",
-                "NodeDisk", "NodeScenes", "NodeState", "Plans", "Platform", "Products", "Render", "Requests",
+                "NodeDisk", "NodeScenes", "NodeState", "Plans", "Platform", "Previews", "Products",
+                "Projection", "Render", "Requests",
                 "Scenes", "Sodium", "Threads", "Transfers", "Transport", "Vectors", "Wire", "Writers",
                 .product(name: "Logging", package: "swift-log"),
             ]),

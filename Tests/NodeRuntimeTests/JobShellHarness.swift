@@ -85,7 +85,11 @@ final class JobShellHarness: @unchecked Sendable {
                     }, files: files,
                     source: PeerFileSystem.begin(files), services: services, clock: clock),
                 isolation: TaskIsolation(command: child, store: store, files: files, clock: clock),
-                crashLog: try TaskCrashLog(folder: self.folder), disks: diskMonitor,
+                crashLog: try TaskCrashLog(folder: self.folder),
+                crashes: CrashGuard(try CrashMarks(folder: self.folder, clock: clock) { _ in }) {
+                    CrashEvidence()
+                },
+                disks: diskMonitor,
                 clock: clock, logger: logger), name: "",
             cluster: ClusterCalls(
                 maxFreeBytes: { _ in .max }, requestReplicaCheck: { _ in }, allowCredentialHosts: { _, _ in })

@@ -102,6 +102,10 @@ struct Samples {
             return disks
         }
         engine?.disks = disks
+        let marks = some(areExtreme ? 0 : CrashMark.maxCount) {
+            CrashMark(inputs: UInt32($0.word() >> 32), deaths: 2)
+        }
+        engine?.crashes = marks
         let claim = AliveClaim(
             id: node(), start: StartID(bits: word()), version: version(), address: Address(address),
             keys: keys.sorted(), engine: engine,

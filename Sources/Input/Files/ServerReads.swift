@@ -106,7 +106,7 @@ public final class ServerReads: Sendable {
         guard let file = part.file else { return }
         let download = Downloads.of(file)
         do {
-            try part.access.use {
+            try part.access.use(decodes: false) {
                 guard let bytes = try part.lookup == nil ? part.bytes : part.lookup?.find() else { return }
                 // The file is opened first, because a thread with a request slot must not wait for another's
                 // request.

@@ -1,5 +1,6 @@
 import Basics
 public import Foundation
+import Synchronization
 import Threads
 
 /// A node whose disk others read through `PeerFileSystem`.
@@ -86,9 +87,21 @@ public struct SourceAccess: Codable, Hashable, Sendable {
     /// The file as a `ReadWatch` records it.
     package var watched: ReadWatch.File { ReadWatch.File(address: address, path: path) }
 
+    private static let observer = Mutex<(@Sendable (String, Bool) -> Void)?>(nil)
+
+    /// Sets the function that learns when any thread begins and ends to decode a file.
+    package static func observe(_ report: @escaping @Sendable (_ address: String, _ isOpen: Bool) -> Void) {
+        observer.withLock { $0 = report }
+    }
+
     /// Runs `body`, in which GDAL reads the file, with the file's options.
-    package func use<T>(_ body: () throws -> T) rethrows -> T {
-        try Waits.reading(sourceName) {
+    ///
+    /// - Parameter decodes: is false if `body` only downloads bytes.
+    package func use<T>(decodes: Bool = true, _ body: () throws -> T) rethrows -> T {
+        let observer = decodes ? Self.observer.withLock { $0 } : nil
+        observer?(address, true)
+        defer { observer?(address, false) }
+        return try Waits.reading(sourceName) {
             try ReadWatch.reading(watched) {
                 try Self.$current.withValue(self) { try GDALRuntime.with(options[...], body) }
             }

@@ -47,6 +47,7 @@ package struct Preview: Sendable {
         }
         let search = try PreviewSearch(submitted, view, host: host, cache: cache)
         try search.request.checkDisks()
+        try host.willRead(search.request, view)
         var work = PlanningWork(threads: cache.limits.threads) { progress in
             guard !stop.isSet else { throw JobCancelled() }
             guard progress.total <= PreviewLimits.maxFiles else {

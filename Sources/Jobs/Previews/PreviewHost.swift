@@ -11,6 +11,8 @@ package struct PreviewHost: Sendable {
     let signer: (any FileSigner)?
     /// Is nil if the node runs no functions.
     let python: PythonPool?
+    /// Is called with the request and its search results, before any scene is opened.
+    package var willRead: @Sendable (MosaicRequest, PreviewView) throws -> Void = { _, _ in }
 
     /// - Parameters:
     ///   - providers: finds the nodes that have a request's files, within their scene roots.

@@ -2,7 +2,7 @@ package import Basics
 package import Requests
 
 /// The part of a request's result that a user looks at, and how it is to be shown (Previews.md).
-package struct PreviewView: Decodable, Sendable {
+package struct PreviewView: Codable, Sendable {
     /// The maximum width and height of a view in screen pixels.
     package static let maxSide = 2048
 
@@ -30,6 +30,18 @@ package struct PreviewView: Decodable, Sendable {
     }
 
     package init() {}
+
+    /// Encodes what decides which pixels are read.
+    package func encode(to encoder: any Encoder) throws {
+        var keys = encoder.container(keyedBy: CodingKeys.self)
+        try keys.encodeIfPresent(area.map { [$0.west, $0.south, $0.east, $0.north] }, forKey: .bbox)
+        try keys.encode(width, forKey: .width)
+        try keys.encode(height, forKey: .height)
+        try keys.encodeIfPresent(output, forKey: .output)
+        try keys.encodeIfPresent(period, forKey: .period)
+        try keys.encode(isCoarse, forKey: .coarse)
+        try keys.encodeIfPresent(point, forKey: .point)
+    }
 
     package init(from decoder: any Decoder) throws {
         try refuseUnknownKeys(decoder, allowed: CodingKeys.allCases, of: "view")

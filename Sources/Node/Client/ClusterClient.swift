@@ -138,6 +138,7 @@ public final class ClusterClient: Sendable {
     /// - Throws: `ClientError` if no node responds or a node returns an error; `CancellationError`.
     public func send(_ call: Call) async throws -> Answer {
         let deadline = clock.now + .seconds(call.retriesUntilConfirmed ? timeouts.confirmation : 0)
+        var call = call
         while true {
             var reasons: [String] = []
             var refusals: [ClientError] = []
@@ -156,6 +157,9 @@ public final class ClusterClient: Sendable {
                     refusals.append(refusal)
                     reasons.append("\(node): \(refusal)")
                 } catch let noResponse as NoResponse {
+                    // The request may have crashed that node, so the next reads its inputs in a child
+                    // process.
+                    if noResponse.isBroken { call.fields["X-Arbutus-Lost-Node"] = "1" }
                     isUnconfirmed = isUnconfirmed || noResponse.mayHaveArrived
                     reasons.append("\(node): \(noResponse.reason)")
                 }
@@ -236,6 +240,8 @@ public final class ClusterClient: Sendable {
         let reason: String
         /// The request may have arrived.
         let mayHaveArrived: Bool
+        /// The node closed the connection.
+        var isBroken = false
     }
 
     /// Passes on what a node says that a request waits for, until the task is cancelled.
@@ -281,7 +287,9 @@ public final class ClusterClient: Sendable {
     static func classification(of error: any Error) -> any Error {
         if error is CancellationError || Task.isCancelled { return CancellationError() }
         let kind = (error as? HTTPError)?.kind
-        return NoResponse(reason: "\(error)", mayHaveArrived: kind == .timedOut || kind == .broken)
+        return NoResponse(
+            reason: "\(error)", mayHaveArrived: kind == .timedOut || kind == .broken,
+            isBroken: kind == .broken)
     }
 
     private func checked(_ answer: Answer) async throws -> Answer {

@@ -109,6 +109,8 @@ public enum Input: Equatable, Sendable {
     /// Replaces the discovered seeds, which supplement the configured ones. They are the addresses of a DNS
     /// name that has several, or of the processes that share a folder.
     case seedsFound([Address])
+    /// Replaces `EngineState.crashes`.
+    case crashesNoted([CrashMark])
     case shutDown(Farewell)
     /// `nextDeadline` was reached. All queued inputs must be passed in before this one.
     case timer

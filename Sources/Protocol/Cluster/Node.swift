@@ -74,6 +74,7 @@ public struct Node: Sendable {
         case .keys(let request): membership.decide(request)
         case .remove(let id): membership.remove(id)
         case .seedsFound(let seeds): membership.found(seeds)
+        case .crashesNoted(let marks): membership.announce(marks)
         case .shutDown(let farewell): membership.shutDown(farewell)
         case .timer: membership.timer()
         case .job, .permit, .name: break

@@ -12,7 +12,7 @@ public import Cluster
 //   states: the letter D, one byte each for cache, mosaics and journal, folder id 8; with connection limits,
 //   which also need the name's length: the letter L, count 1, each with host 4 and limit 2; with
 //   reachability: the letter N, its flags 1, count 1, and for each undialable peer its id 8 and the obstacle
-//   1; then what later versions add
+//   1; with crash marks: the letter C, count 1, each with inputs 4 and deaths 1; then what later versions add
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
 // is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are, 128 it keeps old
@@ -53,6 +53,7 @@ extension AliveClaim {
         guard
             engine.sceneRoots != nil || engine.supportsPartitions || engine.python != nil
                 || engine.disks != nil || engine.connectionLimits != nil || engine.reachability != nil
+                || !engine.crashes.isEmpty
         else {
             return bytes + signedName
         }
@@ -83,7 +84,16 @@ extension AliveClaim {
                 bytes.append(number: UInt16(clamping: limit))
             }
         }
-        return bytes + (engine.reachability?.signedBytes ?? [])
+        bytes += engine.reachability?.signedBytes ?? []
+        // The longest address and lists leave no room for marks. Key and signature take 96 bytes.
+        let marks = engine.crashes.prefix(
+            max(0, min(CrashMark.maxCount, (WireRecord.byteLimit - 98 - bytes.count) / 5)))
+        if !marks.isEmpty { bytes += [WireRecord.crashesTag, UInt8(marks.count)] }
+        for mark in marks {
+            bytes.append(number: mark.inputs)
+            bytes.append(mark.deaths)
+        }
+        return bytes
     }
 
     private var signedName: [UInt8] {
@@ -121,6 +131,7 @@ public enum WireRecord {
     static let pythonTag = UInt8(ascii: "Y")
     static let disksTag = UInt8(ascii: "D")
     static let limitsTag = UInt8(ascii: "L")
+    static let crashesTag = UInt8(ascii: "C")
     static let reachabilityTag = UInt8(ascii: "N")
     static let keyByteCount = 32
     static let signatureByteCount = 64
@@ -216,6 +227,12 @@ private struct ClaimReader {
         if take(tag: WireRecord.disksTag) { engine?.disks = try disks() }
         if take(tag: WireRecord.limitsTag, followedBy: 1) { engine?.connectionLimits = try limits() }
         if take(tag: WireRecord.reachabilityTag, followedBy: 2) { engine?.reachability = try reachability() }
+        if take(tag: WireRecord.crashesTag, followedBy: 6) {
+            for _ in 0..<min(CrashMark.maxCount, Int(try number(UInt8.self))) {
+                let mark = CrashMark(inputs: try number(UInt32.self), deaths: try number(UInt8.self))
+                engine?.crashes.append(mark)
+            }
+        }
         return AliveClaim(
             id: id, start: start, version: version, address: Address(address), keys: keys, engine: engine,
             name: name)

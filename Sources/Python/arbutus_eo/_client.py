@@ -131,6 +131,9 @@ class Client:
                         refusal = reasons[node] + (self._other_versions() if may_be_new else "")
                 except (OSError, http.client.HTTPException) as error:
                     reasons[node] = f"{node} does not answer: {getattr(error, 'reason', error)}"
+                    # The request may have crashed that node, so the next reads its inputs in a child process.
+                    if isinstance(getattr(error, "reason", error), ConnectionResetError):
+                        headers["X-Arbutus-Lost-Node"] = "1"
                     if isinstance(getattr(error, "reason", None), ssl.SSLCertVerificationError):
                         remedy = "set SSL_CERT_FILE to the CA certificate of the cluster (ca.pem)"
                         refusal = refusal or f"{reasons[node]}; {remedy}"

@@ -181,15 +181,17 @@ public struct SceneResolver: Sendable {
 
     /// Checks the identifiers in formulas against the bands of local scenes, unless all are common names.
     ///
+    /// - Parameter willRead: is called before a scene is opened.
     /// - Throws: `RequestError` for an unknown identifier or product.
-    public func checkIdentifiers() throws {
+    public func checkIdentifiers(willRead: () throws -> Void = {}) throws {
         let readOptions = try ReadOptions(request)
         guard request.search == nil, request.found == nil, request.resultInputs.isEmpty,
             try !request.neededBands().isSubset(of: BandName.common),
-            try request.scenes.allSatisfy({ SourceAddress.isLocal(try providers.location(of: $0).path) }),
-            // Errors are ignored here, because planning reports them, and the scenes may be on other nodes.
-            let found = try? drafts(readOptions)
+            try request.scenes.allSatisfy({ SourceAddress.isLocal(try providers.location(of: $0).path) })
         else { return }
+        try willRead()
+        // Errors are ignored here, because planning reports them, and the scenes may be on other nodes.
+        guard let found = try? drafts(readOptions) else { return }
         try request.checkIdentifiers(among: found.drafts.bandNames)
     }
 

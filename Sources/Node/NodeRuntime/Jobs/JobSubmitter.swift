@@ -80,16 +80,16 @@ struct JobSubmitter: Sendable {
     /// created. The check is left to planning if it would have to wait for a disk or for memory.
     private func checkProductAndBandNames(_ request: MosaicRequest) async throws {
         do {
-            try await resources.inquiries.run(for: CurrentClient.owner(.submission)) { [resources] _ in
-                try request.checkDisks()
+            try await resources.inquire(about: request, for: CurrentClient.owner(.submission)) {
+                [resources] _ in
                 try MemoryAccount.run(.preparation, isStopped: { true }) {
                     try SceneResolver(request: request, providers: resources.scenes.localProviders)
-                        .checkIdentifiers()
+                        .checkIdentifiers { try resources.tryInChild(.identifiers, of: request) }
                 }
             }
         } catch {
-            let isSkipped = error is MemoryShortage || error is InquiryFailure
-            guard isSkipped, error as? InquiryFailure != .cancelled else { throw error }
+            let isFinal = error is RequestError || error is SceneError || error is InputCrash
+            if isFinal || error as? InquiryFailure == .cancelled { throw error }
         }
     }
 
@@ -144,7 +144,7 @@ extension SubmitError {
     fileprivate init(_ error: any Error) {
         self =
             switch error {
-            case is RequestError, is SceneError: .wrong("\(error)")
+            case is RequestError, is SceneError, is InputCrash: .wrong("\(error)")
             case let scene as UnsharedScene where !scene.mayBecomeAvailable: .wrong("\(error)")
             case JobRefusal.idTaken, JobRefusal.deleted: .idTaken("\(error)")
             case JobRefusal.unconfirmed: .unconfirmed("\(error)")

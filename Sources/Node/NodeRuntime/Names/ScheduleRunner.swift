@@ -61,8 +61,10 @@ final class ScheduleRunner: Sendable {
         } _: { [self] inquiry -> NameEvent in
             var request = try store.request(of: update.schedule).resolvingDates(at: Double(update.due))
             request.completeJobIDs(update.inputs.mapValues(\.description))
-            return .checked(
-                update, try check(request, update.schedule.request, update.current, results, inquiry))
+            return try resources.reading(request) {
+                .checked(
+                    update, try check(request, update.schedule.request, update.current, results, inquiry))
+            }
         } done: { [self] in
             checks.withLock { if $0[update.name] === stop { $0[update.name] = nil } }
             report($0, of: update)
@@ -109,7 +111,7 @@ final class ScheduleRunner: Sendable {
         let endObserving = CurrentClient.connection?.observe { stop.set() }
         defer { endObserving?() }
         let owner = CurrentClient.$connection.withValue(stop) { CurrentClient.owner() }
-        return try? await resources.inquiries.run(for: owner) {
+        return try? await resources.inquire(about: request, for: owner) {
             try self.check(request, template, nil, results, $0)
         }
     }

@@ -176,6 +176,8 @@ public final class ClusterNode: Sendable {
                 .name(.restored(schedules.store.records()))
             ]
         schedules.reportClock()
+        // The first record has to explain why the former process has vanished.
+        shell.resources.crashes.marks.announce()
         let port = try await network.open()
         ClusterLimit.source = router.permits
         let address = setup.announcedAddress(port: port) ?? Address("")

@@ -23,7 +23,7 @@ extension JobPreviews {
             guard node.loop.readStateBlocking({ $0.pythonGroups.isEmpty }) != true else {
                 throw RequestError(NodeFunctions.noPython)
             }
-            let (resolved, plan, sources, _) = try planned(request.asFunctionInput, stop)
+            let (resolved, plan, sources, _) = try planned(request.asFunctionInput, for: .sample, stop)
             return try MemoryAccount.holding(
                 MemoryNeed(plan, png: false).worker, for: "a sample for the function"
             ) {
@@ -42,10 +42,10 @@ extension JobPreviews {
         try request.validate()
         let program = try FunctionFiles.program(of: request, readsPaths: false)
         let sample = try await sample(of: request.withoutFunction)
-        return try await inquire(about: MosaicRequest()) { stop in
-            try Inquiry.current?.awaitFunctionTurn()
+        return try await node.resources.inquiries.run(for: CurrentClient.owner()) { inquiry in
+            try inquiry.awaitFunctionTurn()
             return try FunctionSession(program, in: pool) { _ in }.probeOnNode(sample, for: request) {
-                stop.isSet
+                inquiry.stop.isSet
             }
         }
     }

@@ -22,7 +22,7 @@ extension JobPreviews {
 
     private func render(_ wanted: MosaicRequest) async throws -> [UInt8] {
         try await inquire(about: wanted) { stop in
-            let (request, plan, sources, _) = try planned(wanted, stop)
+            let (request, plan, sources, _) = try planned(wanted, for: .backdrop, stop)
             return try MemoryAccount.holding(MemoryNeed(plan, png: true).worker, for: "drawing the preview") {
                 try Backdrop.png(plan.estimatingAreaStatistics(from: sources), of: request, from: sources)
             }

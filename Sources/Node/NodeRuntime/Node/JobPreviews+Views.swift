@@ -30,13 +30,14 @@ extension JobPreviews {
         var request = submitted
         _ = try await node.results.completeIDs(in: &request)
         let locator = node.resources.scenes
-        let host = PreviewHost(
+        var host = PreviewHost(
             find: locator.services.find, providers: { try locator.fileProviders(of: $0) },
             gapsInLists: { locator.gapsInLists() }, signer: locator.services,
             python: node.resources.functions?.pool)
+        host.willRead = { try node.resources.tryInChild(.preview($1), of: $0) }
         let (user, meter) = (CurrentClient.token?.name ?? "", TaskMeter())
         defer { node.shell.post(.previewed(owner: user, .milliseconds(Int(meter.cpuSeconds * 1000)))) }
-        return try await inquire(about: request, session: view.session) { [request] stop in
+        return try await inquire(about: request, session: view.session) { [request, host] stop in
             let cache = node.previewCache.take()
             func compute(_ view: PreviewView) throws -> Answer {
                 locator.files.forgetStatuses()

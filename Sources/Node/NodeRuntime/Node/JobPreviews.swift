@@ -24,9 +24,20 @@ public struct JobPreviews: Sendable {
         about request: MosaicRequest, session: String? = nil,
         _ work: @escaping @Sendable (StopSignal) throws -> Value
     ) async throws -> Value {
-        try await node.resources.inquiries.run(for: CurrentClient.owner(session: session)) {
-            try request.checkDisks()
-            return try work($0.stop)
+        try await node.resources.inquire(about: request, for: CurrentClient.owner(session: session)) {
+            try work($0.stop)
+        }
+    }
+
+    /// Runs work that decodes a file of fields, or a clip if there are no options, which a client has
+    /// uploaded.
+    public func decode<Value: Sendable>(
+        upload bytes: [UInt8], fieldsOf options: MosaicRequest?,
+        _ work: @escaping @Sendable () throws -> Value
+    ) async throws -> Value {
+        let trial: Trial = options == nil ? .uploadedClip : .uploadedFields
+        return try await node.resources.inquire(upload: bytes, as: trial, options ?? MosaicRequest()) {
+            try MemoryAccount.holding(0, for: "reading the request", work)
         }
     }
 
@@ -36,7 +47,7 @@ public struct JobPreviews: Sendable {
     }
 
     /// Searches and plans a request without a job.
-    func planned(_ request: MosaicRequest, _ stop: StopSignal) throws -> (
+    func planned(_ request: MosaicRequest, for trial: Trial, _ stop: StopSignal) throws -> (
         request: MosaicRequest, plan: MosaicPlan, sources: PlanSources, survey: SheetSurvey?
     ) {
         let locator = node.resources.scenes
@@ -45,6 +56,7 @@ public struct JobPreviews: Sendable {
         work.cache = node.shell.planner.service.cache
         let (searched, survey) = try locator.resolveOrSurvey(request)
         let resolved = searched.request
+        try node.resources.tryInChild(trial, of: resolved, scope: survey?.scope ?? .job)
         let (plan, sources) = try JobPlanner(
             resolved, providers: locator.fileProviders(of: resolved), signer: locator.services,
             scope: survey?.scope ?? .job
@@ -98,7 +110,9 @@ public struct JobPreviews: Sendable {
     /// - Throws: an error if there is no such service or scene, or no image.
     public func quickLook(of scene: SceneName) async throws -> QuickLook {
         let services = node.resources.scenes.services
-        return try await inquire(about: MosaicRequest()) { _ in try services.quickLook(of: scene) }
+        return try await node.resources.inquiries.run(for: CurrentClient.owner()) { _ in
+            try services.quickLook(of: scene)
+        }
     }
 
     /// Plans a request without starting it: reads headers and a coarse sample of the scenes, from this node.
@@ -113,7 +127,7 @@ public struct JobPreviews: Sendable {
         let slots = max(
             1, members.filter { $0.status == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
         return try await inquire(about: request) { stop in
-            let (_, plan, _, survey) = try planned(request, stop)
+            let (_, plan, _, survey) = try planned(request, for: .plan, stop)
             let job = RenderPlan(request: request, plan: plan, fingerprint: "")
             let sheets = try survey.map { try SheetEstimate($0, sample: job, threads: slots) }
             let estimate = sheets?.estimate ?? JobEstimate(job, threads: slots)

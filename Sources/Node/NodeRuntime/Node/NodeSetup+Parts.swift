@@ -117,6 +117,10 @@ extension NodeSetup {
     ) throws -> NodeResources {
         let localID = storage.identity.id
         let crashLog = try TaskCrashLog(folder: data)
+        let marks = try CrashMarks(folder: data, clock: clock) { loop.post(.crashesNoted($0)) }
+        let crashes = CrashGuard(marks) {
+            loop.readStateBlocking(within: .seconds(5)) { $0.membership.crashEvidence }
+        }
         let files = PeerScenes(localID: localID, roots: roots, peers: peers, clock: clock)
         let locator = SceneLocator(
             localID: localID, roots: roots, sees: sees, peers: peers, members: loop.liveMembers,
@@ -129,7 +133,8 @@ extension NodeSetup {
             peers: peers, limits: limits, fingerprint: storage.fingerprint, scenes: locator,
             isolation: TaskIsolation(
                 command: childCommand, store: storage.store, files: files, clock: clock, python: python),
-            crashLog: crashLog, disks: disks, clock: clock, logger: logger, delegate: delegate,
+            crashLog: crashLog, crashes: crashes, disks: disks, clock: clock, logger: logger,
+            delegate: delegate,
             serving: ServingPriority(clock: clock) { tally.counts.sent["scene"]?.bytes ?? 0 },
             functions: functions(localID: localID, peers, loop, pixels: pixels))
     }

@@ -11,6 +11,8 @@ public enum CurrentClient {
     @TaskLocal public static var connection: StopSignal?
     /// The id by which the client can ask what its request waits for.
     @TaskLocal public static var requestID: String?
+    /// Whether the client says that another node has vanished while it served this request.
+    @TaskLocal public static var followsDeath = false
 
     /// Returns the client as the owner of an inquiry. Without tokens, addresses tell users apart.
     package static func owner(_ kind: InquiryTurns.Kind = .request, session: String? = nil)

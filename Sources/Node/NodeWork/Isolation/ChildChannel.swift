@@ -16,7 +16,8 @@ final class ChildChannel: Sendable {
         case setup(memoryLimit: Int?, NodeCredentials?)
         /// Renders a task. The payload is the encoded plan.
         case render(Work)
-        case plan(PlanningOrder)
+        /// Plans, or runs a trial. The payload is the uploaded file that it reads, if any.
+        case plan(PlanningOrder, store: String, python: PythonSetup?, serialHosts: [String])
         /// Writes output files. The payload is the encoded plan.
         case assemble(AssemblyWork, store: String)
         /// The remaining cases answer the child's requests. File data is sent as the payload.
@@ -37,6 +38,8 @@ final class ChildChannel: Sendable {
         case progress(Int)
         case planning(PlanningProgress)
         case waits(Wait?)
+        /// A thread begins or ends a read of this file.
+        case reads(String, isOpen: Bool)
         case isOpen(catalogue: String)
         case sign(FoundFile, isRefused: Bool)
         case readResult(task: Int, Range<Int>)

@@ -11,6 +11,8 @@ struct ChildDeath: Error, CustomStringConvertible {
     let description: String
     /// This is false if somebody asked the process to stop, as a service manager does in a restart.
     var isCrash = true
+    /// The files that it was reading, or else the last that it had read.
+    var files: [String] = []
 }
 
 /// The node's side of one child process: it answers questions about peers' files, gets permits, and charges
@@ -32,6 +34,9 @@ final class ChildSession {
     private var ticket: UInt64?
     /// The wait that the child has reported last.
     private var childWait: Wait?
+    /// The files that the child is reading, once for each read, and the last that it has begun to read.
+    private var openFiles: [String] = []
+    private var lastFile: String?
 
     /// - Throws: `RuntimeError` if the child cannot be started; `MemoryShortage`.
     init(_ command: [String], files: any PeerFileSource) throws {
@@ -94,6 +99,7 @@ final class ChildSession {
                 case .waits(let wait):
                     childWait = wait
                     Waits.announce(wait)
+                case .reads(let file, let isOpen): noteRead(of: file, isOpen: isOpen)
                 case .shortage(var shortage):
                     let limit = budget.limit ?? shortage.limit
                     shortage.needed = shortage.needed + limit - shortage.limit
@@ -126,11 +132,27 @@ final class ChildSession {
             }
             throw JobCancelled()
         } catch is ChildChannel.Ended {
-            let ending = end()
-            throw ChildDeath(
-                description: "\(ending)",
-                isCrash: ![SIGTERM, SIGINT, SIGHUP].contains { ending == .killed(signal: $0) })
+            throw death()
         }
+    }
+
+    private func noteRead(of file: String, isOpen: Bool) {
+        if isOpen {
+            openFiles.append(file)
+            lastFile = file
+        } else if let at = openFiles.lastIndex(of: file) {
+            openFiles.remove(at: at)
+        }
+    }
+
+    private func death() -> ChildDeath {
+        let ending = end()
+        let files = Set(openFiles.isEmpty ? [lastFile].compactMap(\.self) : openFiles).sorted()
+        let names = files.prefix(3).joined(separator: " or ") + (files.count > 3 ? " or another file" : "")
+        let when = openFiles.isEmpty ? "after reading" : "while reading"
+        return ChildDeath(
+            description: files.isEmpty ? "\(ending)" : "\(ending), \(when) \(names.withoutSecrets)",
+            isCrash: ![SIGTERM, SIGINT, SIGHUP].contains { ending == .killed(signal: $0) }, files: files)
     }
 
     /// Sends the child the result of `body`, or its error.

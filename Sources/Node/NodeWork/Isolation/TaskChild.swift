@@ -32,6 +32,7 @@ public struct TaskChild: Sendable {
             tieToParent()
             let child = TaskChild(channel: channel, parent: ParentFiles(channel))
             ClusterLimit.source = child.parent
+            SourceAccess.observe { child.send(.reads($0, isOpen: $1)) }
             let source = PeerFileSystem.begin(child.parent)
             defer { PeerFileSystem.end(source) }
             let ending = Waits.observing(
@@ -63,7 +64,9 @@ public struct TaskChild: Sendable {
                 return (
                     try MemoryAccount.run(.task) { try render(work, JobContent(reading: content).job) }, []
                 )
-            case .plan(let order): return (.finished, try plan(order))
+            case .plan(let order, let store, let python, let serialHosts):
+                for host in serialHosts { ServerReads.shared.limit(host, to: 1) }
+                return (.finished, try plan(order, upload: content, store: store, python: python))
             case .assemble(let work, let store):
                 let written = try work.run(
                     JobContent(reading: content).job, store: BlobStore(folder: store, limit: .max),
@@ -82,15 +85,20 @@ public struct TaskChild: Sendable {
         }
     }
 
-    private func plan(_ order: PlanningOrder) throws -> [UInt8] {
+    private func plan(_ order: PlanningOrder, upload: [UInt8], store: String, python: PythonSetup?) throws
+        -> [UInt8]
+    {
         var order = order
         // The parent's handle for its file source is invalid in this process.
         order.disks.nodes = order.disks.nodes.mapValues { PeerDisk(node: $0.node) }
-        guard !order.request.hasPendingSearch else {
-            _ = try order.request.searchedArea(order.disks)
+        let work = PlanningWork { send(.planning($0)) }
+        if let trial = order.trial {
+            // The node then finds in its cache what the trial has downloaded.
+            Downloads.cache(in: store)
+            try trial.run(order, upload: upload, signer: parent, work: work, store: store, python: python)
             return []
         }
-        let content = try order.content(signer: parent, work: PlanningWork { send(.planning($0)) })
+        let content = try order.content(signer: parent, work: work)
         TaskHold.wait(in: "planning")
         return try content.bytes()
     }

@@ -41,7 +41,7 @@ package struct TaskIsolation: Sendable {
     /// - Throws: `RuntimeError` when the child cannot be started.
     func render(
         _ number: Int, of job: OpenJob, content: [UInt8], cacheBytes: Int, progress: (Int) -> Void,
-        isStopped: () -> Bool
+        isStopped: () -> Bool, died: (ChildDeath) -> Void = { _ in }
     ) throws -> TaskPool.Outcome {
         let key = job.job.keys[number]
         let started = clock.now
@@ -70,6 +70,7 @@ package struct TaskIsolation: Sendable {
                 return nil
             }
         } catch let death as ChildDeath {
+            died(death)
             guard death.isCrash else {
                 return .unreadable([RasterError("its process was stopped (\(death))", .unreachable)])
             }
@@ -79,27 +80,37 @@ package struct TaskIsolation: Sendable {
         }
     }
 
-    /// Plans in a child process and returns the encoded plan. If the catalogue search has not run yet, the
-    /// child only opens the files that define the job's area, and returns no bytes.
+    /// Plans in a child process and returns the encoded plan, or no bytes for a trial.
     ///
+    /// - Parameter serialHosts: get one request at a time.
     /// - Throws: `ChildDeath`, and the error of planning.
     func plan(
-        _ order: PlanningOrder, signer: any FileSigner, progress: (PlanningProgress) throws -> Void,
-        isStopped: () -> Bool
+        _ order: PlanningOrder, upload: [UInt8] = [], serialHosts: [String] = [], signer: any FileSigner,
+        progress: (PlanningProgress) throws -> Void, isStopped: () -> Bool
     ) throws -> [UInt8] {
-        try MemoryAccount.holding(0, for: "planning") {
-            let child = try ChildSession(command, files: files)
-            return try child.run(.plan(order), isStopped: isStopped) { report, bytes -> [UInt8]? in
-                switch report {
-                case .planning(let step): try progress(step)
-                case .isOpen(let catalogue): try child.answer { (.isOpen(signer.isOpen(catalogue)), []) }
-                case .sign(let file, let isRefused):
-                    try child.answer { (.signed(try signer.sign(file, isRefused: isRefused)), []) }
-                case .finished: return bytes
-                default: throw Self.error(report)
+        do {
+            return try MemoryAccount.holding(0, for: "planning") {
+                let child = try ChildSession(command, files: files)
+                let work = ChildChannel.Order.plan(
+                    order, store: store.folder, python: python, serialHosts: serialHosts)
+                return try child.run(work, upload, isStopped: isStopped) { report, bytes -> [UInt8]? in
+                    switch report {
+                    case .planning(let step): try progress(step)
+                    case .isOpen(let catalogue): try child.answer { (.isOpen(signer.isOpen(catalogue)), []) }
+                    case .sign(let file, let isRefused):
+                        try child.answer { (.signed(try signer.sign(file, isRefused: isRefused)), []) }
+                    case .finished: return bytes
+                    default: throw Self.error(report)
+                    }
+                    return nil
                 }
-                return nil
             }
+        } catch let death as ChildDeath where death.isCrash && death.files.count > 1 && serialHosts.isEmpty {
+            // Files on servers are opened side by side, so only a second crash shows which one is at fault.
+            _ = try plan(
+                order, upload: upload, serialHosts: death.files.map(SourceAccess.server), signer: signer,
+                progress: progress, isStopped: isStopped)
+            throw death
         }
     }
 

@@ -74,7 +74,6 @@ extension PlanMaker {
     /// Searches as a job would, but accepts no answer that lacks a catalogue or a node.
     private func search(_ request: MosaicRequest) throws -> (MosaicRequest, SheetSurvey?) {
         let scenes = resources.scenes
-        try request.checkDisks()
         if request.search?.searchesNodes == true {
             do { _ = try scenes.checkLists(since: Instant(nanoseconds: .min)) } catch {
                 throw RuntimeError("\(error). If a node is gone for good, remove it with arbutus drain")
@@ -88,6 +87,7 @@ extension PlanMaker {
 
     private func draft(of request: MosaicRequest, scope: PlanScope, as inquiry: Inquiry) throws -> MosaicPlan
     {
+        try resources.tryInChild(.plan, of: request, scope: scope)
         let planner = try JobPlanner(
             request, providers: resources.scenes.fileProviders(of: request),
             signer: resources.scenes.services,

@@ -24,6 +24,7 @@ package final class NodeResources: Sendable {
     let isolation: TaskIsolation
     /// Records the running tasks on disk, to attribute crashes to them.
     package let crashLog: TaskCrashLog
+    package let crashes: CrashGuard
     package let disks: DiskMonitor
     package let clock: NodeClock
     package let logger: Logger
@@ -37,7 +38,7 @@ package final class NodeResources: Sendable {
     package init(
         localID: NodeID, journal: Journal, store: BlobStore, outputs: OutputStore, peers: any PeerFiles,
         limits: MachineLimits, fingerprint: String, scenes: SceneLocator, isolation: TaskIsolation,
-        crashLog: TaskCrashLog, disks: DiskMonitor, clock: NodeClock, logger: Logger,
+        crashLog: TaskCrashLog, crashes: CrashGuard, disks: DiskMonitor, clock: NodeClock, logger: Logger,
         delegate: (any SingleJobDelegate)? = nil, serving: ServingPriority? = nil,
         functions: NodeFunctions? = nil
     ) {
@@ -51,6 +52,7 @@ package final class NodeResources: Sendable {
         self.scenes = scenes
         self.isolation = isolation
         self.crashLog = crashLog
+        self.crashes = crashes
         self.disks = disks
         self.clock = clock
         self.logger = logger

@@ -36,7 +36,7 @@ package final class PlanMaker: Sendable {
         self.reporter = reporter
         self.cluster = cluster
         self.post = post
-        service = PlanningService(resources.scenes, store: resources.store, limits: resources.limits)
+        service = PlanningService(resources)
     }
 
     /// Starts to plan a job, and abandons any earlier attempt, or continues once its needs are met.
@@ -166,7 +166,7 @@ package final class PlanMaker: Sendable {
             }
             content =
                 try delegate?.plan(fingerprint: resources.fingerprint, isWanted: isWanted)
-                ?? self.content(of: request, attempt, asking: &providers)
+                ?? guarded(request, attempt) { try self.content(of: request, $0, asking: &providers) }
             if resources.delegate == nil, !content.plan.isStage { try checkIsWhole(content, as: job) }
         }
         if let stage = try PendingStage(of: content, job, attempt.run) {
@@ -181,6 +181,21 @@ package final class PlanMaker: Sendable {
         }
         if !planning.isIsolated { TaskHold.wait(in: "planning") }
         return .planned(try contents.keep(content, of: job, compacts: true).plan)
+    }
+
+    /// Plans in a child process if the inputs have crashed other work, and records a crash of this.
+    private func guarded(_ request: MosaicRequest, _ attempt: Attempt, _ plan: (Attempt) throws -> JobContent)
+        throws -> JobContent
+    {
+        let (crashes, inputs) = (resources.crashes, CrashGuard.hash(of: request))
+        var attempt = attempt
+        attempt.isIsolated = attempt.isIsolated || crashes.refresh() && crashes.suspects(inputs)
+        return try resources.reading(inputs) {
+            do { return try plan(attempt) } catch let death as ChildDeath {
+                crashes.note(death)
+                throw death
+            }
+        }
     }
 
     /// Finds the task results that an update can take from an earlier version.
@@ -248,7 +263,7 @@ package final class PlanMaker: Sendable {
         let run: RunID
         var work: PlanningWork
         /// Whether a child process does the work that may crash.
-        let isIsolated: Bool
+        var isIsolated: Bool
         let isStopped: () -> Bool
     }
 
@@ -282,7 +297,9 @@ package final class PlanMaker: Sendable {
         // The search runs in this process and reads the clip or fields file. A child process reads that file
         // first, to show that it causes no crash.
         if attempt.isIsolated, request.hasPendingSearch {
-            _ = try planInChild(order(request, providers), attempt)
+            var order = order(request, providers)
+            order.trial = .area
+            _ = try planInChild(order, attempt)
         }
         var attempt = attempt
         attempt.work.cache = service.cache
@@ -367,7 +384,8 @@ package final class PlanMaker: Sendable {
 
     private func planInChild(_ order: PlanningOrder, _ attempt: Attempt) throws -> [UInt8] {
         resources.logger.warning(
-            "planning job \(attempt.job) in a separate process, because two nodes died while planning it")
+            "planning job \(attempt.job) in a separate process, because processes died while they read its inputs"
+        )
         let bytes = try resources.isolation.plan(
             order, signer: resources.scenes.services, progress: attempt.work.progress,
             isStopped: attempt.isStopped)

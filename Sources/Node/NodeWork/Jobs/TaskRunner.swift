@@ -129,7 +129,8 @@ package final class TaskRunner: Sendable {
         let throttle = Throttle(every: .seconds(1), clock: resources.clock)
         let name = TaskCrashLog.Name(job, plan, task)
         // An overview of finished sheets reads no scene, and a child could not reach the sheets.
-        let isolated = isolated && !open.job.plan.readsSheets
+        let isSuspect = isolated || resources.crashes.suspects(task: task.index, of: open.job.plan)
+        let isolated = isSuspect && !open.job.plan.readsSheets
         let renderer: TaskPool.CustomRenderer? = isolated ? childRenderer(task, plan, open) : nil
         startedTasks.add(1, ordering: .relaxed)
         pool.start(task.index, of: open, customRenderer: renderer) { [self] blocks in
@@ -155,7 +156,7 @@ package final class TaskRunner: Sendable {
                 "task \(task) rendered in a separate process because it crashed earlier workers")
             return try resources.isolation.render(
                 task.index, of: open, content: content, cacheBytes: cacheBytes, progress: progress,
-                isStopped: isStopped)
+                isStopped: isStopped, died: resources.crashes.note)
         }
     }
 
@@ -199,6 +200,7 @@ package final class TaskRunner: Sendable {
     ///   task on an idle node regardless of its memory need, and any node may have made the plan.
     private func openJob(_ job: JobID, _ plan: Digest) throws -> OpenJob {
         if let open = state.withLock({ $0[job]?.open }), open.plan == plan { return open.job }
+        resources.crashes.refresh()
         let loaded = try contents.plan(plan, of: job)
         _ = try loaded.renderPlan.memoryNeed.threads(within: resources.limits)
         let renderResources = pool.resources(seriesBytes: seriesBytes(for: loaded.renderPlan))

@@ -43,7 +43,7 @@ struct WaitReporter: Sendable {
     /// the node has to outlive it for a moment.
     func report(_ death: ChildDeath, while work: String, as event: @escaping @Sendable (String) -> JobEvent) {
         let reason =
-            "two nodes died while \(work), and a separate process then crashed too (\(death)); look for a "
+            "nodes died while \(work), and a separate process then crashed too (\(death)); look for a "
             + "damaged or very large input. To try the job without a cluster, use: arbutus run"
         resources.clock.after(.seconds(2)) { [self] in
             if !registry.isClosing.isSet { post(event(reason)) }

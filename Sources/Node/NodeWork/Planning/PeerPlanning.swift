@@ -25,6 +25,7 @@ package struct PeerPlanning: PlanningPeers {
     private let scenes: SceneLocator
     private let outline: ClusterOutline?
     private let began: NodeClock.Instant
+    private let inputs = CrashGuard.inputs
     package let nodes: [String]
     private let sampled = Monitor<[NodeID: [PlanningDownload]]>([:])
 
@@ -58,7 +59,7 @@ package struct PeerPlanning: PlanningPeers {
         // A batch without a probe is for the node's own files, which it reads faster than any other node.
         guard batch.probe == nil || !isFar(node) else { return nil }
         let ticket = UInt64.random(in: 0 ... .max)
-        var answer = ask(.start(ticket: ticket, batch), node)
+        var answer = ask(.start(ticket: ticket, batch, inputs: inputs), node)
         var lastProgress = scenes.clock.now
         while answer.isRunning == true, shouldContinue(answer.progress),
             scenes.clock.now - lastProgress < Self.stallTimeout

@@ -10,6 +10,8 @@ struct PlanningOrder: Codable {
     let request: MosaicRequest
     var disks: SceneProviders
     var scope = PlanScope.job
+    /// The reading that replaces planning, if any.
+    var trial: Trial?
     private let node: String
     private let fingerprint: String
 

@@ -8,8 +8,9 @@ import Wire
 
 /// A request from a node that plans a job to a peer that helps with the planning.
 enum PlanningQuestion: Codable {
-    /// Starts a batch of planning work, which the random ticket identifies.
-    case start(ticket: UInt64, PlanningBatch)
+    /// Starts a batch of planning work, which the random ticket identifies. `inputs` is the hash that the
+    /// node records if the batch crashes it.
+    case start(ticket: UInt64, PlanningBatch, inputs: UInt32? = nil)
     /// Asks again for a batch that was still running.
     case poll(ticket: UInt64)
     case stamp(paths: [String])

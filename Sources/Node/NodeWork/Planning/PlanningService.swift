@@ -22,16 +22,14 @@ package final class PlanningService: Sendable {
     private static let maxBatches = 4
 
     package let cache: DescriptionCache
-    private let scenes: SceneLocator
-    private let store: BlobStore
-    private let threads: Int
+    private let resources: NodeResources
     private let runs = Monitor<[UInt64: Run]>([:])
 
-    init(_ scenes: SceneLocator, store: BlobStore, limits: MachineLimits) {
-        self.store = store
-        self.scenes = scenes
-        threads = limits.threads
-        cache = DescriptionCache(bytes: min(limits.memory / 32, 512 << 20))
+    private var scenes: SceneLocator { resources.scenes }
+
+    init(_ resources: NodeResources) {
+        self.resources = resources
+        cache = DescriptionCache(bytes: min(resources.limits.memory / 32, 512 << 20))
         // Parse the product profiles now, or the first job would wait for that on each node in turn.
         DispatchQueue.global().async { _ = Product.builtIn }
     }
@@ -43,8 +41,8 @@ package final class PlanningService: Sendable {
         case .download(let question): return PlanningAnswer(download: scenes.downloads.answer(question))
         // Decline while a read hangs: any request might touch that disk, and the requester needs no answer.
         case _ where HungReads.now.blocker(of: ["/"]) != nil: return PlanningAnswer()
-        case .start(let ticket, let batch):
-            start(batch, ticket)
+        case .start(let ticket, let batch, let inputs):
+            start(batch, ticket, inputs: inputs)
             return wait(for: ticket)
         case .poll(let ticket): return wait(for: ticket)
         case .stamp(let paths):
@@ -62,14 +60,16 @@ package final class PlanningService: Sendable {
     /// Returns the hashes of the task results that are in this node's cache, by their position in `keys`.
     func cachedDigests(of keys: [String]) -> [Int: String] {
         keys.indices.reduce(into: [:]) { digests, number in
-            let entry = ContentHash(hexadecimal: keys[number]).flatMap { store.find($0, verify: false) }
+            let entry = ContentHash(hexadecimal: keys[number]).flatMap {
+                resources.store.find($0, verify: false)
+            }
             digests[number] = entry?.digest.description
         }
     }
 
     func shutDown() { runs.change { $0 = [:] } }
 
-    private func start(_ batch: PlanningBatch, _ ticket: UInt64) {
+    private func start(_ batch: PlanningBatch, _ ticket: UInt64, inputs: UInt32?) {
         let isAccepted = runs.withLock { runs in
             runs = runs.filter { $0.value.isWanted(at: scenes.clock.now) }
             let isBusy = runs.values.count { $0.answer.isRunning == true } >= Self.maxBatches
@@ -81,7 +81,8 @@ package final class PlanningService: Sendable {
         }
         guard isAccepted else { return }
         let thread = Thread { [self] in
-            var work = PlanningWork(threads: threads) { [runs, clock = scenes.clock] progress in
+            var work = PlanningWork(threads: resources.limits.threads) {
+                [runs, clock = scenes.clock] progress in
                 let isWanted = runs.withLock {
                     $0[ticket]?.answer.progress = progress
                     return $0[ticket]?.isWanted(at: clock.now) == true
@@ -93,7 +94,9 @@ package final class PlanningService: Sendable {
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
             // After a failure, the planning node does the batch itself and reports what it finds.
             let answer = try? MemoryAccount.run(.preparation, isStopped: { true }) {
-                try batch.answer(within: scenes.allowedPaths, signer: scenes.services, by: work)
+                try resources.reading(inputs) {
+                    try batch.answer(within: scenes.allowedPaths, signer: scenes.services, by: work)
+                }
             }
             runs.change { $0[ticket]?.answer = PlanningAnswer(batch: answer) }
         }

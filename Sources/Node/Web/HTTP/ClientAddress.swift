@@ -30,5 +30,6 @@ extension HTTPField.Name {
     /// Set by `ClientAddress` alone.
     static let clientAddress = HTTPField.Name("X-Arbutus-Client")!
     static let requestID = HTTPField.Name("X-Arbutus-Request")!
+    static let followsDeath = HTTPField.Name("X-Arbutus-Lost-Node")!
     static let forwardedFor = HTTPField.Name("X-Forwarded-For")!
 }

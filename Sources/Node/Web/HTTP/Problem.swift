@@ -3,6 +3,7 @@ import Foundation
 package import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import NodeState
 import Threads
 
 /// An error that a route throws to send an HTTP status and a message as problem details (RFC 9457).
@@ -22,8 +23,14 @@ package struct Problem: Error {
         switch error {
         case InquiryFailure.busy: self.init(.serviceUnavailable, "\(error)")
         case InquiryFailure.cancelled: self.init(.conflict, "\(error)")
+        // Clients do not repeat a request with this status at another node.
+        case is InputCrash: self.init(.unprocessableContent, "\(error)")
         default: self.init(status, "\(error)")
         }
+    }
+
+    init(_ shortage: MemoryShortage) {
+        self.init(shortage.kind == .tooLarge ? .contentTooLarge : .serviceUnavailable, "\(shortage)")
     }
 
     func response() throws -> Response {

@@ -30,7 +30,9 @@ extension WebServer {
     }
 
     /// Decodes a body on a thread that may block, as soon as there is memory for it.
-    func decodeWithinMemory<Value: Sendable>(_ bytes: Int, _ decode: @escaping @Sendable () throws -> Value)
+    private func decodeWithinMemory<Value: Sendable>(
+        _ bytes: Int, _ decode: @escaping @Sendable () throws -> Value
+    )
         async throws -> Value
     {
         do {
@@ -38,7 +40,7 @@ extension WebServer {
                 try MemoryAccount.holding(bytes, for: "reading the request", decode)
             }
         } catch let shortage as MemoryShortage {
-            throw Problem(shortage.kind == .tooLarge ? .contentTooLarge : .serviceUnavailable, "\(shortage)")
+            throw Problem(shortage)
         }
     }
 

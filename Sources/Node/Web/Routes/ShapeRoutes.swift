@@ -1,8 +1,10 @@
 import Basics
 import Hummingbird
+import NodeRuntime
 import Plans
 import Projection
 import Requests
+import Threads
 import Vectors
 
 // The routes that convert an uploaded vector file into the GeoJSON that a job request takes as fields or
@@ -19,7 +21,7 @@ extension WebServer {
             (options.fieldPlace, options.radius) = (
                 query("field_place").map(ArgumentText.list), query("radius").flatMap { Double($0) }
             )
-            return try await self.shapes(request) { [options] bytes in
+            return try await self.shapes(request, fieldsOf: options) { [options] bytes in
                 let file = try FieldFile.read(uploaded: bytes, for: options)
                 return ShapesAnswer(
                     geojson: try file.geoJSON(), degrees: try file.geoJSONInDegrees(),
@@ -34,11 +36,15 @@ extension WebServer {
     }
 
     private func shapes(
-        _ request: Request, read: @escaping @Sendable ([UInt8]) throws -> ShapesAnswer
+        _ request: Request, fieldsOf options: MosaicRequest? = nil,
+        read: @escaping @Sendable ([UInt8]) throws -> ShapesAnswer
     ) async throws -> Response {
         let bytes = try await collect(request, within: .file(bytes: MosaicRequest.maxFieldsBytes))
         do {
-            return try Self.json(try await decodeWithinMemory(0) { try read(bytes) })
+            return try Self.json(
+                try await node.previews.decode(upload: bytes, fieldsOf: options) { try read(bytes) })
+        } catch let shortage as MemoryShortage {
+            throw Problem(shortage)
         } catch let error as RasterError {
             throw Problem(.badRequest, "cannot read the file: \(error)")
         }

@@ -32,6 +32,8 @@ public struct EngineState: Hashable, Sendable {
     /// The node's findings about its connections, or nil for release 0.6.0. The runtime passes an empty
     /// value, which the protocol fills in.
     public var reachability: Reachability?
+    /// The inputs that the node was reading when it or a child process died, the latest first.
+    public var crashes: [CrashMark] = []
 
     /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.
     public static let baseMemory = 128 << 20

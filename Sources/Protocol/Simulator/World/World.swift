@@ -243,6 +243,7 @@ final class World {
             case .job: 13
             case .permit: 23
             case .name: 24
+            case .crashesNoted: 25
             case .remove: 14
             case .seedsFound: 15
             case .shutDown: 11
